@@ -33,10 +33,8 @@ const changeRetryMs = 60_000
 export const retryPauseMs = 500
 
 /** Options of one HTTP request. */
-export type RequestOptions = {
-  readonly method?: string
+export type RequestOptions = Omit<RequestInit, 'headers'> & {
   readonly headers?: { readonly [name: string]: string }
-  readonly body?: string
   readonly timeoutMs?: number
   /** If true, the body is not buffered and the caller consumes it as a stream. */
   readonly isStream?: boolean
@@ -49,7 +47,7 @@ export async function tryFetch(
 ): Promise<Response | null> {
   try {
     const signal = AbortSignal.timeout(timeoutMs)
-    const response = await fetch(url, { ...init, redirect: 'manual', signal })
+    const response = await fetch(url, { redirect: 'manual', ...init, signal })
     return isStream || response.body === null
       ? response
       : new Response(await response.arrayBuffer(), response)
@@ -78,7 +76,7 @@ export function isNetworkError(error: unknown): boolean {
 
 /** The fields of an RFC 9457 problem document that the CLI uses. */
 export type Problem = {
-  readonly type?: string
+  readonly status?: number
   readonly detail?: string
   readonly confirm?: string
   readonly consequence?: string
@@ -173,6 +171,8 @@ export class ClusterClient {
     path: string,
     timeoutMs: number,
   ): Promise<{ headers: Headers; pieces: AsyncIterable<Uint8Array> }> {
+    // Checks that the server is a Souk node before sending it the token.
+    await this.fetchStatus()
     const { body, headers } = await this.getStream(path, { headers: this.adminHeaders(), timeoutMs })
     if (body === null) throw new CliError('the response has no body')
     // `values()` locks the body. Node.js cancels an unlocked body when its Response is garbage collected.
@@ -197,12 +197,13 @@ export class ClusterClient {
   }
 
   /**
-   * Sends an idempotent write, with retries and failover.
+   * Sends an idempotent write, with retries and failover. `body` must be JSON.
    * @param isConfirmed Accepts the node's request for confirmation (`--yes`).
    * @throws ConfirmationRequiredError, ReplicationPendingError or CliError
    */
   async write(path: string, options: RequestOptions, isConfirmed = false): Promise<Response> {
-    const headers = { ...options.headers, ...this.adminHeaders() }
+    const type = options.body === undefined ? {} : { 'content-type': 'application/json' }
+    const headers = { ...type, ...options.headers, ...this.adminHeaders() }
     // Fails fast on a wrong URL, and checks that the server is a Souk node before sending it the token.
     await this.fetchStatus()
     const endMs = performance.now() + changeRetryMs

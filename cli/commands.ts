@@ -51,9 +51,7 @@ export async function listVariableWarnings(
   return findUnknownVariables(environment, tables).map((name) => `${name} is ignored: it matches no flag`)
 }
 
-const aliases: { readonly [word: string]: string } = { 'logs-level': 'log-level' }
-
-/** Loads a command by name or alias. Returns null if there is no such command. */
+/** Loads a command by name. `logs-level` is an alias. Returns null if there is no such command. */
 export async function loadCommand(name: string): Promise<CliCommand | null> {
-  return (await loaders.get(aliases[name] ?? name)?.())?.command ?? null
+  return (await loaders.get(name === 'logs-level' ? 'log-level' : name)?.())?.command ?? null
 }

@@ -3,17 +3,17 @@ import { SoukError, StorageError } from '../node/util/errors.ts'
 
 /** An expected error. The CLI prints its message without a stack trace. */
 export class CliError extends Error {
-  override readonly name: string = 'Failure'
+  override readonly name: string = 'CliError'
 }
 
 /** The action was not performed because it requires `--yes`. The message states the consequences. */
 export class ConfirmationRequiredError extends CliError {
-  override readonly name = 'Question'
+  override readonly name = 'ConfirmationRequiredError'
 }
 
 /** The action was not performed because members are still replicating data. The message shows their progress. */
 export class ReplicationPendingError extends CliError {
-  override readonly name = 'StillCopying'
+  override readonly name = 'ReplicationPendingError'
 }
 
 const exitCodes = { failed: 1, usage: 2, needsConfirmation: 3 } as const

@@ -1,5 +1,5 @@
 /** Streams downloads to disk or stdout in constant memory. */
-import { open, rename, rm } from 'node:fs/promises'
+import { rename, rm, writeFile } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 import { isNetworkError } from './client.ts'
 import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
@@ -13,16 +13,12 @@ export async function* withProgress(
   chunks: AsyncIterable<Uint8Array>,
   formatProgress: (sizeBytes: number) => string,
 ): AsyncGenerator<Uint8Array> {
-  const progress = new Progress()
+  using progress = new Progress()
   let sizeBytes = 0
-  try {
-    for await (const chunk of chunks) {
-      sizeBytes += chunk.byteLength
-      progress.show(formatProgress(sizeBytes))
-      yield chunk
-    }
-  } finally {
-    progress.clear()
+  for await (const chunk of chunks) {
+    sizeBytes += chunk.byteLength
+    progress.show(formatProgress(sizeBytes))
+    yield chunk
   }
 }
 
@@ -49,15 +45,11 @@ export async function saveFile(
   const partial = `${path}.part`
   await wrapTransferErrors(async () => {
     await rm(partial, { force: true })
-    const file = await open(partial, 'wx', ownerOnly)
     try {
-      for await (const chunk of withProgress(chunks, formatSize)) await file.writeFile(chunk)
-      await file.sync()
-      await file.close()
+      await writeFile(partial, withProgress(chunks, formatSize), { flag: 'wx', mode: ownerOnly, flush: true })
       check(partial)
       await rename(partial, path)
     } catch (error) {
-      await file.close().catch(() => undefined)
       await rm(partial, { force: true })
       throw error
     }

@@ -32,11 +32,6 @@ async function* readSseMessages(body: ReadableStream<Uint8Array>): AsyncGenerato
   }
 }
 
-function parseEvent(block: string): ClusterEvent | null {
-  const data = /^data: (.*)$/m.exec(block)?.[1]
-  return data === undefined ? null : (JSON.parse(data) as ClusterEvent)
-}
-
 /** Streams cluster events forever, failing over between nodes. @throws CliError if the first node is unreachable. */
 export async function followEvents(
   client: ClusterClient,
@@ -80,7 +75,7 @@ async function streamFromNode(
   await client.fetchStatus()
   if (response.body === null) return
   for await (const block of readSseMessages(response.body)) {
-    const event = parseEvent(block)
-    if (event !== null) emit(event)
+    const data = /^data: (.*)$/m.exec(block)?.[1]
+    if (data !== undefined) emit(JSON.parse(data) as ClusterEvent)
   }
 }

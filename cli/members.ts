@@ -14,12 +14,8 @@ export async function updateMember(
   patch: MemberPatch,
   isConfirmed = false,
 ): Promise<MemberStatus> {
-  const headers = { 'content-type': 'application/json' }
-  const response = await client.write(
-    toMemberPath(node),
-    { method: 'PATCH', headers, body: JSON.stringify(patch) },
-    isConfirmed,
-  )
+  const request = { method: 'PATCH', body: JSON.stringify(patch) }
+  const response = await client.write(toMemberPath(node), request, isConfirmed)
   return (await response.json()) as MemberStatus
 }
 
@@ -46,22 +42,18 @@ export async function removeMember(client: ClusterClient, node: string, isConfir
  * @throws CliError after `timeoutMs`.
  */
 export async function retryWhileReplicating<T>(change: () => Promise<T>, timeoutMs: number): Promise<T> {
-  const progress = new Progress()
+  using progress = new Progress()
   const deadlineMs = performance.now() + timeoutMs
-  try {
-    for (;;) {
-      try {
-        // No backoff is needed: the node waits several seconds before it rejects the request.
-        return await change()
-      } catch (error) {
-        if (!(error instanceof ReplicationPendingError)) throw error
-        if (performance.now() >= deadlineMs)
-          throw new CliError(`${error.message}. It is still a member; retry later`)
-        progress.show(error.message)
-      }
+  for (;;) {
+    try {
+      // No backoff is needed: the node waits several seconds before it rejects the request.
+      return await change()
+    } catch (error) {
+      if (!(error instanceof ReplicationPendingError)) throw error
+      if (performance.now() >= deadlineMs)
+        throw new CliError(`${error.message}. It is still a member; retry later`)
+      progress.show(error.message)
     }
-  } finally {
-    progress.clear()
   }
 }
 

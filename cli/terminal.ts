@@ -3,10 +3,7 @@ import type { Writable } from 'node:stream'
 
 let hasErrorHandler = false
 
-/**
- * Returns stdout, set up to exit the process on a write error. A node must not use it: a closed log pipe would stop the
- * node.
- */
+/** Returns stdout, set up to exit on a write error. A node must not use it, because a closed log pipe would stop it. */
 export function standardOutput(): Writable {
   if (!hasErrorHandler) {
     hasErrorHandler = true
@@ -21,7 +18,7 @@ export function print(text: string): void {
   standardOutput().write(`${text}\n`)
 }
 
-/** A progress line on stderr that is updated in place. Prints nothing unless stderr is a terminal. */
+/** A progress line on stderr that is updated in place. Prints nothing unless stderr is a terminal. Declare it with `using`. */
 export class Progress {
   #shown = ''
 
@@ -31,23 +28,17 @@ export class Progress {
     process.stderr.write(`\r\u001b[K${text.slice(0, process.stderr.columns - 1)}`)
   }
 
-  clear(): void {
+  /** Erases the line. */
+  [Symbol.dispose](): void {
     if (this.#shown !== '') process.stderr.write('\r\u001b[K')
-    this.#shown = ''
   }
 }
 
 /** Formats rows as a table with left-aligned columns. */
 export function formatTable(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
-  return rows
-    .map((row) =>
-      row
-        .map((cell, column) => cell.padEnd(widths[column] ?? 0))
-        .join('  ')
-        .trimEnd(),
-    )
-    .join('\n')
+  const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
+  return rows.map((row) => row.map(pad).join('  ').trimEnd()).join('\n')
 }
 
 /** Formats a size in decimal units, such as `12.3 MB`. */

@@ -5,7 +5,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJob } from '../http/common/response-schemas.ts'
 import {
   tryFetch,
-  isNetworkError,
   parseProblem,
   toCliError,
   retryPauseMs,
@@ -40,9 +39,8 @@ async function getFileSize(path: string): Promise<number> {
     if (!stats.isFile()) throw new CliError('not a regular file')
     return stats.size
   } catch (error) {
-    throw new CliError(`can't read ${path}: ${getErrorCode(error) ?? getErrorMessage(error)}`, {
-      cause: error,
-    })
+    const reason = getErrorCode(error) ?? getErrorMessage(error)
+    throw new CliError(`can't read ${path}: ${reason}`, { cause: error })
   }
 }
 
@@ -80,9 +78,7 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
   }
 }
 
-/**
- * Waits for the import's result. Returns a CliError if the upload can be retried, and throws one if the file was rejected.
- */
+/** Waits for the import's result. Returns a CliError if the upload can be retried, and throws it if the file was rejected. */
 async function waitForImport(
   client: ClusterClient,
   response: Response,
@@ -94,7 +90,7 @@ async function waitForImport(
   const job = location === null ? null : await pollJob(client, location, admin)
   if (job?.answer) return job.answer
   if (response.ok && job === null) return new CliError('the node that ran the import is unreachable')
-  const problem = (job?.problem ?? (await parseProblem(response))) as Problem & { readonly status?: number }
+  const problem = (job?.problem ?? (await parseProblem(response))) as Problem
   const status = problem.status ?? response.status
   if (status < 500) throw toCliError(status, problem)
   return toCliError(status, problem)
@@ -109,18 +105,15 @@ async function send(
 ): Promise<Response | null> {
   const formatProgress = (sentBytes: number): string =>
     `${formatSize(sentBytes)} of ${formatSize(sizeBytes)} sent`
-  try {
-    return await fetch(`${url}/api/admin/import${isDryRun ? '?dryRun=true' : ''}`, {
-      method: 'POST',
-      headers,
-      body: ReadableStream.from(withProgress(createReadStream(path), formatProgress)),
-      duplex: 'half',
-      signal: AbortSignal.timeout(uploadTimeoutMs),
-    })
-  } catch (error) {
-    if (isNetworkError(error)) return null
-    throw error
-  }
+  return await tryFetch(`${url}/api/admin/import${isDryRun ? '?dryRun=true' : ''}`, {
+    method: 'POST',
+    headers,
+    body: ReadableStream.from(withProgress(createReadStream(path), formatProgress)),
+    duplex: 'half',
+    redirect: 'follow',
+    timeoutMs: uploadTimeoutMs,
+    isStream: true,
+  })
 }
 
 /** Polls an import job until it ends. Returns null if the job was lost with its node, or no node responds. */
@@ -129,23 +122,19 @@ async function pollJob(
   location: string,
   headers: ReturnType<ClusterClient['adminHeaders']>,
 ): Promise<ImportJob | null> {
-  const progress = new Progress()
+  using progress = new Progress()
   let lastResponseAtMs = performance.now()
-  try {
-    while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {
-      const response = await tryFetch(`${client.url}${location}`, { headers })
-      if (response?.status === 404) return null
-      if (response?.ok === true) {
-        lastResponseAtMs = performance.now()
-        const job = (await response.json()) as ImportJob
-        if (job.endedAt !== null) return job
-        const { state, read, done, products } = job
-        progress.show(state === 'reading' ? `${read} products read` : `${done} of ${products} products done`)
-      } else client.failOver()
-      await sleep(slowPollIntervalMs)
-    }
-    return null
-  } finally {
-    progress.clear()
+  while (performance.now() - lastResponseAtMs < unreachableTimeoutMs) {
+    const response = await tryFetch(`${client.url}${location}`, { headers })
+    if (response?.status === 404) return null
+    if (response?.ok === true) {
+      lastResponseAtMs = performance.now()
+      const job = (await response.json()) as ImportJob
+      if (job.endedAt !== null) return job
+      const { state, read, done, products } = job
+      progress.show(state === 'reading' ? `${read} products read` : `${done} of ${products} products done`)
+    } else client.failOver()
+    await sleep(slowPollIntervalMs)
   }
+  return null
 }

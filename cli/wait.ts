@@ -1,4 +1,3 @@
-import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Progress } from './terminal.ts'
 
@@ -26,14 +25,14 @@ export async function waitWithProgress(
   findBlocker: () => Promise<string | null>,
   timeoutMs: number,
 ): Promise<string | null> {
-  const progress = new Progress()
+  using progress = new Progress()
   let blocker: string | null = null
   const isClear = async (): Promise<boolean> => {
     blocker = await findBlocker()
     if (blocker !== null) progress.show(blocker)
     return blocker === null
   }
-  await waitUntil(isClear, timeoutMs, slowPollIntervalMs).finally(() => progress.clear())
+  await waitUntil(isClear, timeoutMs, slowPollIntervalMs)
   return blocker
 }
 

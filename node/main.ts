@@ -186,8 +186,8 @@ class NodeProcess {
       diskSpace: () => readDiskSpace(flags.dataDirectory),
       post: createHttpPoster({ toPrivate }),
       checkUrl: createUrlCheck({ toPrivate }),
-      eventDocument: (event, isNamed) =>
-        serializeEvent(event, this.#node.api.catalog.currency(), isNamed ? this.#passwordLinks : null),
+      serializeEvent: (event, mayHaveLinks) =>
+        serializeEvent(event, this.#node.api.catalog.currency(), mayHaveLinks ? this.#passwordLinks : null),
       isSignedBy,
       currentTrace,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),

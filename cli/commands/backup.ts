@@ -17,8 +17,6 @@ export const command = defineCommand({
   flags: clusterFlags,
   async run({ flags, operands: [path = ''] }) {
     const client = ClusterClient.fromFlags(flags)
-    // Checks that the server is a Souk node before sending it the token.
-    await client.fetchStatus()
     const { pieces } = await client.download('/api/admin/backup', timeoutMs)
     const { restoreBackup } = await import('../../node/main.ts')
     let facts: string[] = []

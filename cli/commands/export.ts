@@ -25,8 +25,6 @@ export const command = defineCommand({
     if (flags.json && flags.to === null)
       throw new UsageError('--json needs --to FILE; to export JSON, pass --format jsonl')
     const client = ClusterClient.fromFlags(flags)
-    // Checks that the server is a Souk node before sending it the token.
-    await client.fetchStatus()
     const path = `${paths[what as keyof typeof paths]}?format=${flags.format}`
     const { headers, pieces } = await client.download(path, timeoutMs)
     const isStale = headers.has('souk-stale')

@@ -64,7 +64,7 @@ export const command = defineCommand({
     const ends = flags.for === null ? null : new Date(Date.now() + flags.for).toISOString()
     const response = await client.write(keyPath, {
       method: 'PUT',
-      headers: { 'content-type': 'application/json', 'idempotency-key': randomUUID() },
+      headers: { 'idempotency-key': randomUUID() },
       body: JSON.stringify({ role: flags.role, ends }),
     })
     const saved = (await response.json()) as ApiKey

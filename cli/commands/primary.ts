@@ -11,7 +11,6 @@ export const command = defineCommand({
   async run({ flags, operands: [node] }) {
     const response = await ClusterClient.fromFlags(flags).write('/api/admin/cluster/primary', {
       method: 'POST',
-      headers: { 'content-type': 'application/json' },
       body: JSON.stringify(node === undefined ? {} : { node }),
     })
     const primary = (await response.json()) as { readonly node: string; readonly term: number }

@@ -33,10 +33,9 @@ export const command = defineCommand({
     const responds = (await fetchClusterStatus(member.url)) !== null
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)
-    const progress = new Progress()
+    using progress = new Progress()
     progress.show(`${node} is handing off its carts`)
     const isDone = !responds || (await waitForHandOff(member.url, flags.wait))
-    progress.clear()
     if (!isDone)
       throw new CliError(`${node} left the cluster, but still has carts to hand off; keep it running`)
     const next = canVerifyHandOff

@@ -5,7 +5,8 @@ import { ownerOnly } from '../core/sqlite/open.ts'
 import { makeDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import type { BackupStorage } from '../shop/backup/schedule.ts'
-import { parseOrderId, parseUserId, type NodeName, type OrderId, type UserId } from '../util/ids.ts'
+import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
+import type { NodeName, OrderId, UserId } from '../util/ids.ts'
 import { writeAtomically } from './atomic-write.ts'
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
@@ -40,18 +41,13 @@ export class BackupDirectory implements BackupStorage {
     return times.sort((one, other) => other - one)
   }
 
-  /** Writes a backup atomically and returns its size in bytes. */
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
     // A node writes one backup at a time, so an existing file of this name was left by a crash.
     const part = join(this.#path, `unfinished-${this.#node}.part`)
     await rm(part, { force: true })
     return await writeAtomically(join(this.#path, toFileName(atMs)), part, async (file) => {
-      let sizeBytes = 0
-      for await (const piece of pieces) {
-        await file.writeFile(piece)
-        sizeBytes += piece.byteLength
-      }
-      return sizeBytes
+      await writeFile(file, pieces)
+      return (await file.stat()).size
     })
   }
 
@@ -87,11 +83,6 @@ export class BackupDirectory implements BackupStorage {
 export function readErasedIds(directory: string): (UserId | OrderId)[] {
   const files = readdirSync(directory).filter((name) => erasedPattern.test(name))
   const lines = files.flatMap((name) => readFileSync(join(directory, name), 'utf8').split('\n'))
-  return [...new Set(lines)].flatMap((line) => {
-    try {
-      return [line.startsWith('o') ? parseOrderId(line) : parseUserId(line)]
-    } catch {
-      return []
-    }
-  })
+  const idSchema = userIdSchema.or(orderIdSchema)
+  return [...new Set(lines)].flatMap((line) => idSchema.safeParse(line).data ?? [])
 }

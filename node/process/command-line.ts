@@ -9,17 +9,14 @@ export class UsageError extends Error {
 
 type Flag = {
   readonly help: string
-  /**
-   * The value's placeholder in the help. `csv|jsonl` restricts the choices, and `URL[,…]` allows repetition. Omitted for
-   * boolean flags.
-   */
+  /** The placeholder in the help: `csv|jsonl` restricts the choices, `URL[,…]` allows repetition. Omit it for a boolean. */
   readonly value?: string
   readonly schema?: z.ZodType
   readonly fallback?: string
   readonly optional?: true
   /** The short option's letter: `f` for `-f`. */
   readonly short?: string
-  /** The flag can't be set through an environment variable. */
+  /** The flag must be typed on the command line: it has no environment variable. */
   readonly typed?: true
 }
 /** Flag definitions by long name. */
@@ -96,10 +93,6 @@ type RawFlags<Table extends FlagTable> = {
   readonly [Name in keyof Table]?: Table[Name] extends { readonly value: string } ? string : boolean
 }
 
-function isList(value: string | undefined): boolean {
-  return value?.endsWith('[,…]') === true
-}
-
 /** Separates flags from operands without validating their values. @throws UsageError */
 export function splitCommandLine<Table extends FlagTable>(
   flags: Table,
@@ -107,7 +100,7 @@ export function splitCommandLine<Table extends FlagTable>(
 ): { readonly values: RawFlags<Table>; readonly positionals: readonly string[] } {
   const options = Object.entries(flags).map(([name, { value, short }]) => {
     const type = value === undefined ? ('boolean' as const) : ('string' as const)
-    const multiple = isList(value)
+    const multiple = value?.endsWith('[,…]') === true
     return [name, short === undefined ? { type, multiple } : { type, multiple, short }] as const
   })
   try {
@@ -134,13 +127,10 @@ function checkOperands(wanted: readonly string[], given: readonly string[]): voi
   for (const [index, label] of wanted.entries()) {
     const word = given[index]
     if (word === undefined && !label.startsWith('[')) throw new UsageError(`${label} is missing`)
-    if (word !== undefined) checkChoice(label, word)
+    const choices = parseChoices(label)
+    if (word !== undefined && choices?.includes(word) === false)
+      throw new UsageError(`${word} is none of ${choices.join(', ')}`)
   }
-}
-
-function checkChoice(label: string, word: string): void {
-  const choices = parseChoices(label)
-  if (choices?.includes(word) === false) throw new UsageError(`${word} is none of ${choices.join(', ')}`)
 }
 
 /** Parses a boolean flag strictly, so that a typo in `SOUK_NOT_ELIGIBLE` can't turn a node into a voter. */

@@ -1,4 +1,5 @@
 /** Schemas for flag values. Their error messages are printed after `--flag: `. */
+import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
 import { isReachable } from './reachable.ts'
 
@@ -41,10 +42,10 @@ export const url = z
   .refine(isReachable, 'an address that others can connect to')
   .transform((text) => text.replace(/\/$/, ''))
 
+const commaSeparated = z.string().transform((text) => text.split(',').map((part) => part.trim()))
+
 /** A comma-separated list of origins, normalized as browsers do: `https://Shop.example:443/` → `https://shop.example`. */
-export const origins = z
-  .string()
-  .transform((text) => text.split(',').map((part) => part.trim()))
+export const origins = commaSeparated
   .pipe(z.array(url))
   .transform((urls) => urls.map((one) => new URL(one).origin))
 
@@ -53,3 +54,17 @@ export const pageUrl = z
   .string()
   .regex(/^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'a URL such as https://pay.example/shop')
   .refine(isReachable, 'an address that others can connect to')
+
+/** A comma-separated list of IP addresses and CIDR networks, for `--trusted-proxy`. */
+export const trustedProxies = commaSeparated.transform((networks, context) => {
+  const list = new BlockList()
+  for (const network of networks) {
+    const [, address = '', digits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(network) ?? []
+    const [family, bits] = isIP(address) === 6 ? (['ipv6', 128] as const) : (['ipv4', 32] as const)
+    const prefix = Number(digits ?? bits)
+    // A /0 would let any client spoof its address.
+    if (isIP(address) !== 0 && prefix >= 1 && prefix <= bits) list.addSubnet(address, prefix, family)
+    else context.addIssue('addresses or networks such as 10.0.0.0/8 or fd00::/8, separated by commas')
+  }
+  return list
+})

@@ -8,9 +8,8 @@ import { parseNodeName } from '../util/ids.ts'
 import { currencySchema } from '../util/money.ts'
 import type { NodeConfig } from '../util/node-config.ts'
 import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
-import { duration, hostPort, origins, pageUrl, url, wholeNumber } from './flag-values.ts'
+import { duration, hostPort, origins, pageUrl, trustedProxies, url, wholeNumber } from './flag-values.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
-import { trustedProxies } from './trusted-proxies.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = ReturnType<typeof checkFlags>
@@ -24,10 +23,9 @@ export const nodeFlags = {
   name: {
     value: 'NAME',
     help: 'name of this node, unique in the cluster (default: the host’s name)',
-    schema: z.string().min(1),
     optional: true,
   },
-  data: { value: 'DIR', help: 'directory of this node’s databases', schema: z.string().min(1) },
+  data: { value: 'DIR', help: 'directory of this node’s databases' },
   http: { value: 'HOST:PORT', help: 'HTTP listen address', schema: hostPort },
   'admin-http': {
     value: 'HOST:PORT',
@@ -69,7 +67,6 @@ export const nodeFlags = {
   theme: {
     value: 'DIR',
     help: 'directory with theme.json, a logo and texts.json: the default branding, which the admin settings override',
-    schema: z.string().min(1),
     optional: true,
   },
   'stop-delay': {
@@ -102,16 +99,11 @@ export const nodeFlags = {
     schema: origins,
     optional: true,
   },
-  'secret-file': {
-    value: 'FILE',
-    help: 'cluster secret: one KEYID:BASE64KEY per line',
-    schema: z.string().min(1),
-  },
-  'admin-token-file': { value: 'FILE', help: 'administrator token', schema: z.string().min(1) },
+  'secret-file': { value: 'FILE', help: 'cluster secret: one KEYID:BASE64KEY per line' },
+  'admin-token-file': { value: 'FILE', help: 'administrator token' },
   join: {
     value: 'HOST:PORT[,…]',
     help: 'p2p addresses of all nodes; may include this node, and a host name may resolve to several nodes',
-    schema: z.string(),
     optional: true,
   },
   expect: {

@@ -93,9 +93,7 @@ export function createUrlCheck(
   }
 }
 
-/**
- * Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses.
- */
+/** Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses. */
 export function createHttpPoster(
   { toPrivate }: { toPrivate: boolean },
   findHost = createSystemResolver(),

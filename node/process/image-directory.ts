@@ -9,7 +9,6 @@ import type { StoredImage, ImageStorage } from '../shop/images/storage.ts'
 import { SoukError } from '../util/errors.ts'
 import { writeAtomically } from './atomic-write.ts'
 
-/** Suffix of temporary files. */
 const tempSuffix = '.part'
 /** Directory entries handled per event loop tick. */
 const entriesPerRead = 1_000
@@ -53,16 +52,12 @@ export class ImageDirectory implements ImageStorage {
   }
 
   async read(name: ImageName, start: number, sizeBytes: number): Promise<Uint8Array | null> {
-    const file = await unlessMissing(open(join(this.#path, name), 'r'))
+    await using file = await unlessMissing(open(join(this.#path, name), 'r'))
     if (file === null) return null
-    try {
-      const { size } = await file.stat()
-      const wanted = Math.max(0, Math.min(sizeBytes, size - start))
-      const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, start)
-      return buffer.subarray(0, bytesRead)
-    } finally {
-      await file.close()
-    }
+    const { size } = await file.stat()
+    const wanted = Math.max(0, Math.min(sizeBytes, size - start))
+    const { bytesRead, buffer } = await file.read(Buffer.alloc(wanted), 0, wanted, start)
+    return buffer.subarray(0, bytesRead)
   }
 
   async write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {

@@ -11,8 +11,7 @@ export function isReachable(text: string): boolean {
 
 /** Returns the URL of a node that listens on `http`. A wildcard host is replaced by the host of `p2p`. */
 export function deriveNodeUrl(http: string, p2p: string): string {
-  const isEverywhere = wildcardHost.test(URL.parse(`http://${http}`)?.hostname ?? '')
-  return isEverywhere ? `http://${parseHost(p2p)}${http.slice(http.lastIndexOf(':'))}` : `http://${http}`
+  return isWildcard(http) ? `http://${parseHost(p2p)}${http.slice(http.lastIndexOf(':'))}` : `http://${http}`
 }
 
 /**
@@ -20,10 +19,13 @@ export function deriveNodeUrl(http: string, p2p: string): string {
  * by the host name, so that all hosts can use identical flags.
  */
 export function derivePublicAddress(p2p: string, join: readonly string[], hostName: string): string {
-  const isEverywhere = wildcardHost.test(URL.parse(`http://${p2p}`)?.hostname ?? '')
-  if (!isEverywhere || hostName === 'localhost') return p2p
+  if (!isWildcard(p2p) || hostName === 'localhost') return p2p
   const isThisHost = (address: string): boolean => `${parseHost(address)}.`.startsWith(`${hostName}.`)
   return join.find(isThisHost) ?? `${hostName}${p2p.slice(p2p.lastIndexOf(':'))}`
+}
+
+function isWildcard(address: string): boolean {
+  return wildcardHost.test(URL.parse(`http://${address}`)?.hostname ?? '')
 }
 
 function parseHost(address: string): string {

@@ -1,3 +1,4 @@
+/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
 import type { AppliedState } from '../core/log/rows.ts'
@@ -9,7 +10,6 @@ import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { application, type ShopStores } from '../shop/modules.ts'
 import { formatOrderNumber } from '../shop/orders/orders-table.ts'
 import type { Logger, Random } from '../util/clock.ts'
-/** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
 import { SoukError, StorageError, assert } from '../util/errors.ts'
 import type { ClusterId, LogIndex } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
@@ -20,7 +20,7 @@ const confirmationDigits = 8
 /** The databases of a survivor. */
 export type RecoveryStores = CoreRecoveryStores & ShopStores
 
-/** The state needed to resume an interrupted recovery. `shop.db` loses the last two when it joins the new cluster. */
+/** The state needed to resume an interrupted recovery. `hasOrders` and `addresses` can't be read from a rebound `shop.db`. */
 type RecoveryMarker = {
   readonly from: ClusterId
   readonly to: ClusterId
@@ -63,7 +63,8 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
 /** Summarizes the survivor's data without changing it. @throws StorageError if recovery from this node is impossible. */
 export function inspectSurvivor(stores: RecoveryStores) {
   const { log, shop, local } = stores
-  const clusterId = readMarker(stores)?.from ?? log.identity().clusterId
+  const marker = readMarker(stores)
+  const clusterId = marker?.from ?? log.identity().clusterId
   const selfId = log.identity().memberId
   const members = shop.members.all()
   const member = members.find(({ id }) => id === selfId)
@@ -72,12 +73,13 @@ export function inspectSurvivor(stores: RecoveryStores) {
   if (member === undefined)
     return refuse('this node is not a member of its cluster: it was removed, or never joined')
   const applied = shop.applied()
-  const hasOrders = readMarker(stores)?.hasOrders ?? shop.replicationMode() === 'log'
+  const hasOrders = marker?.hasOrders ?? shop.replicationMode() === 'log'
   if (hasOrders && applied.index < log.snapshotIndex())
     return refuse(
       `shop.db ends at entry ${applied.index}, and the log begins after ${log.snapshotIndex()}; the entries between were lost ` +
         'with an earlier shop.db; recover another survivor',
     )
+  const others = members.filter(({ id }) => id !== selfId)
   return {
     clusterId,
     member,
@@ -88,10 +90,8 @@ export function inspectSurvivor(stores: RecoveryStores) {
     committedIndex: findCommittedIndex(stores),
     /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
     pulledIndex: Math.max(local.carts.soldWatermark(), local.revocations.watermark()),
-    others: members.filter(({ id }) => id !== selfId).map(({ node }) => node),
-    addresses:
-      readMarker(stores)?.addresses ??
-      truncateAddresses(members.filter(({ id }) => id !== selfId).map(({ p2p }) => p2p)),
+    others: others.map(({ node }) => node),
+    addresses: marker?.addresses ?? truncateAddresses(others.map(({ p2p }) => p2p)),
     superseded: stores.superseded(),
     counts: {
       orders: countRows(stores, 'shop', 'orders'),
@@ -122,7 +122,7 @@ function describeSurvivor(survivor: Survivor): string[] {
     if (lastIndex > committedIndex)
       lines.push(
         `entries ${committedIndex + 1} to ${lastIndex} are not known to be committed; they are kept, because they may have been`,
-        '(a change whose sender was told that it did not happen may then have happened)',
+        '(so a change that was reported as failed may take effect after all)',
         'orders in these entries get new numbers, because the others may have given theirs to other orders',
       )
     lines.push(
@@ -181,9 +181,9 @@ function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
   }
   if (stores.readClusterId('local') !== marker.to) stores.rebindLocal(marker.to, survivor.member.id)
   if (stores.readClusterId('log') !== marker.to) {
-    const succession = { from: marker.from, to: marker.to, by: survivor.member.id }
-    const signature = ports.sign(stores.log.identity(), toSignedText(succession))
-    stores.rebindLog({ ...succession, signature, addresses }, stores.shop.applied())
+    const record = { from: marker.from, to: marker.to, by: survivor.member.id }
+    const signature = ports.sign(stores.log.identity(), toSignedText(record))
+    stores.rebindLog({ ...record, signature, addresses }, stores.shop.applied())
   }
   for (const name of ['log', 'shop', 'local'] as const)
     assert(stores.readClusterId(name) === marker.to, 'a recovery ends with three files of one cluster')

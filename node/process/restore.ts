@@ -2,26 +2,12 @@
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
-import { verifyBackup, type OpenFile, type Summary } from '../shop/backup/file.ts'
+import { verifyBackup, type Summary } from '../shop/backup/file.ts'
 import { restore, type RestorePorts } from '../shop/restore.ts'
 import { readErasedIds } from './backup-directory.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
 
 const minuteMs = 60_000
-
-/** Calls `work` with a function that opens the file for reading, and closes all descriptors afterward. */
-function withFile<T>(path: string, work: (open: OpenFile) => T): T {
-  const descriptors: number[] = []
-  try {
-    return work(() => {
-      const descriptor = openSync(path, 'r')
-      descriptors.push(descriptor)
-      return createFileReader(descriptor)
-    })
-  } finally {
-    for (const descriptor of descriptors) closeSync(descriptor)
-  }
-}
 
 function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
@@ -65,24 +51,22 @@ export function runRestore(
   directory: string | null,
   ports: Omit<RestorePorts, 'erased' | 'storeImage'>,
 ): string[] {
-  return withFile(path, (open) => {
-    const backup = verifyBackup(open)
-    const facts = describeBackup(backup.summary, ports.nowMs)
-    if (directory === null) return facts
-    const erased = readErasedIds(dirname(path))
-    const storeImage = createImageWriter(getImageDirectory(directory))
-    const stores = restore(backup, directory, { ...ports, erased, storeImage })
-    const clusterId = stores.log.identity().clusterId
-    const next = stores.shop.orders.newestNumber()
-    stores.close(true)
-    return [
-      ...facts,
-      ...(erased.length === 0
-        ? []
-        : [`${erased.length} accounts, guests and orders that were noted as erased are erased again`]),
-      `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
-      'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
-      'start this node as usual, and all others with empty directories',
-    ]
-  })
+  using files = new DisposableStack()
+  const backup = verifyBackup(() => createFileReader(files.adopt(openSync(path, 'r'), closeSync)))
+  const facts = describeBackup(backup.summary, ports.nowMs)
+  if (directory === null) return facts
+  const erased = readErasedIds(dirname(path))
+  const storeImage = createImageWriter(getImageDirectory(directory))
+  const stores = restore(backup, directory, { ...ports, erased, storeImage })
+  const clusterId = stores.log.identity().clusterId
+  const next = stores.shop.orders.newestNumber()
+  stores.close(true)
+  if (erased.length > 0)
+    facts.push(`${erased.length} accounts, guests and orders that were noted as erased are erased again`)
+  return [
+    ...facts,
+    `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
+    'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
+    'start this node as usual, and all others with empty directories',
+  ]
 }

@@ -27,12 +27,12 @@ class CoalescedTimers {
   wait(delayMs: number, callback: () => void): CancelTimer {
     const nowMs = Date.now()
     const momentMs = Math.ceil((nowMs + delayMs - earlyMsMax) / wakeIntervalMs) * wakeIntervalMs
-    const alarm = this.#getBucket(momentMs, momentMs - nowMs)
+    const bucket = this.#getBucket(momentMs, momentMs - nowMs)
     // Wrapped so that one callback can be scheduled twice.
     const wait = (): void => callback()
-    alarm.waits.add(wait)
+    bucket.waits.add(wait)
     return () => {
-      if (alarm.waits.delete(wait) && alarm.waits.size === 0) this.#remove(momentMs, alarm)
+      if (bucket.waits.delete(wait) && bucket.waits.size === 0) this.#remove(momentMs, bucket)
     }
   }
 
@@ -42,35 +42,33 @@ class CoalescedTimers {
     // After a wall-clock jump, the same key denotes a different monotonic time.
     if (known !== undefined && Math.abs(known.dueMs - dueMs) <= 1) return known
     const fire = (): void => {
-      this.#remove(momentMs, alarm)
-      for (const wait of alarm.waits) wait()
+      this.#remove(momentMs, bucket)
+      for (const wait of bucket.waits) wait()
     }
-    const alarm: TimerBucket = { dueMs, waits: new Set(), timeout: setTimeout(fire, delayMs) }
-    this.#byMoment.set(momentMs, alarm)
-    return alarm
+    const bucket: TimerBucket = { dueMs, waits: new Set(), timeout: setTimeout(fire, delayMs) }
+    this.#byMoment.set(momentMs, bucket)
+    return bucket
   }
 
-  #remove(momentMs: number, alarm: TimerBucket): void {
-    clearTimeout(alarm.timeout)
-    if (this.#byMoment.get(momentMs) === alarm) this.#byMoment.delete(momentMs)
+  #remove(momentMs: number, bucket: TimerBucket): void {
+    clearTimeout(bucket.timeout)
+    if (this.#byMoment.get(momentMs) === bucket) this.#byMoment.delete(momentMs)
   }
 }
 
 /** Returns the real clock, with timer coalescing. */
 export function systemClock(): Clock {
-  const alarms = new CoalescedTimers()
+  const timers = new CoalescedTimers()
   return {
     isStopped: false,
     monotonicMs: () => performance.now(),
     wallMs: () => Date.now(),
     timer: (delayMs, callback) => {
-      if (delayMs >= wakeIntervalMs) return alarms.wait(delayMs, callback)
+      if (delayMs >= wakeIntervalMs) return timers.wait(delayMs, callback)
       const timeout = setTimeout(callback, delayMs)
       return () => clearTimeout(timeout)
     },
-    defer: (callback) => {
-      setImmediate(callback)
-    },
+    defer: (callback) => void setImmediate(callback),
   }
 }
 
@@ -159,10 +157,10 @@ async function verifyPassword(password: string, hash: string | null): Promise<bo
   }
   const parts = hashPattern.exec(hash)
   if (parts === null) return false
-  const [, log2N, r, p, salt, expected] = parts as unknown as string[]
+  const [, log2N, r, p, salt = '', expected = ''] = parts
   const options = { N: 2 ** Number(log2N), r: Number(r), p: Number(p), maxmem: scryptMemoryBytesMax }
-  const wanted = Buffer.from(expected as string, 'base64url')
-  const saltBytes = Buffer.from(salt as string, 'base64url')
+  const wanted = Buffer.from(expected, 'base64url')
+  const saltBytes = Buffer.from(salt, 'base64url')
   const given = await scryptAsync(password.normalize('NFC'), saltBytes, wanted.length, options)
   return timingSafeEqual(given, wanted)
 }

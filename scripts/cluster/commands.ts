@@ -54,15 +54,6 @@ async function leave(client: ClusterClient, name: string, isConfirmed: boolean):
     await retryWhileReplicating(() => removeMember(client, name, isConfirmed), handOffWaitMs)
 }
 
-/** Marks a stopped member as replaceable, so that it can rejoin under its name with an empty disk. */
-async function allowReplacement(client: ClusterClient, name: string, isConfirmed: boolean): Promise<void> {
-  if (await isMember(client, name))
-    await retryWhileReplicating(
-      () => updateMember(client, name, { replaceable: true }, isConfirmed),
-      handOffWaitMs,
-    )
-}
-
 function openNode(options: Options, name: string): Target {
   const { directory, record } = openCluster(options)
   const local = listNodes(directory, record).find((candidate) => candidate.name === name)
@@ -154,8 +145,11 @@ async function wipe(options: Options, { directory, record, local }: Target): Pro
   }
   await killNode(local)
   const witness = nodes.find((node) => node.state === 'ready' && node.local.name !== local.name)
-  if (witness !== undefined && !isNeeded)
-    await allowReplacement(createClient(directory, witness.local), local.name, options.yes)
+  if (witness !== undefined && !isNeeded) {
+    const client = createClient(directory, witness.local)
+    const allowReplacement = () => updateMember(client, local.name, { replaceable: true }, options.yes)
+    if (await isMember(client, local.name)) await retryWhileReplicating(allowReplacement, handOffWaitMs)
+  }
   rmSync(local.directory, { recursive: true, force: true })
   mkdirSync(local.directory, { mode: 0o700 })
 }

@@ -11,46 +11,32 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { z } from 'zod'
 import { getErrorCode, CliError, getErrorMessage } from '../../cli/errors.ts'
 import { makeDirectory } from '../../node/core/state/storage.ts'
-import { nodeIndexMax } from './options.ts'
+import { tryParseJson } from '../../node/util/json.ts'
+import { nodeIndexMax, type Options } from './options.ts'
 
-/** The contents of cluster.json. */
-export type ClusterRecord = {
-  readonly format: 'souk-cluster-1'
-  readonly basePort: number
+const positive = z.int().min(1)
+const recordSchema = z.object({
+  format: z.literal('souk-cluster-1'),
+  basePort: positive,
   /** Only nodes up to this index may become voters. Null means all. */
-  readonly eligible: number | null
+  eligible: positive.nullable(),
   /** The indexes of the cluster's nodes, in the order in which they were added. */
-  readonly nodes: readonly number[]
+  nodes: z.array(positive).readonly(),
   /** Only increases, so that a removed node's index is never reused. */
-  readonly nextIndex: number
+  nextIndex: positive,
   /** True once the first nodes have been ready, after which there is data to lose. */
-  readonly initialised: boolean
+  initialised: z.boolean(),
   /** Stays `wanted` until the sample catalog is loaded, so that the next `up` completes an interrupted one. */
-  readonly sample: 'wanted' | 'loaded' | 'none'
-}
+  sample: z.enum(['wanted', 'loaded', 'none']),
+})
+/** The contents of cluster.json. */
+export type ClusterRecord = Readonly<z.infer<typeof recordSchema>>
 
 /** The name, paths and ports of a node, derived from the data directory and its index. */
-export type LocalNode = {
-  readonly index: number
-  readonly name: string
-  readonly directory: string
-  readonly logFile: string
-  readonly pidFile: string
-  readonly httpPort: number
-  readonly p2pPort: number
-  readonly url: string
-  readonly eligible: boolean
-}
-
-/** The paths of the cluster-wide files. */
-export type ClusterFiles = {
-  readonly record: string
-  readonly secret: string
-  readonly adminToken: string
-  readonly lock: string
-}
+export type LocalNode = Readonly<ReturnType<typeof getNode>>
 
 const basePortDefault = 8080
 const secretBytes = 32
@@ -59,7 +45,7 @@ const ownEntry =
   /^(n\d+|n\d+\.(log|log\.1|pid)|cluster\.json(\.new)?|cluster-secret|admin-token|launcher\.lock(-journal)?)$/
 
 /** Returns the paths of the cluster-wide files in a data directory. */
-export function getClusterFiles(directory: string): ClusterFiles {
+export function getClusterFiles(directory: string) {
   return {
     record: join(directory, 'cluster.json'),
     secret: join(directory, 'cluster-secret'),
@@ -118,31 +104,9 @@ export function readRecord(directory: string): ClusterRecord | null {
     if (getErrorCode(error) === 'ENOENT' || getErrorCode(error) === 'ENOTDIR') return null
     throw new CliError(`can't read ${path}: ${getErrorMessage(error)}`, { cause: error })
   }
-  const record = parseRecord(text)
-  if (record === null) throw new CliError(`${path} is damaged; repair it, or delete the data in ${directory}`)
-  return record
-}
-
-function parseRecord(text: string): ClusterRecord | null {
-  let raw: unknown
-  try {
-    raw = JSON.parse(text)
-  } catch (error) {
-    if (error instanceof SyntaxError) return null
-    throw error
-  }
-  const record = raw as Partial<ClusterRecord> | null
-  const isIndex = (value: unknown): boolean => Number.isInteger(value) && (value as number) >= 1
-  const isValid =
-    record?.format === 'souk-cluster-1' &&
-    isIndex(record.basePort) &&
-    (record.eligible === null || isIndex(record.eligible)) &&
-    Array.isArray(record.nodes) &&
-    record.nodes.every(isIndex) &&
-    isIndex(record.nextIndex) &&
-    typeof record.initialised === 'boolean' &&
-    ['wanted', 'loaded', 'none'].includes(record.sample ?? '')
-  return isValid ? (record as ClusterRecord) : null
+  const { success, data } = recordSchema.safeParse(tryParseJson(text))
+  if (!success) throw new CliError(`${path} is damaged; repair it, or delete the data in ${directory}`)
+  return data
 }
 
 /** Writes cluster.json atomically. */
@@ -153,11 +117,7 @@ export function writeRecord(directory: string, record: ClusterRecord): void {
 }
 
 /** Returns the record of a new cluster without nodes. */
-export function newRecord(options: {
-  readonly basePort: number | null
-  readonly eligible: number | null
-  readonly sample: boolean
-}): ClusterRecord {
+export function newRecord(options: Pick<Options, 'basePort' | 'eligible' | 'sample'>): ClusterRecord {
   return {
     format: 'souk-cluster-1',
     basePort: options.basePort ?? basePortDefault,
@@ -176,7 +136,7 @@ export function newRecord(options: {
 export function applyOptions(
   directory: string,
   record: ClusterRecord,
-  options: { readonly basePort: number | null; readonly eligible: number | null },
+  options: Pick<Options, 'basePort' | 'eligible'>,
 ): ClusterRecord {
   if (options.basePort !== null && options.basePort !== record.basePort) {
     throw new CliError(
@@ -209,7 +169,7 @@ export function withMoreNodes(record: ClusterRecord, count: number): ClusterReco
 }
 
 /** Returns the name, paths and ports of the node with this index. */
-export function getNode(directory: string, record: ClusterRecord, index: number): LocalNode {
+export function getNode(directory: string, record: ClusterRecord, index: number) {
   const name = `n${index}`
   const httpPort = record.basePort + index
   return {

@@ -3,7 +3,6 @@
  * install counts too. It runs before dependencies are installed, so it imports only Node.js built-ins.
  */
 import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
 
 type Package = { version?: string; integrity?: string; optional?: boolean; devOptional?: boolean }
 type Lock = { packages?: { [path: string]: Package } }
@@ -29,7 +28,7 @@ function readLock(path: string): Lock {
   return JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')) as Lock
 }
 
-if (process.argv[1] === fileURLToPath(import.meta.url)) {
+if (import.meta.main) {
   const difference = lockDifference(
     readLock('package-lock.json'),
     readLock('node_modules/.package-lock.json'),

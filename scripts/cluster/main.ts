@@ -1,7 +1,7 @@
+/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
-/** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
 import { getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { progress } from './progress.ts'
@@ -64,8 +64,4 @@ function reportError(error: unknown): void {
   process.exitCode = exitCode
 }
 
-try {
-  await main()
-} catch (error) {
-  reportError(error)
-}
+await main().catch(reportError)

@@ -53,19 +53,7 @@ type LauncherCommand =
   | { readonly kind: 'help' }
 
 /** The parsed command line of launch-cluster.sh. */
-export type Options = {
-  readonly command: LauncherCommand
-  readonly data: string
-  /** Null means the value stored in cluster.json, or else the default. */
-  readonly basePort: number | null
-  readonly eligible: number | null
-  readonly fresh: boolean
-  readonly sample: boolean
-  readonly follow: boolean
-  /** True if the operator has confirmed a destructive action. */
-  readonly yes: boolean
-  readonly json: boolean
-}
+export type Options = Readonly<ReturnType<typeof parseOptions>>
 
 const countDefault = 3
 /** The highest node index. It keeps HTTP ports below the libp2p ports, which start 1000 higher. */
@@ -74,7 +62,7 @@ export const nodeIndexMax = 200
 const basePortMax = 65_535 - 1000 - nodeIndexMax
 
 /** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
-export function parseOptions(args: readonly string[]): Options {
+export function parseOptions(args: readonly string[]) {
   const { values, positionals } = splitCommandLine(flags, args)
   const command: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
   if (values.fresh === true && command.kind !== 'up') throw new UsageError('--fresh is only valid with up')
@@ -89,6 +77,7 @@ export function parseOptions(args: readonly string[]): Options {
   return {
     command,
     data,
+    // Null means the value stored in cluster.json, or else the default.
     basePort: parseNumber('--base-port', values['base-port'], basePortMax),
     eligible: parseNumber('--eligible', values.eligible, nodeIndexMax),
     fresh: values.fresh ?? false,

@@ -6,8 +6,7 @@ import { waitUntil } from '../../cli/wait.ts'
 import type { LocalNode } from './directory.ts'
 
 type ProcessState =
-  | { readonly kind: 'running'; readonly pid: number }
-  | { readonly kind: 'paused'; readonly pid: number }
+  | { readonly kind: 'running' | 'paused'; readonly pid: number }
   /** Exited without `stop` or `down`: the pid file still exists. */
   | { readonly kind: 'dead' }
   /** Stopped by `stop` or `down`, or never started. */
@@ -65,13 +64,9 @@ function threadStates(pid: number): string[] {
     if (isGone(error)) return []
     throw error
   }
-  const states: string[] = []
-  for (const thread of threads) {
-    const stat = readOrNull(`/proc/${pid}/task/${thread}/stat`)
-    // The command name may contain parentheses and spaces, so the state is read after the last parenthesis.
-    if (stat !== null) states.push(stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3))
-  }
-  return states
+  const stats = threads.flatMap((thread) => readOrNull(`/proc/${pid}/task/${thread}/stat`) ?? [])
+  // The command name may contain parentheses and spaces, so the state is read after the last parenthesis.
+  return stats.map((stat) => stat.charAt(stat.lastIndexOf(')') + 2))
 }
 
 function inspectWithPs(pid: number): ProcessInfo | null {
@@ -108,10 +103,9 @@ export function signalNode(node: LocalNode, signal: NodeJS.Signals): boolean {
     process.kill(pid, signal)
     return true
   } catch (error) {
-    if (getErrorCode(error) === 'ESRCH') return false
-    throw new CliError(`can't signal ${node.name} (pid ${pid}): ${getErrorCode(error) ?? 'unknown error'}`, {
-      cause: error,
-    })
+    const code = getErrorCode(error) ?? 'unknown error'
+    if (code === 'ESRCH') return false
+    throw new CliError(`can't signal ${node.name} (pid ${pid}): ${code}`, { cause: error })
   }
 }
 

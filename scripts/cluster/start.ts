@@ -4,7 +4,7 @@ import { closeSync, existsSync, openSync, readFileSync, renameSync, statSync, wr
 import { dirname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { listVariableWarnings } from '../../cli/commands.ts'
-import { getErrorCode, CliError } from '../../cli/errors.ts'
+import { CliError } from '../../cli/errors.ts'
 import { mapBounded, waitUntil } from '../../cli/wait.ts'
 import { makeDirectory } from '../../node/core/state/storage.ts'
 import { environmentName } from '../../node/process/command-line.ts'
@@ -34,15 +34,12 @@ const startSlotMs = 8_000
 /** Timeout for a spawned process to get from fork to exec. */
 const execWaitMs = 10_000
 /** A larger log is rotated at the next start. One old log is retained. */
-const logSizeMaxBytes = 16 * 1024 * 1024
+const logSizeBytesMax = 16 * 1024 * 1024
 /** Log lines shown when a node fails to start. */
 const logTailLines = 20
 const logTailBytes = 64 * 1024
-
-/** Returns the path of the `souk` entry point. The launcher's tests override it with SOUK_ENTRY. */
-function soukEntry(env: NodeJS.ProcessEnv): string {
-  return env['SOUK_ENTRY'] ?? fileURLToPath(new URL('../../cli/main.ts', import.meta.url))
-}
+/** The `souk` entry point. The launcher's tests override it with SOUK_ENTRY. */
+const soukEntry = fileURLToPath(new URL('../../cli/main.ts', import.meta.url))
 
 /** Returns the arguments of `souk start` for a node. @throws CliError if every node has lost its data. */
 export function nodeArguments(directory: string, record: ClusterRecord, node: LocalNode): string[] {
@@ -81,10 +78,11 @@ export async function launch(
   }
   const flags = nodeArguments(directory, record, node)
   makeDirectory(node.directory)
-  rotateLog(node)
+  const logSizeBytes = statSync(node.logFile, { throwIfNoEntry: false })?.size ?? 0
+  if (logSizeBytes > logSizeBytesMax) renameSync(node.logFile, `${node.logFile}.1`)
   const log = openSync(node.logFile, 'a', 0o600)
   try {
-    const child = spawn(process.execPath, [soukEntry(env), 'start', ...flags], {
+    const child = spawn(process.execPath, [env['SOUK_ENTRY'] ?? soukEntry, 'start', ...flags], {
       cwd: dirname(node.directory),
       detached: true,
       stdio: ['ignore', log, log],
@@ -109,9 +107,7 @@ const localShoppersPerAddress = '1000000'
 const ownVariable =
   /^SOUK_(NAME|DATA|HTTP|SHOP|P2P|P2P_PUBLIC|NODE_URL|PUBLIC_URL|SECRET_FILE|ADMIN_TOKEN_FILE|JOIN|EXPECT|NOT_ELIGIBLE)$/
 
-/**
- * Returns a warning for each `SOUK_*` variable that will not take effect on all nodes. `running` lists the running nodes.
- */
+/** Returns a warning for each `SOUK_*` variable that will not take effect on all nodes. `running` names the running nodes. */
 export async function listIgnoredVariables(
   env: NodeJS.ProcessEnv,
   running: readonly string[],
@@ -133,14 +129,6 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
     env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: localShoppersPerAddress } : {}
   // No stop delay is needed, because no load balancer probes these nodes.
   return { ...shoppers, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
-}
-
-function rotateLog(node: LocalNode): void {
-  try {
-    if (statSync(node.logFile).size > logSizeMaxBytes) renameSync(node.logFile, `${node.logFile}.1`)
-  } catch (error) {
-    if (getErrorCode(error) !== 'ENOENT') throw error
-  }
 }
 
 /** Waits until all nodes are ready. On timeout, returns the first that is not. @throws CliError if a process exits. */

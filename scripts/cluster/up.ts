@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { CliError } from '../../cli/errors.ts'
 import { importFile } from '../../cli/upload.ts'
@@ -32,7 +31,7 @@ import { clusterStatus } from './status.ts'
 const votersWaitMs = 90_000
 /** Nodes that bootstrap the cluster together. The remaining nodes join afterwards. */
 const bootstrapNodesMax = 3
-const sampleCatalog = new URL('../sample-catalog.csv', import.meta.url)
+const sampleCatalog = fileURLToPath(new URL('../sample-catalog.csv', import.meta.url))
 
 /**
  * Creates or completes a cluster of at least `count` nodes.
@@ -66,23 +65,19 @@ async function startAll(directory: string, options: Options, count: number): Pro
   // `--fresh` preserves the base port.
   const basePort = options.basePort ?? readRecord(directory)?.basePort ?? null
   if (options.fresh) await deleteCluster(directory)
-  const before = applyOptions(
-    directory,
-    readRecord(directory) ?? newRecord({ ...options, basePort }),
-    options,
-  )
+  const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
+  const before = applyOptions(directory, stored, options)
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
-  const down = listNodes(directory, record).filter((node) => livePid(node) === null)
-  const running = listNodes(directory, record)
-    .filter((node) => livePid(node) !== null)
-    .map(({ name }) => name)
+  const nodes = listNodes(directory, record)
+  const down = nodes.filter((node) => livePid(node) === null)
+  const running = nodes.filter((node) => !down.includes(node)).map(({ name }) => name)
   for (const warning of await listIgnoredVariables(process.env, running)) progress(warning)
   if (down.length > 0) await checkPorts(directory, record, down)
-  ensureSecrets(directory, listNodes(directory, record))
+  ensureSecrets(directory, nodes)
   if (!before.initialised) await bootstrap(directory, before, Math.min(count, bootstrapNodesMax))
   const initialized = { ...record, initialised: true }
   writeRecord(directory, initialized)
-  await launchAll(directory, initialized, listNodes(directory, initialized))
+  await launchAll(directory, initialized, nodes)
   return initialized
 }
 
@@ -104,9 +99,7 @@ async function deleteCluster(directory: string): Promise<void> {
   deleteData(directory)
 }
 
-/**
- * Serializes the term, primary, voters and members, on which all nodes must converge. Non-voters learn of changes later.
- */
+/** Serializes the term, primary, voters and members, on which all nodes must converge. */
 function toMembershipKey({ term, primary, members }: ClusterView): string {
   const voters = members.filter(({ voter }) => voter).map(({ node }) => node)
   const names = members.map(({ node }) => node)
@@ -147,15 +140,11 @@ async function waitVoters(directory: string, record: ClusterRecord): Promise<voi
 async function loadSample(directory: string): Promise<void> {
   const record = readRecord(directory)
   if (record?.sample !== 'wanted') return
-  if (!existsSync(sampleCatalog))
-    throw new CliError(`the sample catalog ${sampleCatalog.pathname} is missing`)
   const through = (await clusterStatus(directory, record)).nodes.find(({ state }) => state === 'ready')
   if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
-  const file = { path: fileURLToPath(sampleCatalog), type: 'text/csv', isDryRun: false, by: null } as const
-  const { created, updated, unchanged, rejected } = await importFile(
-    createClient(directory, through.local),
-    file,
-  )
+  const file = { path: sampleCatalog, type: 'text/csv', isDryRun: false, by: null } as const
+  const client = createClient(directory, through.local)
+  const { created, updated, unchanged, rejected } = await importFile(client, file)
   if (rejected.length > 0) throw new CliError(`the sample catalog was rejected: ${JSON.stringify(rejected)}`)
   progress(`sample catalog loaded: ${created + updated + unchanged} products`)
   writeRecord(directory, { ...record, sample: 'loaded' })

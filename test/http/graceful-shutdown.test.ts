@@ -7,7 +7,7 @@ import { defaultTimeouts } from '../../http/common/limits.ts'
 import { GracefulShutdown, createResponseClass } from '../../http/graceful-shutdown.ts'
 import { ClientIpResolver } from '../../http/security/client-ip.ts'
 import { ConnectionLimiter } from '../../http/security/connection-limiter.ts'
-import { trustedProxies } from '../../node/process/trusted-proxies.ts'
+import { trustedProxies } from '../../node/process/flag-values.ts'
 
 const quiet = (): void => undefined
 const logger = { debug: quiet, info: quiet, warn: quiet, error: quiet }

@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import { query } from '../../core/module.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
-import type { SnapshotTransfer } from '../../core/state/snapshots/transfer.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
@@ -23,12 +22,12 @@ const requestTimeoutMs = 30_000
 /** How long a voter may take to apply the log up to the index that a backup requests. */
 const applyWaitMs = 5_000
 
+/** A linearizable read of an index that covers every command applied before the query. */
 const appliedIndexQuery = query('applied-index', { request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
 type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
-  readonly snapshots: Pick<SnapshotTransfer, 'read' | 'snapshotStore'>
   readonly catalog: Pick<CatalogService, 'waitForVersion'>
   readonly images: Pick<ImageService, 'file'>
   readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
@@ -44,7 +43,7 @@ export class BackupService {
     this.#context = context
     const { stores, log, raftDriver, rpc } = context
     log.handleQuery(appliedIndexQuery, () => raftDriver.appliedIndex)
-    rpc.handle(backupCartsRpc, async (_from, asked) => readCartPage(stores.local.carts, asked))
+    rpc.handle(backupCartsRpc, async (_from, request) => readCartPage(stores.local.carts, request))
     rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
 
@@ -54,7 +53,8 @@ export class BackupService {
    */
   async take(): Promise<AsyncIterable<Uint8Array>> {
     this.#assertIdle()
-    await this.#readAppliedIndex()
+    // Fails before the response begins if there is no quorum.
+    await this.#context.log.query(appliedIndexQuery, {})
     return this.#stream()
   }
 
@@ -121,15 +121,10 @@ export class BackupService {
     }
   }
 
-  /** Returns, by a linearizable read, an index that covers every command applied before this call. */
-  async #readAppliedIndex(): Promise<LogIndex> {
-    return await this.#context.log.query(appliedIndexQuery, {})
-  }
-
   /** Opens a snapshot at a voter. Tries this node first and the primary last, because the primary is the busiest. */
   async #openAtVoter(): Promise<OpenedSnapshot> {
-    const { selfId, primaryTracker, logger } = this.#context
-    const index = await this.#readAppliedIndex()
+    const { selfId, primaryTracker, log, logger } = this.#context
+    const index = await log.query(appliedIndexQuery, {})
     const primary = primaryTracker.primary()?.id
     const rank = (voter: MemberId): number => (voter === selfId ? 0 : voter === primary ? 2 : 1)
     const voters = primaryTracker.voters().toSorted((one, other) => rank(one) - rank(other))
@@ -140,7 +135,7 @@ export class BackupService {
         if (!isSoukError(error)) throw error
         logger.warn(
           { voter, reason: error.message },
-          'a voter could not provide a snapshot for a backup; trying the next',
+          'failed to open a backup snapshot; trying the next voter',
         )
       }
     }
@@ -169,11 +164,8 @@ export class BackupService {
     const { id, source } = await snapshots.snapshotStore.open('backup', from, index)
     const { applied, catalog, stats, sizeBytes } = source
     const { orders = 0, orderNumber = 0, accounts = 0 } = stats
-    const contents = {
-      orders,
-      newestOrder: orderNumber === 0 ? null : formatOrderNumber(orderNumber),
-      accounts,
-    }
+    const newestOrder = orderNumber === 0 ? null : formatOrderNumber(orderNumber)
+    const contents = { orders, newestOrder, accounts }
     return { snapshot: id, sizeBytes, index: applied.index, catalogVersion: catalog.version, contents }
   }
 }

@@ -1,7 +1,6 @@
 import { z } from 'zod'
-import type { ClusterStores } from '../../core/cluster/members-table.ts'
-import { siblingPollIntervalMs, type SiblingDetector } from '../../core/cluster/timelines/siblings.ts'
-import type { Environment } from '../../util/environment.ts'
+import { siblingPollIntervalMs } from '../../core/cluster/timelines/siblings.ts'
+import type { Core } from '../../core/wiring.ts'
 import { clusterIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
@@ -25,12 +24,8 @@ export interface BeaconStore {
   writeBeacon(beacon: Beacon): Promise<void>
 }
 
-type BeaconExchangeOptions = Environment & {
-  readonly stores: ClusterStores
-  readonly siblings: Pick<SiblingDetector, 'observe'>
-  /** Null when this node has no backup directory. */
-  readonly store: BeaconStore | null
-}
+/** `store` is null if this node has no backup directory. */
+type BeaconExchangeOptions = Core & { readonly store: BeaconStore | null }
 
 /**
  * Detects sibling clusters (split brain) through a shared `--backup-to` directory, without a common secret or a network
@@ -68,11 +63,7 @@ export class BeaconExchange {
     for (const { cluster: other, description } of live) siblings.observe(other, description)
     if (timelines.current() === null && live.length === 0) return
     const nonce = Buffer.from(random.bytes(8)).toString('hex')
-    await store.writeBeacon({
-      cluster,
-      origin,
-      description: `${nodeConfig.node} at ${nodeConfig.nodeUrl}`,
-      nonce,
-    })
+    const description = `${nodeConfig.node} at ${nodeConfig.nodeUrl}`
+    await store.writeBeacon({ cluster, origin, description, nonce })
   }
 }

@@ -19,11 +19,11 @@ const retryDelayMs = 500
 
 type CartExportContext = Pick<Core, 'clock' | 'logger' | 'members' | 'rpc' | 'selfId'>
 type Page = ResponseOf<typeof backupCartsRpc>
-type PageRequest = Omit<RequestOf<typeof backupCartsRpc>, 'kind'>
+type PageRequest = RequestOf<typeof backupCartsRpc>
 
 /**
- * Serves one page of `backup-carts` from disk, without loading cart documents. Order outcomes that are not yet written can
- * be replayed from the log.
+ * Serves one page of `backup-carts` from disk, without loading cart documents. A cart may lack order outcomes after
+ * `settledIndex`, which the restored node applies at startup.
  */
 export function readCartPage(carts: CartTable, { after, until, known }: PageRequest): Page {
   const settledIndex = carts.soldWatermark()
@@ -57,16 +57,13 @@ export function readCartPage(carts: CartTable, { after, until, known }: PageRequ
 export class CartExport {
   readonly #context: CartExportContext
   readonly #unreached = new Set<MemberId>()
-  #settledIndex: LogIndex = Number.MAX_SAFE_INTEGER
+  /** The exported carts reflect all order outcomes up to this log index. */
+  settledIndex: LogIndex = Number.MAX_SAFE_INTEGER
+  /** The number of users whose carts were exported. */
   users = 0
 
   constructor(context: CartExportContext) {
     this.#context = context
-  }
-
-  /** The exported carts reflect all order outcomes up to this log index. */
-  get settledIndex(): LogIndex {
-    return this.#settledIndex
   }
 
   /** Returns the members that did not respond. Carts that only they store are missing from the export. */
@@ -100,17 +97,15 @@ export class CartExport {
       for (const page of pages) {
         if (page === null) continue
         ends.push(page.through)
-        this.#settledIndex = Math.min(this.#settledIndex, page.settledIndex)
+        this.settledIndex = Math.min(this.settledIndex, page.settledIndex)
         for (const copy of page.carts) addCopy(copies, copy)
       }
     }
     await fetchFrom([selfId], null)
     const until = ends[0] ?? null
     const allMembers = members.list().map(({ id }) => id)
-    await fetchFrom(
-      allMembers.filter((member) => member !== selfId),
-      until,
-    )
+    const others = allMembers.filter((member) => member !== selfId)
+    await fetchFrom(others, until)
     // During a hand-off a cart may leave its old member before that is read, and reach its new member after that was read.
     if (members.placements().length > 1) await fetchFrom(allMembers, until)
     const through = ends.reduce(minCursor, null)

@@ -31,10 +31,7 @@ export const backupModule = defineModule({
       gauge('backup_age_seconds', 'Age of the newest scheduled backup of any member.', age.ageMs / 1_000)
       gauge('backup_interval_seconds', 'Interval between scheduled backups.', age.everyMs / 1_000)
     })
-    return {
-      backups,
-      backupScheduler,
-      beacons: new BeaconExchange({ ...core, store: schedule?.storage ?? null }),
-    }
+    const beacons = new BeaconExchange({ ...core, store: schedule?.storage ?? null })
+    return { backups, backupScheduler, beacons }
   },
 })

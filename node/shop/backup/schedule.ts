@@ -68,11 +68,11 @@ export class BackupScheduler {
   start(): void {
     const { schedule, clock } = this.#context
     if (schedule === null) return
-    const begin = (): void => every(clock, pollIntervalMs, () => this.#poll(schedule))
-    this.#loadNewestTime(schedule).then(begin, (error: unknown) => {
-      this.#logError(error, 'could not list the backups in --backup-to')
-      begin()
-    })
+    schedule.storage
+      .times()
+      .then(([newestAtMs = 0]) => (this.#newestAtMs = newestAtMs))
+      .catch((error: unknown) => this.#logError(error, 'could not list the backups in --backup-to'))
+      .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule)))
   }
 
   /** Returns the age of the cluster's newest backup and the interval, or null if this node takes no scheduled backups. */
@@ -124,9 +124,8 @@ export class BackupScheduler {
       })
   }
 
-  async #take(schedule: ScheduleSettings): Promise<void> {
+  async #take({ storage, keep }: ScheduleSettings): Promise<void> {
     const { backups, clusterTime, clock, metrics, logger } = this.#context
-    const { storage, keep } = schedule
     const beganMs = clock.monotonicMs()
     const atMs = clusterTime.nowMs()
     const sizeBytes = await storage.write(atMs, await backups.take())
@@ -138,10 +137,6 @@ export class BackupScheduler {
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }
-  }
-
-  async #loadNewestTime({ storage }: ScheduleSettings): Promise<void> {
-    this.#newestAtMs = (await storage.times())[0] ?? 0
   }
 
   #logError(error: unknown, message: string): void {

@@ -14,7 +14,7 @@ import type { CatalogRows } from './rows.ts'
  */
 export type VersionAction = 'apply' | 'stale' | 'gap' | 'agrees' | 'diverged'
 
-/** Compares a received version with the local catalog and returns the action to take. */
+/** Compares a received version with the local catalog and returns the action to take. `feed` is how this node gets versions. */
 export function classifyVersion(input: {
   readonly own: CatalogState
   readonly feed: 'log' | 'broadcast'
@@ -30,7 +30,7 @@ export function classifyVersion(input: {
 
 /** Thrown when a version does not follow the local catalog, or applying it does not produce its digest. */
 export class CatalogDivergenceError extends Error {
-  override readonly name = 'CatalogDivergence'
+  override readonly name = 'CatalogDivergenceError'
 }
 
 /**

@@ -14,7 +14,7 @@ import type {
   ProductOutcome,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { validateFields, mergeFields, deduplicateTags, type Rejection } from './validation.ts'
+import { validateFields, mergeFields, type Rejection } from './validation.ts'
 
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
@@ -56,11 +56,11 @@ function rejected(handle: Handle, rejection: Rejection): ProductOutcome {
 function checkIfMatch(change: ProductChange, before: Product | null): Rejection | null {
   const wanted = change.ifMatch
   if (wanted === undefined) return null
-  const failed = (reason: string): Rejection => ({ code: 'precondition-failed', reason })
-  if (wanted === 'none') return before === null ? null : failed('the product exists already')
-  if (before === null) return failed('the product does not exist')
+  const unmet = (reason: string): Rejection => ({ code: 'precondition-failed', reason })
+  if (wanted === 'none') return before === null ? null : unmet('the product exists already')
+  if (before === null) return unmet('the product does not exist')
   if (wanted === '*' || wanted === before.catalogVersion) return null
-  return failed(`the product was changed in catalog version ${before.catalogVersion}`)
+  return unmet(`the product was changed in catalog version ${before.catalogVersion}`)
 }
 
 /** Records a change in the batch and its digest. Returns false if the version would exceed its size limit. */
@@ -101,7 +101,7 @@ function put(
   given: ProductFields | Rejection,
 ): ProductOutcome {
   if ('reason' in given) return rejected(handle, given)
-  const fields = deduplicateTags(given)
+  const fields = { ...given, tags: [...new Set(given.tags)] }
   const rejection = validateFields(handle, fields, batch.currency, (sku) =>
     batch.tables.products.skuOwner(sku),
   )
@@ -119,8 +119,8 @@ function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   const text = batch.tables.products.text(change.handle)
   const before = text === null ? null : { product: JSON.parse(text) as Product, text }
   const productBefore = before?.product ?? null
-  const failed = checkIfMatch(change, productBefore)
-  if (failed !== null) return rejected(change.handle, failed)
+  const unmet = checkIfMatch(change, productBefore)
+  if (unmet !== null) return rejected(change.handle, unmet)
   switch (change.op) {
     case 'delete':
       return remove(batch, change.handle, before)
@@ -139,18 +139,6 @@ function buildHistory(batch: Batch, body: CatalogChange): CatalogHistoryEntry[] 
     if (before === null) return [{ ...stamps, handle, change: 'created', fields: [] }]
     return [{ ...stamps, handle, change: 'updated', fields: diffProducts(before, after) }]
   })
-}
-
-/** Builds the version record from the changed products. Returns null if nothing changed. */
-function buildVersion(
-  batch: Batch,
-  previousDigest: CatalogVersionRecord['previousDigest'],
-): CatalogVersionRecord | null {
-  const changes = [...batch.touched]
-    .filter(([, { before, after }]) => before !== null || after !== null)
-    .map(([handle, { after }]) => ({ handle, product: after }))
-  if (changes.length === 0) return null
-  return { version: batch.version, previousDigest, digest: batch.digest.toDigest(), changes }
 }
 
 /**
@@ -175,10 +163,14 @@ export function applyCatalogChange(
     sizeBytes: 0,
   }
   const outcomes = body.changes.map((change) => applyChange(batch, change))
-  const record = buildVersion(batch, own.digest)
-  if (record === null) return succeeded({ version: own.version, outcomes })
+  const changes = [...batch.touched]
+    .filter(([, { before, after }]) => before !== null || after !== null)
+    .map(([handle, { after }]) => ({ handle, product: after }))
+  if (changes.length === 0) return succeeded({ version: own.version, outcomes })
+  const digest = batch.digest.toDigest()
+  const record = { version: batch.version, previousDigest: own.digest, digest, changes }
   const history = buildHistory(batch, body)
-  tables.versions.setCurrent({ version: record.version, digest: record.digest })
+  tables.versions.setCurrent({ version: record.version, digest })
   tables.versions.append(record)
   tables.history.append(history)
   return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))

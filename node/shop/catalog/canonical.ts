@@ -1,5 +1,3 @@
-import { RunningDigest } from '../../util/digest.ts'
-import type { Digest } from '../../util/ids.ts'
 import type { Product, Variant } from './product.ts'
 
 /** Sorts a variant's options in the product's option order, followed by unknown options by name. */
@@ -45,11 +43,4 @@ export function canonicalProduct(product: Product): Product {
 export function haveSameContent(a: string, b: string): boolean {
   const stripStamps = (text: string): string => text.slice(0, text.lastIndexOf(',"catalogVersion":'))
   return stripStamps(a) === stripStamps(b)
-}
-
-/** Computes the catalog digest from the canonical JSON of all products. */
-export function computeCatalogDigest(productTexts: Iterable<string>): Digest {
-  const digest = new RunningDigest()
-  for (const text of productTexts) digest.add(text)
-  return digest.toDigest()
 }

@@ -120,10 +120,6 @@ export class CatalogService {
     return this.#options.replicator.state().version
   }
 
-  digest(): string {
-    return this.#options.replicator.state().digest
-  }
-
   /** Returns a counter that increases whenever cached product, list or facet results become invalid. */
   generation(): number {
     return this.#options.shop.products.generation
@@ -177,11 +173,9 @@ export class CatalogService {
   async waitForVersion(version: number): Promise<boolean> {
     if (version <= this.version()) return true
     if (version > this.#options.replicator.highestKnownVersion() + versionsAheadMax) {
+      const problem = `catalog version ${version} is too far ahead to be from this cluster`
       const advice = 'it may be from before a restore or recovery, so discard it'
-      throw new SoukError(
-        'invalid-request',
-        `catalog version ${version} is too far ahead to be from this cluster; ${advice}`,
-      )
+      throw new SoukError('invalid-request', `${problem}; ${advice}`)
     }
     return this.#waitUntilApplied(version, behindWaitMs)
   }
@@ -204,10 +198,9 @@ export class CatalogService {
     id?: CommandId,
     options: { readonly ownVersion?: number } = {},
   ): Promise<CatalogChangeResult> {
-    const { log } = this.#options
+    const { log, nodeConfig } = this.#options
     const commandId = id ?? log.freshCommandId()
-    const { node } = this.#options.nodeConfig
-    const body = { changes: [...changes], by, node }
+    const body = { changes: [...changes], by, node: nodeConfig.node }
     const value = await log.propose(changeCatalog, commandId, body, { timeoutMs: changeTimeoutMs })
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
     return value

@@ -60,13 +60,7 @@ function* changes(before: ProductFields, after: ProductFields): Generator<FieldC
 
 /** Lists the changed fields of two canonical products, up to `fieldChangesMax`. A final field `…` marks truncation. */
 export function diffProducts(before: ProductFields, after: ProductFields): FieldChange[] {
-  const found: FieldChange[] = []
-  for (const change of changes(before, after)) {
-    if (found.length === fieldChangesMax) {
-      found[fieldChangesMax - 1] = { field: '…', before: null, after: null }
-      break
-    }
-    found.push(change)
-  }
-  return found
+  const found = [...changes(before, after).take(fieldChangesMax + 1)]
+  if (found.length <= fieldChangesMax) return found
+  return [...found.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
 }

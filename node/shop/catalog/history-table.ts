@@ -21,10 +21,8 @@ export class HistoryTable {
   append(entries: readonly CatalogHistoryEntry[]): void {
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
     for (const entry of entries) this.#connection.run(sql, entry.handle, JSON.stringify(entry))
-    this.#connection.run(
-      'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?',
-      historyEntriesMax,
-    )
+    const trimSql = 'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?'
+    this.#connection.run(trimSql, historyEntriesMax)
   }
 
   /** Returns a page of entries, newest first. @throws SoukError `invalid-request` for a cursor from another list. */

@@ -10,15 +10,13 @@ const requestTimeoutMs = 2_000
 type FindImports = (id: string | null) => readonly object[]
 type ImportPreviewed = (id: string, by: string) => Promise<string | null>
 
-type Options = Pick<Core, 'failureDetector' | 'rpc'>
-
 /** Finds import jobs across the cluster. Jobs are local to the node that runs them, so lookups fan out to all members. */
 export class ImportFinder {
-  readonly #context: Options
+  readonly #context: Core
   #findOwn: FindImports = () => []
   #importOwn: ImportPreviewed = () => Promise.resolve(null)
 
-  constructor(context: Options) {
+  constructor(context: Core) {
     this.#context = context
     context.rpc.handle(importJobsRpc, async (_from, { id }) => ({ imports: [...this.#findOwn(id)] }))
     context.rpc.handle(importPreviewedRpc, async (_from, { id, by }) => ({
@@ -61,13 +59,13 @@ export class ImportFinder {
 
   /** Returns the responses of all live peers, with null for each that does not respond. */
   #requestAll<Request, Response>(
-    called: Rpc<Request, Response>,
+    kind: Rpc<Request, Response>,
     request: Request,
   ): Promise<(Response | null)[]> {
     const { failureDetector, rpc } = this.#context
     const options = { timeoutMs: requestTimeoutMs }
     return Promise.all(
-      failureDetector.livePeers().map((member) => rpc.tryRequest(member, called, request, options)),
+      failureDetector.livePeers().map((member) => rpc.tryRequest(member, kind, request, options)),
     )
   }
 }

@@ -38,12 +38,9 @@ export const catalogModule = defineModule({
     const products = new ProductTable(connection)
     const columns = new ProductColumns(connection, products)
     const ranking = new ProductRanking(connection, columns)
-    const search = {
-      ranking,
-      lists: new ProductLists(columns, ranking),
-      facets: new ProductFacetCounts(columns, ranking),
-    }
-    return { products, history: new HistoryTable(connection), ...search }
+    const lists = new ProductLists(columns, ranking)
+    const facets = new ProductFacetCounts(columns, ranking)
+    return { products, history: new HistoryTable(connection), ranking, lists, facets }
   },
   digest: null,
   counters: {

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { errorCodes } from '../../util/errors.ts'
+import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, skuSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
@@ -56,12 +56,7 @@ const productSchema: z.ZodType<Product> = productFieldsSchema.extend({
 })
 
 /** A partial variant. Omitted fields keep the values of the existing variant with that SKU. */
-const variantPatchSchema = z.object({
-  sku: skuSchema,
-  title: variantSchema.shape.title.optional(),
-  options: variantSchema.shape.options.optional(),
-  price: variantSchema.shape.price.optional(),
-})
+const variantPatchSchema = variantSchema.partial({ title: true, options: true, price: true })
 const productPatchSchema = productFieldsSchema
   .omit({ variants: true })
   .partial()
@@ -91,14 +86,13 @@ export const productChangeSchema = z.discriminatedUnion('op', [
 /** An upsert or deletion of one product. */
 export type ProductChange = z.infer<typeof productChangeSchema>
 
-const productOutcomeSchema = z.object({
-  handle: text(),
-  outcome: z.enum(['created', 'updated', 'unchanged', 'deleted', 'absent', 'rejected']),
-  code: z.enum(errorCodes).optional(),
-  reason: text().optional(),
-})
-/** The outcome of one product change. */
-export type ProductOutcome = z.infer<typeof productOutcomeSchema>
+/** The outcome of one product change. `code` and `reason` explain a rejection. */
+export type ProductOutcome = {
+  handle: string
+  outcome: 'created' | 'updated' | 'unchanged' | 'deleted' | 'absent' | 'rejected'
+  code?: ErrorCode
+  reason?: string
+}
 /** The result of `catalog.change`: the resulting catalog version, and one outcome per change in request order. */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
@@ -126,10 +120,7 @@ export const catalogHistoryEntrySchema = z.object({
 /** A history entry: one change to one product. */
 export type CatalogHistoryEntry = z.infer<typeof catalogHistoryEntrySchema>
 
-/**
- * A committed catalog version, as broadcast and pulled. It carries whole products, so replicas can't diverge by applying
- * it.
- */
+/** A committed catalog version, as broadcast and pulled. It carries whole products, so every replica gets the same rows. */
 export const catalogVersionSchema = z.object({
   version: z.int().min(1),
   previousDigest: digestSchema,

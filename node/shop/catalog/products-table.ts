@@ -11,10 +11,6 @@ const skusMax = 10_000
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 200
 
-function lowestPrice(product: Product): number {
-  return Math.min(...product.variants.map((variant) => variant.price.amount))
-}
-
 /**
  * The `products`, `variants` and `product_search` tables, which are always written together. Avoid RETURNING here: SQLite
  * implements it as a trigger, and FTS5 flushes its pending writes before every trigger.
@@ -39,10 +35,8 @@ export class ProductTable {
   }
 
   text(handle: Handle): string | null {
-    return (
-      this.#connection.one<{ json: string }>('SELECT json FROM products WHERE handle = ?', handle)?.json ??
-      null
-    )
+    const sql = 'SELECT json FROM products WHERE handle = ?'
+    return this.#connection.one<{ json: string }>(sql, handle)?.json ?? null
   }
 
   get(handle: Handle): Product | null {
@@ -61,10 +55,8 @@ export class ProductTable {
   }
 
   skuOwner(sku: Sku): Handle | null {
-    return (
-      this.#connection.one<{ handle: Handle }>('SELECT handle FROM variants WHERE sku = ?', sku)?.handle ??
-      null
-    )
+    const sql = 'SELECT handle FROM variants WHERE sku = ?'
+    return this.#connection.one<{ handle: Handle }>(sql, sku)?.handle ?? null
   }
 
   /** Starts recording written rows for `takeDirty`. */
@@ -86,6 +78,7 @@ export class ProductTable {
 
   /** Upserts a product, which must be in canonical form. `before` is the product that it replaces. */
   put(product: Product, text = JSON.stringify(product), before = this.get(product.handle)): void {
+    const lowestPrice = Math.min(...product.variants.map((variant) => variant.price.amount))
     this.#connection.run(
       `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, json)
        VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)
@@ -97,7 +90,7 @@ export class ProductTable {
       product.category,
       product.vendor,
       product.status,
-      lowestPrice(product),
+      lowestPrice,
       product.catalogVersion,
       JSON.stringify(product.tags),
       text,

@@ -1,5 +1,5 @@
 import type { Handle, Sku } from '../../util/ids.ts'
-import type { CatalogHistoryEntry } from './product.ts'
+import type { CatalogHistoryEntry, ProductStatus } from './product.ts'
 
 /** The sort order of a product list. `-price` is descending. */
 export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest'
@@ -16,7 +16,7 @@ export type ProductQuery = {
   minPrice?: number
   maxPrice?: number
   /** If omitted, every status matches (administrators only). */
-  status?: 'active' | 'draft' | 'archived'
+  status?: ProductStatus
   sort: ProductSort
   limit: number
   cursor?: string
@@ -56,7 +56,7 @@ export type SkuInfo = {
   readonly variantTitle: string
   readonly image: string | null
   readonly price: number
-  readonly status: 'active' | 'draft' | 'archived'
+  readonly status: ProductStatus
 }
 
 /** Selects a page of the catalog history, optionally for one product. */

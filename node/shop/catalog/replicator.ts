@@ -7,6 +7,7 @@ import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
 import { LagTracker } from '../../util/lag.ts'
+import { LruMap } from '../../util/lru.ts'
 import { RecentMax } from '../../util/recent-max.ts'
 import { Watermark } from '../../util/timing.ts'
 import { CatalogDivergenceError, applyVersion, classifyVersion } from './apply-broadcast.ts'
@@ -18,7 +19,7 @@ import { CatalogScrubber } from './scrubber.ts'
 
 /** Maximum response size of one pull. */
 const pullSizeBytesMax = 2 * 1024 * 1024
-const pullTimeoutMs = 5_000
+const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
 /** Delay between an announcement and a pull, in case the cheaper broadcast is still in flight. */
 const announcedDelayMs = 60
@@ -33,15 +34,15 @@ const pendingDigestsMax = 256
 export class CatalogReplicator {
   readonly #options: Core<CatalogRows>
   readonly scrubber: CatalogScrubber
-  readonly #pendingDigests = new Map<CatalogVersion, Digest>()
+  readonly #pendingDigests = new LruMap<CatalogVersion, Digest>(pendingDigestsMax)
   readonly version: Watermark
   /** Emitted when the local catalog's version or digest changes. */
   readonly changed = new Emitter()
   #state: CatalogState
   readonly #announcedVersion: RecentMax
   #lag: { readonly version: CatalogVersion; readonly sinceMs: number } | null = null
-  #pulling = false
-  #isPullDue = false
+  /** True while a pull is scheduled or running. */
+  #isPulling = false
 
   constructor(options: Core<CatalogRows>) {
     this.#options = options
@@ -51,16 +52,12 @@ export class CatalogReplicator {
     this.scrubber = new CatalogScrubber({
       ...options,
       state: () => this.#state,
-      source: () => this.#pickSource('same'),
+      source: () => this.#pickSource(this.#state.version),
     })
     options.raftDriver.applied.on((batch) => this.#onApplied(batch))
     options.shop.replaced.on(() => this.refresh())
-    options.announcer.received.on((message) =>
-      this.observeVersion(message.catalogVersion, message.catalogDigest),
-    )
-    options.failureDetector.received.on((message) =>
-      this.observeVersion(message.catalogVersion, message.catalogDigest),
-    )
+    for (const { received } of [options.announcer, options.failureDetector])
+      received.on((message) => this.observeVersion(message.catalogVersion, message.catalogDigest))
     options.members.received.on((message) => this.observeVersion(message.catalogVersion))
     options.failureDetector.report(() => ({
       catalogVersion: this.#state.version,
@@ -142,8 +139,8 @@ export class CatalogReplicator {
     if (members.get(from) === null) return 'ignore'
     this.#announcedVersion.observe(record.version)
     const feed = this.#options.primaryTracker.followsLog() ? 'log' : 'broadcast'
-    const decision = classifyVersion({ own: this.#state, feed, record })
-    switch (decision) {
+    const action = classifyVersion({ own: this.#state, feed, record })
+    switch (action) {
       case 'apply':
         return !this.#options.snapshots.holdsCatalog() && this.#apply(record) ? 'accept' : 'ignore'
       case 'agrees':
@@ -166,10 +163,6 @@ export class CatalogReplicator {
     }
     // The log will deliver this version. Retains the digest for comparison, and forwards the broadcast.
     this.#pendingDigests.set(record.version, record.digest)
-    if (this.#pendingDigests.size > pendingDigestsMax) {
-      const oldest = this.#pendingDigests.keys().next().value
-      if (oldest !== undefined) this.#pendingDigests.delete(oldest)
-    }
     return 'accept'
   }
 
@@ -191,111 +184,89 @@ export class CatalogReplicator {
   }
 
   #apply(record: CatalogVersionRecord): boolean {
+    const { shop, logger, metrics, fatal } = this.#options
     try {
       // No fsync is needed: the version is durable on the voters and can be pulled again.
-      this.#options.shop.transaction((tables) => applyVersion(tables, record), { isFlushed: false })
+      shop.transaction((tables) => applyVersion(tables, record), { isFlushed: false })
     } catch (error) {
       if (error instanceof CatalogDivergenceError) {
         this.#reportDivergence(record.version, error.message)
         this.scrubber.suspect()
       } else if (isSoukError(error)) {
         // The disk is full. The transaction was rolled back, and the next announcement triggers a retry.
-        this.#options.logger.error(
-          { version: record.version, reason: error.message },
-          'failed to store a catalog version',
-        )
-      } else {
-        this.#options.fatal(error)
-      }
+        logger.error({ version: record.version, reason: error.message }, 'failed to store a catalog version')
+      } else fatal(error)
       return false
     }
-    this.#options.metrics.add('catalog_versions_applied_total')
+    metrics.add('catalog_versions_applied_total')
     this.refresh()
     return true
   }
 
   #schedulePull(delayMs: number): void {
-    if (this.#pulling || this.#isPullDue) return
-    this.#isPullDue = true
+    if (this.#isPulling) return
+    this.#isPulling = true
     this.#options.clock.timer(delayMs, () => {
-      this.#isPullDue = false
+      this.#isPulling = false
       this.#pull()
     })
   }
 
   #pull(): void {
-    if (this.#pulling || this.#options.primaryTracker.followsLog()) return
-    if (this.highestKnownVersion() <= this.#state.version) return
-    const source = this.#options.snapshots.holdsCatalog() ? null : this.#pickSource()
-    if (source === null) {
-      this.#schedulePull(pullRetryDelayMs)
-      return
-    }
-    this.#pulling = true
+    const { primaryTracker, snapshots, logger, random } = this.#options
+    if (primaryTracker.followsLog() || this.highestKnownVersion() <= this.#state.version) return
+    const source = snapshots.holdsCatalog() ? null : this.#pickSource(this.#state.version + 1)
+    if (source === null) return this.#schedulePull(pullRetryDelayMs)
+    this.#isPulling = true
     this.#pullFrom(source)
-      .catch((error: unknown) => {
-        this.#options.logger.debug(
-          { source, reason: String(error) },
-          'failed to pull catalog versions; retrying with another member',
-        )
-      })
+      .catch((error: unknown) =>
+        logger.debug({ source, reason: String(error) }, 'failed to pull catalog versions; retrying'),
+      )
       .finally(() => {
-        this.#pulling = false
-        if (this.highestKnownVersion() > this.#state.version) {
-          this.#schedulePull(pullRetryDelayMs * (0.5 + this.#options.random.next()))
-        }
+        this.#isPulling = false
+        if (this.highestKnownVersion() > this.#state.version)
+          this.#schedulePull(pullRetryDelayMs * (0.5 + random.next()))
       })
   }
 
   /** Pulls until this node has caught up with `source`, using a snapshot if it is too far behind. */
   async #pullFrom(source: MemberId): Promise<void> {
-    const { rpc, metrics } = this.#options
+    const { rpc, metrics, clock, primaryTracker, snapshots } = this.#options
     for (;;) {
       metrics.add('catalog_pulls_total')
       const afterVersion = this.#state.version
       const request = { afterVersion, sizeBytesMax: pullSizeBytesMax }
-      const response = await rpc.request(source, catalogPullRpc, request, {
-        timeoutMs: pullTimeoutMs,
-        lane: 'bulk',
-      })
-      if (
-        this.#options.clock.isStopped ||
-        this.#options.primaryTracker.followsLog() ||
-        this.#options.snapshots.holdsCatalog()
-      )
-        return
+      const response = await rpc.request(source, catalogPullRpc, request, pullOptions)
+      if (clock.isStopped || primaryTracker.followsLog() || snapshots.holdsCatalog()) return
       if (response.tooOld) {
-        await this.#options.snapshots.pullCatalog(source)
+        await snapshots.pullCatalog(source)
         // Continues with the same source, which has retained the versions that follow its snapshot.
         if (this.#state.version > afterVersion) continue
         return
       }
       for (const record of response.versions) {
-        const decision = classifyVersion({ own: this.#state, feed: 'broadcast', record })
-        if (decision === 'stale') continue
-        if (decision === 'diverged') {
+        const action = classifyVersion({ own: this.#state, feed: 'broadcast', record })
+        if (action === 'stale') continue
+        if (action === 'diverged') {
           this.#reportDivergence(record.version, `a pull from ${source}`)
           this.scrubber.suspect()
           return
         }
-        if (decision !== 'apply' || !this.#apply(record)) return
+        if (action !== 'apply' || !this.#apply(record)) return
       }
       if (this.#state.version === afterVersion || this.#state.version >= response.version) return
     }
   }
 
-  /**
-   * Picks a random live member with a newer (`more`) or at least equal (`same`) version. The primary is the last resort.
-   */
-  #pickSource(wanted: 'more' | 'same' = 'more'): MemberId | null {
-    const { failureDetector } = this.#options
-    const primary = this.#options.primaryTracker.primary()?.id ?? null
-    const least = this.#state.version + (wanted === 'more' ? 1 : 0)
+  /** Picks a random live member that has at least version `least`. The primary is the last resort. */
+  #pickSource(least: CatalogVersion): MemberId | null {
+    const { failureDetector, primaryTracker, random } = this.#options
+    const primary = primaryTracker.primary()?.id ?? null
     const ahead = failureDetector
       .livePeers()
       .filter((id) => id === primary || (failureDetector.get(id)?.catalogVersion ?? 0) >= least)
     const others = ahead.filter((id) => id !== primary)
     const candidates = others.length > 0 ? others : ahead
-    return candidates[Math.floor(this.#options.random.next() * candidates.length)] ?? null
+    return candidates[Math.floor(random.next() * candidates.length)] ?? null
   }
 }

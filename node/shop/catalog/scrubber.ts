@@ -44,7 +44,7 @@ export class CatalogScrubber {
   #cancel: CancelTimer | null = null
   #isRunning = false
   /** True if the last scrub found the rows intact. */
-  #isSound = false
+  #isIntact = false
   /** True if a peer reported a different digest since the last scrub. */
   #isSuspected = false
   /** True if a snapshot replaced the rows while the current scrub was running. */
@@ -62,7 +62,7 @@ export class CatalogScrubber {
     options.shop.replaced.on(() => this.#onReplaced())
     options.rpc.handle(catalogDigestRpc, async (_from, { version }) => ({
       digest: this.#digestAt(version),
-      isSound: this.#isFresh() && this.#isSound && this.#problem === null,
+      isSound: this.#isFresh() && this.#isIntact && this.#problem === null,
     }))
   }
 
@@ -152,7 +152,7 @@ export class CatalogScrubber {
     const { state, primaryTracker, logger, metrics } = this.#options
     const { version, digest } = state()
     const isIntact = rows === digest && !this.#isDamaged
-    this.#isSound = isIntact
+    this.#isIntact = isIntact
     // Voters skip the comparison with peers: the consistency check compares their digests through the log.
     if (isIntact && (primaryTracker.followsLog() || (!wasSuspected && this.#problem === null)))
       return this.#markHealthy()

@@ -102,8 +102,3 @@ export function validateFields(
   }
   return checkOptions(fields)
 }
-
-/** Removes duplicate tags. */
-export function deduplicateTags(fields: ProductFields): ProductFields {
-  return { ...fields, tags: [...new Set(fields.tags)] }
-}

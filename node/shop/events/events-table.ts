@@ -55,16 +55,11 @@ export class EventTable {
 
   /** Returns the number of the newest event, or 0 if there is none. */
   newest(): number {
-    return this.#number('max')
+    return this.#connection.numbers('SELECT max(number) FROM shop_events')[0] ?? 0
   }
 
   oldest(): number {
-    return this.#number('min')
-  }
-
-  #number(which: 'min' | 'max'): number {
-    const sql = `SELECT ${which}(number) AS number FROM shop_events`
-    return this.#connection.one<{ number: number | null }>(sql)?.number ?? 0
+    return this.after(0, 1)[0]?.number ?? 0
   }
 
   after(number: number, limit: number): EventRow[] {

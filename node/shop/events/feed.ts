@@ -7,7 +7,7 @@ import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, OrderId, UserId } from '../../util/ids.ts'
 import { getOrderAtRevision } from '../orders/apply.ts'
-import { pickPersonalData, type OrderRecord } from '../orders/order.ts'
+import { pickPersonalData } from '../orders/order.ts'
 import { startFeed, type FeedRows } from './commands.ts'
 import { matchesTypeFilter, shopEventSchema, type FeedPage, type FeedQuery, type ShopEvent } from './event.ts'
 import type { EventRow } from './events-table.ts'
@@ -71,11 +71,10 @@ export class EventFeed {
       const message = 'this event was lost in a restore or recovery, or is from another shop'
       throw new SoukError('other-timeline', message, { newest, fork })
     }
-    if (problem === 'too-old')
-      throw new SoukError('too-old', 'the cursor has expired: the feed no longer retains all later events', {
-        newest,
-      })
-    throw new SoukError('conflict', 'the feed has not started yet', {}, { retryAfterSeconds: 1 })
+    if (problem === 'not-begun')
+      throw new SoukError('conflict', 'the feed has not started yet', {}, { retryAfterSeconds: 1 })
+    const message = 'the cursor has expired: the feed no longer retains all later events'
+    throw new SoukError('too-old', message, { newest })
   }
 
   /** Calls `listener` when there may be new events, and at least once per second. Returns the unsubscribe function. */
@@ -145,9 +144,9 @@ export class EventFeed {
     const event = { number, at: formatInstant(atMs), type, subject }
     if (type.startsWith('order.')) {
       const order = orders.get(subject as OrderId)
-      return order === null
-        ? event
-        : { ...event, order: toHistoricalOrder(order, statuses ?? order.history.length) }
+      if (order === null) return event
+      const historical = getOrderAtRevision(order, statuses ?? order.history.length)
+      return { ...event, order: { ...historical, ...pickPersonalData(order) } }
     }
     if (type.startsWith('account.')) {
       const account = accounts.get(subject as UserId)
@@ -165,10 +164,6 @@ export class EventFeed {
     const product = type.startsWith('product.') ? products.text(subject as Handle) : null
     return product === null ? event : { ...event, product }
   }
-}
-
-function toHistoricalOrder(order: OrderRecord, statuses: number): OrderRecord {
-  return { ...getOrderAtRevision(order, statuses), ...pickPersonalData(order) }
 }
 
 /** Estimates the JSON size of an event, in bytes. */

@@ -10,7 +10,7 @@ export type ShopTimeline = Timeline & {
   readonly firstEvent: number
 }
 
-/** More events than a parent can write after a fork, yet only a thousandth of a first fork's shortest skip. */
+/** More events than a parent can write after a fork, but far fewer than the 10¹² or more by which a fork skips ahead. */
 const lostEventsMax = 1e9
 
 /**

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
+import { tryParseJson } from '../../util/json.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
 
 const lengthSizeBytes = 4
@@ -47,19 +48,8 @@ export function encodeImageFile(sizes: readonly ImageSize[]): { name: ImageName;
   const header = Buffer.from(JSON.stringify(parts))
   const length = Buffer.alloc(lengthSizeBytes)
   length.writeUInt32BE(header.byteLength)
-  return {
-    name: hashHeader(header),
-    file: Buffer.concat([length, header, ...sizes.map(({ bytes }) => bytes)]),
-  }
-}
-
-/** A matching hash does not imply valid JSON: a peer can name arbitrary bytes by their hash. */
-function parseJson(bytes: Uint8Array): unknown {
-  try {
-    return JSON.parse(Buffer.from(bytes).toString())
-  } catch {
-    return null
-  }
+  const file = Buffer.concat([length, header, ...sizes.map(({ bytes }) => bytes)])
+  return { name: hashHeader(header), file }
 }
 
 /** Parses the header. Returns null if it is malformed or does not hash to `name`. */
@@ -68,7 +58,8 @@ function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt:
   const endsAt = lengthSizeBytes + new DataView(start.buffer, start.byteOffset).getUint32(0)
   const head = start.subarray(lengthSizeBytes, endsAt)
   if (endsAt > start.byteLength || hashHeader(head) !== name) return null
-  const parsed = headerSchema.safeParse(parseJson(head))
+  // A matching hash does not imply valid JSON: a peer can name arbitrary bytes by their hash.
+  const parsed = headerSchema.safeParse(tryParseJson(Buffer.from(head).toString()))
   return parsed.success ? { head: parsed.data, endsAt } : null
 }
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 
 /** The content hash that identifies an image: 32 lowercase hex digits. */
-export type ImageName = string & { readonly __brand: 'PictureName' }
+export type ImageName = string & { readonly __brand: 'ImageName' }
 /** Validates an `ImageName`. */
 export const imageNameSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.ZodType<ImageName>
 

@@ -33,7 +33,10 @@ export class ImageService {
     this.#context = context
     this.#inventory = inventory
     context.rpc.handle(imageStoreRpc, async (_from, { picture, file }) => {
-      await this.#storeReplica(picture, Buffer.from(file, 'base64'), context.clusterTime.nowMs())
+      const bytes = Buffer.from(file, 'base64')
+      if (!isValidImageFile(picture, bytes))
+        throw new SoukError('invalid-request', 'the file does not match the image hash')
+      await inventory.write(picture, bytes, context.clusterTime.nowMs())
       return {}
     })
     context.rpc.handle(imageGetRpc, async (_from, { picture }) => {
@@ -52,10 +55,7 @@ export class ImageService {
     if (members.isRemoved(selfId)) throw noPrimary('this node was removed from the cluster')
     const { name, file } = encodeImageFile(sizes)
     if (file.byteLength > imageSizeBytesMax)
-      throw new SoukError(
-        'too-large',
-        `the sizes of an image must not exceed ${imageSizeBytesMax} bytes in total`,
-      )
+      throw new SoukError('too-large', `the resized image must not exceed ${imageSizeBytesMax} bytes`)
     await this.#inventory.write(name, file, clusterTime.nowMs())
     return { name, ...(await this.#replicate(name, file)) }
   }
@@ -63,10 +63,7 @@ export class ImageService {
   async #replicate(name: ImageName, file: Uint8Array): Promise<Omit<ImageUploadResult, 'name'>> {
     const { clock, logger, members, rpc, failureDetector, selfId, nodeConfig } = this.#context
     const wanted = nodeConfig.cartAcks
-    const request = {
-      picture: name,
-      file: Buffer.from(file).toString('base64'),
-    }
+    const request = { picture: name, file: Buffer.from(file).toString('base64') }
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const others = this.#rankPeers()
     const failed: MemberId[] = []
@@ -90,9 +87,7 @@ export class ImageService {
     return { acks, wanted }
   }
 
-  /**
-   * Returns the smallest size that is at least `width` wide, or else the largest. Returns null if no member has the image.
-   */
+  /** Returns the smallest size that is at least `width` wide, or else the largest. Null if no member has the image. */
   async size(name: ImageName, width: number): Promise<ImageSize | null> {
     const { imageStorage } = this.#context
     const own = await readSize(name, width, (start, sizeBytes) => imageStorage.read(name, start, sizeBytes))
@@ -114,7 +109,7 @@ export class ImageService {
   /** Reads and verifies the local file. If it is missing, corrupt or unreadable, schedules a new fetch and returns null. */
   async readLocal(name: ImageName): Promise<Uint8Array | null> {
     const { logger, imageStorage } = this.#context
-    const wasHeld = this.#inventory.has(name)
+    const wasKnown = this.#inventory.has(name)
     let reason: string
     try {
       const file = await imageStorage.read(name, 0, imageSizeBytesMax)
@@ -123,7 +118,7 @@ export class ImageService {
     } catch (error) {
       reason = String(error)
     }
-    if (!wasHeld) return null
+    if (!wasKnown) return null
     logger.warn({ image: name, reason }, 'an image file is unusable; fetching it again')
     this.#inventory.discard(name)
     return null
@@ -131,11 +126,9 @@ export class ImageService {
 
   /** Fetches an image from the first live member that has it, and stores it if there is disk space. */
   async fetch(name: ImageName, neededAtMs: number): Promise<FetchResult> {
-    const known = this.#fetches.get(name)
-    if (known !== undefined) return await known
-    const fetching = this.#fetchFromPeers(name, neededAtMs).finally(() => this.#fetches.delete(name))
-    this.#fetches.set(name, fetching)
-    return await fetching
+    return await this.#fetches.getOrInsertComputed(name, () =>
+      this.#fetchFromPeers(name, neededAtMs).finally(() => this.#fetches.delete(name)),
+    )
   }
 
   async #fetchFromPeers(name: ImageName, neededAtMs: number): Promise<FetchResult> {
@@ -169,12 +162,5 @@ export class ImageService {
       .livePeers()
       .map((id) => ({ id, rank: random.next() + (members.get(id)?.zone === zone ? 1 : 0) }))
     return ranked.toSorted((one, other) => one.rank - other.rank).map(({ id }) => id)
-  }
-
-  /** Verifies and stores an image sent by a peer. @throws SoukError `invalid-request` if it does not match its name. */
-  async #storeReplica(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
-    if (!isValidImageFile(name, file))
-      throw new SoukError('invalid-request', 'the file does not match the image hash')
-    await this.#inventory.write(name, file, neededAtMs)
   }
 }

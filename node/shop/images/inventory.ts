@@ -89,7 +89,7 @@ export class ImageInventory {
     return { images, cursor: `${prefix}${end}`, isLast: end === this.#arrivals.length }
   }
 
-  /** Stores an image durably. @throws Fault `disk-full`. */
+  /** Stores an image durably. @throws SoukError `disk-full`. */
   async write(name: ImageName, file: Uint8Array, neededAtMs: number): Promise<void> {
     await this.#context.imageStorage.write(name, file, neededAtMs)
     this.#add(name, neededAtMs)

@@ -1,3 +1,4 @@
+import { yieldToEventLoop } from '../../util/timing.ts'
 import { findImageNames, type ImageName } from './image.ts'
 import type { ImageContext } from './inventory.ts'
 
@@ -8,10 +9,7 @@ const productsPerTick = 200
 export type ImageReference = { readonly name: ImageName; readonly readOwner: () => string }
 
 /** Yields every image reference in the settings and the catalog, without blocking the event loop. */
-export async function* findReferences({
-  clock,
-  stores: { shop },
-}: Pick<ImageContext, 'clock' | 'stores'>): AsyncGenerator<ImageReference> {
+export async function* findReferences({ clock, shop }: ImageContext): AsyncGenerator<ImageReference> {
   for (const setting of shop.settings.since(0, Number.MAX_SAFE_INTEGER))
     for (const name of findImageNames(setting.json)) yield { name, readOwner: () => setting.name }
   let count = 0
@@ -19,6 +17,6 @@ export async function* findReferences({
     const readOwner = (): string => (JSON.parse(text) as { handle: string }).handle
     for (const name of findImageNames(text)) yield { name, readOwner }
     count += 1
-    if (count % productsPerTick === 0) await new Promise<void>((resolve) => clock.defer(resolve))
+    if (count % productsPerTick === 0) await yieldToEventLoop(clock)
   }
 }

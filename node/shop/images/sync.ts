@@ -15,7 +15,7 @@ import type { StoredImage } from './storage.ts'
 const retryIntervalMs = 2_000
 /** Absent images are retried, because an operator may restore a file. */
 const retryAbsentIntervalMs = 600_000
-const listTimeoutMs = 2_000
+const listOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** How long a comparison waits for newly found images. Shorter than the timeout of the member removal that requests it. */
 const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
@@ -26,9 +26,7 @@ const productsLoggedMax = 20
 /** The cursor reached in a peer's image list, and the cursor that its heartbeat announced when the listing started. */
 type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
 
-/**
- * Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the remaining backlog.
- */
+/** Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the backlog. */
 export class ImageSync {
   readonly #context: ImageContext
   readonly #inventory: ImageInventory
@@ -131,13 +129,12 @@ export class ImageSync {
   }
 
   #isBehind(): boolean {
+    const { catalogReplicator, failureDetector } = this.#context
     return (
-      this.#scanned !== this.#context.catalogReplicator.state().version ||
+      this.#scanned !== catalogReplicator.state().version ||
       this.#wanted.size > 0 ||
       (this.#absent.size > 0 && this.#reviewed === null) ||
-      this.#context.failureDetector
-        .livePeers()
-        .some((id) => this.#context.failureDetector.get(id) === null || this.#hasNewImages(id))
+      failureDetector.livePeers().some((id) => failureDetector.get(id) === null || this.#hasNewImages(id))
     )
   }
 
@@ -170,7 +167,7 @@ export class ImageSync {
     const { clock, logger, failureDetector } = this.#context
     try {
       await this.#inventory.load()
-      await this.#listPeers(this.#context.failureDetector.livePeers().filter((id) => this.#hasNewImages(id)))
+      await this.#listPeers(failureDetector.livePeers().filter((id) => this.#hasNewImages(id)))
       await this.#scanCatalog()
       if (await this.#fetchWindow()) return this.#rounds.schedule()
       if (this.#isReviewDue()) await this.#review()
@@ -183,8 +180,8 @@ export class ImageSync {
     }
   }
 
-  async #listPeers(rpc: readonly MemberId[]): Promise<void> {
-    const lists = rpc.map((member) =>
+  async #listPeers(peers: readonly MemberId[]): Promise<void> {
+    const lists = peers.map((member) =>
       this.#list(member).catch((error: unknown) => {
         if (!isSoukError(error)) throw error
         this.#context.logger.debug({ member, reason: error.message }, 'failed to list the images of a member')
@@ -199,10 +196,7 @@ export class ImageSync {
     for (let isLast = false; !isLast;) {
       const before = this.#listings.get(member)
       const request = { after: before?.cursor ?? null }
-      const page = await rpc.request(member, imageListRpc, request, {
-        timeoutMs: listTimeoutMs,
-        lane: 'bulk',
-      })
+      const page = await rpc.request(member, imageListRpc, request, listOptions)
       // Skips expired images, so that a member that has not collected its garbage yet can't resurrect them.
       const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
       for (const image of page.images)

@@ -16,11 +16,9 @@ const updateAttemptsMax = 8
 /** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
 const confirmationTtlMs = 10_000
 
-type SettingsContext = Core<SettingRows>
-
 /** Reads the merchant's settings from the local replica, and changes them through the log. */
 export class SettingsService {
-  readonly #context: SettingsContext
+  readonly #context: Core<SettingRows>
   readonly #changed = new Emitter()
   readonly #cache = new Map<string, SettingValue<unknown>>()
   readonly #newest: Watermark
@@ -30,7 +28,7 @@ export class SettingsService {
   /** Arrival time of the last announcement that the local replica has caught up with. Initially the node's start time. */
   #confirmedAtMs: number
 
-  constructor(context: SettingsContext) {
+  constructor(context: Core<SettingRows>) {
     this.#context = context
     const { stores, announcer, changes } = context
     this.#confirmedAtMs = context.clock.monotonicMs()
@@ -45,20 +43,15 @@ export class SettingsService {
       })
   }
 
-  /**
-   * Returns the local value, which normally lags by less than a second. The same object is returned until the setting
-   * changes.
-   */
+  /** Returns the local value, which normally lags by under a second. It is the same object until the setting changes. */
   read<Value>({ name, schema, initial }: Setting<Value>): SettingValue<Value> {
     const known = this.#cache.get(name)
     if (known !== undefined) return known as SettingValue<Value>
-    const row = this.#context.stores.shop.settings.get(name)
+    const { shop, logger } = this.#context
+    const row = shop.settings.get(name)
     const parsed = schema.safeParse(row === null ? initial : JSON.parse(row.json))
     if (!parsed.success)
-      this.#context.logger.warn(
-        { name },
-        'a setting written by another release is invalid here; using its default',
-      )
+      logger.warn({ name }, 'a setting written by another release is invalid here; using its default')
     const read = { value: parsed.success ? parsed.data : initial, revision: row?.revision ?? 0 }
     this.#cache.set(name, read)
     return read
@@ -101,9 +94,7 @@ export class SettingsService {
     }
   }
 
-  /**
-   * Returns true if the local replica matched the primary's within the last 10 seconds, or the node started that recently.
-   */
+  /** Returns true if the local replica matched the primary's in the last 10 seconds, or the node started that recently. */
   isCurrent(): boolean {
     return this.#context.clock.monotonicMs() - this.#confirmedAtMs <= confirmationTtlMs
   }

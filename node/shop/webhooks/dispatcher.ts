@@ -8,10 +8,10 @@ import type { EventRow } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { saveProgress } from './commands.ts'
-import type { CheckUrl, Post } from './port.ts'
+import type { WebhookPorts } from './port.ts'
 import type { ProgressTable } from './progress-table.ts'
-import { DeliveryQueue } from './queue.ts'
-import { classifyDelivery, type EventSerializer, type WebhookSender } from './sender.ts'
+import { DeliveryQueue, type NextStep } from './queue.ts'
+import { classifyDelivery, type WebhookSender } from './sender.ts'
 import {
   webhookSetting,
   type Delivery,
@@ -28,13 +28,8 @@ const attemptsPerTick = 400
 const rowsPerRead = 500
 
 /** The dependencies of the webhook services. */
-export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> & {
-  readonly feed: Pick<EventFeed, 'toEvent' | 'read'>
-  readonly settings: SettingsService
-  readonly post: Post
-  readonly checkUrl: CheckUrl
-  readonly eventDocument: EventSerializer
-}
+export type WebhookContext = Core<FeedRows & { readonly webhooks: ProgressTable }> &
+  WebhookPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
 
 type DispatcherContext = WebhookContext & {
   readonly sender: WebhookSender
@@ -84,7 +79,7 @@ export class WebhookDispatcher {
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {
-      waiting: queues.reduce((sum, { pendingCount: openCount }) => sum + openCount, 0),
+      waiting: queues.reduce((sum, { pendingCount }) => sum + pendingCount, 0),
       failingMs: Math.max(0, ...failing),
     }
   }
@@ -103,9 +98,9 @@ export class WebhookDispatcher {
   }
 
   /** Converts cluster time to a wall-clock timestamp. Cluster time may lag after the whole cluster was down. */
-  #toWallTime(logTimeMs: number): string {
+  #toWallTime(clusterTimeMs: number): string {
     const { clock, clusterTime } = this.#context
-    return formatInstant(clock.wallMs() - (clusterTime.nowMs() - logTimeMs))
+    return formatInstant(clock.wallMs() - (clusterTime.nowMs() - clusterTimeMs))
   }
 
   #scheduleDispatch(): void {
@@ -161,11 +156,8 @@ export class WebhookDispatcher {
         this.#loadProgress(name, run),
         (number) => this.#findEventRow(number)?.subject ?? null,
       )
-      this.#subscriptions.set(name, {
-        run: run.id,
-        queue,
-        attemptsLeft: Math.ceil(attemptsPerTick / names.size),
-      })
+      const attemptsLeft = Math.ceil(attemptsPerTick / names.size)
+      this.#subscriptions.set(name, { run: run.id, queue, attemptsLeft })
     }
   }
 
@@ -195,15 +187,13 @@ export class WebhookDispatcher {
 
   /** Enqueues the next feed events that match the webhook's filter. */
   #fillQueue(name: string, { events: types }: Webhook, queue: DeliveryQueue): void {
-    const { events } = this.#context.stores.shop
+    const { shop, logger } = this.#context
+    const { events } = shop
     const { capacity } = queue
     if (capacity === 0 || queue.cursor >= events.newest()) return
     const before = events.oldest() - 1
     if (queue.cursor < before) {
-      this.#context.logger.error(
-        { webhook: name },
-        'events expired from the feed before a webhook received them',
-      )
+      logger.error({ webhook: name }, 'events expired from the feed before a webhook received them')
       queue.enqueue([], before)
     }
     const wanted: EventRow[] = []
@@ -226,28 +216,20 @@ export class WebhookDispatcher {
       if (clock.isStopped || this.#subscriptions.get(name)?.queue !== queue) return
       const outcome = classifyDelivery(delivery)
       const isGone = outcome === 'gone'
-      const next = queue.recordOutcome(
-        number,
-        isGone ? 'refused' : outcome,
-        clusterTime.nowMs(),
-        random.next(),
-      )
+      const nowMs = clusterTime.nowMs()
+      const next = queue.recordOutcome(number, isGone ? 'rejected' : outcome, nowMs, random.next())
       this.#recordAttempt(name, delivery, next)
       if (isGone) this.#disable(name, 'The receiver responded with 410 Gone.')
-      else if (next === 'switch-off') this.#disable(name, 'All deliveries failed for three days.')
+      else if (next === 'disable') this.#disable(name, 'All deliveries failed for three days.')
       this.#scheduleDispatch()
     })
   }
 
-  #recordAttempt(
-    name: string,
-    { event, type }: Delivery,
-    next: ReturnType<DeliveryQueue['recordOutcome']>,
-  ): void {
+  #recordAttempt(name: string, { event, type }: Delivery, next: NextStep): void {
     const { metrics, logger } = this.#context
     metrics.add('webhook_attempts_total')
-    if (next !== 'well') metrics.add('webhook_attempts_failed_total')
-    if (next !== 'give-up') return
+    if (next !== 'done') metrics.add('webhook_attempts_failed_total')
+    if (next !== 'drop') return
     metrics.add('webhook_events_given_up_total')
     logger.warn({ webhook: name, event, type }, 'dropped an event that a webhook rejected for three days')
   }

@@ -3,16 +3,9 @@ import { eventsModule } from '../events/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveProgress } from './commands.ts'
 import { webhookReportRpc } from './messages.ts'
-import type { CheckUrl, Post } from './port.ts'
+import type { WebhookPorts } from './port.ts'
 import { ProgressTable } from './progress-table.ts'
-import type { EventSerializer } from './sender.ts'
 import { WebhookService } from './webhooks.ts'
-
-type WebhookPorts = {
-  readonly post: Post
-  readonly checkUrl: CheckUrl
-  readonly eventDocument: EventSerializer
-}
 
 /** At-least-once delivery of the event feed to webhooks. */
 export const webhooksModule = defineModule({
@@ -29,8 +22,8 @@ export const webhooksModule = defineModule({
     webhook_attempts_failed_total: 'Webhook deliveries that failed.',
     webhook_events_given_up_total: 'Events that a webhook rejected for three days.',
   },
-  create: (core, { settings, feed }, { post, checkUrl, eventDocument }: WebhookPorts) => {
-    const webhooks = new WebhookService({ ...core, settings, feed, post, checkUrl, eventDocument })
+  create: (core, { settings, feed }, { post, checkUrl, serializeEvent }: WebhookPorts) => {
+    const webhooks = new WebhookService({ ...core, settings, feed, post, checkUrl, serializeEvent })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = webhooks.counts()
       gauge('webhook_events_waiting', 'Events that await delivery, on the primary.', waiting)

@@ -1,3 +1,5 @@
+import type { ShopEvent } from '../events/event.ts'
+
 /** An HTTP POST to a server outside the cluster. */
 export type OutgoingPost = {
   readonly url: string
@@ -13,3 +15,11 @@ export type Post = (request: OutgoingPost) => Promise<PostResponse>
 
 /** Returns why `Post` would refuse the URL, or null if it is allowed. Never rejects, and resolves within a bounded time. */
 export type CheckUrl = (url: string) => Promise<string | null>
+
+/** What the process injects into the webhooks module. */
+export type WebhookPorts = {
+  readonly post: Post
+  readonly checkUrl: CheckUrl
+  /** Builds an event's payload. Only a webhook that subscribes to the exact event type may get password reset links. */
+  readonly serializeEvent: (event: ShopEvent, mayHaveLinks: boolean) => object
+}

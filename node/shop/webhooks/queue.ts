@@ -6,7 +6,7 @@ export const connectionsMax = 8
 /** Bounds of the retry delay for a rejected event. Most receiver bugs are fixed within hours. */
 const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
 /** Backoff for an unavailable receiver. The low cap lets deliveries resume soon after it recovers. */
-const receiverBackOff = { minMs: 1_000, maxMs: 300_000 }
+const receiverBackoff = { minMs: 1_000, maxMs: 300_000 }
 /** How long failures may last before the event is dropped or the webhook is disabled. */
 export const retryWindowMs = 3 * 86_400_000
 
@@ -21,12 +21,12 @@ type PendingEvent = {
   isProbe: boolean
 }
 
-/** The outcome of an attempt. `refused`: the receiver rejected this event. `silent`: the receiver is unavailable. */
-export type DeliveryOutcome = 'accepted' | 'refused' | 'silent'
+/** The outcome of an attempt. `rejected` concerns this event only, and `unavailable` the receiver as a whole. */
+export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable'
+/** What follows an attempt: nothing, a retry, dropping the event, or disabling the webhook. */
+export type NextStep = 'done' | 'retry' | 'drop' | 'disable'
 
-/**
- * Returns the time that the event has been failing, with jitter. This is exponential backoff without an attempt counter.
- */
+/** Returns a delay as long as the event has been failing, with jitter: exponential backoff without an attempt counter. */
 function computeRetryDelayMs(failingMs: number, jitter: number): number {
   return Math.min(retryDelayMaxMs, Math.max(retryDelayMinMs, failingMs)) * (0.5 + jitter / 2)
 }
@@ -115,27 +115,19 @@ export class DeliveryQueue {
     return found?.number ?? null
   }
 
-  /**
-   * Records an attempt's outcome and returns the next step. `give-up` drops the event, and `switch-off` disables the
-   * webhook.
-   */
-  recordOutcome(
-    number: number,
-    outcome: DeliveryOutcome,
-    nowMs: number,
-    jitter: number,
-  ): 'well' | 'again' | 'give-up' | 'switch-off' {
+  /** Records an attempt's outcome and returns the next step. */
+  recordOutcome(number: number, outcome: DeliveryOutcome, nowMs: number, jitter: number): NextStep {
     const event = this.#pending.get(number)
-    if (event === undefined) return 'well'
+    if (event === undefined) return 'done'
     event.isSending = false
-    if (outcome !== 'silent') {
+    if (outcome !== 'unavailable') {
       this.#unavailableCount = 0
       this.#backoffUntilMs = 0
     }
     if (outcome === 'accepted') {
       this.#pending.delete(number)
       this.#markRecovered()
-      return 'well'
+      return 'done'
     }
     event.sinceMs ||= nowMs
     this.#failingSinceMs ||= nowMs
@@ -143,18 +135,18 @@ export class DeliveryQueue {
     event.dueMs =
       nowMs + (this.#unavailableCount > 0 ? 0 : computeRetryDelayMs(nowMs - event.sinceMs, jitter))
     // Concurrent deliveries time out together, so only the first timeout and later probes raise the backoff.
-    if (outcome === 'silent' && (event.isProbe || this.#unavailableCount === 0)) {
+    if (outcome === 'unavailable' && (event.isProbe || this.#unavailableCount === 0)) {
       this.#unavailableCount += 1
-      this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackOff)
+      this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
     const failed = [...this.#pending.values()].filter(({ sinceMs }) => sinceMs > 0)
     // One rejected event does not prove that the receiver is broken: a quiet shop may have sent nothing else.
-    const isBroken = outcome === 'silent' || failed.length > 1
-    if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'switch-off'
-    if (nowMs - event.sinceMs < retryWindowMs) return 'again'
+    const isBroken = outcome === 'unavailable' || failed.length > 1
+    if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'disable'
+    if (nowMs - event.sinceMs < retryWindowMs) return 'retry'
     this.#pending.delete(number)
     this.#givenUp = [...this.#givenUp, { event: number, atMs: nowMs }].slice(-droppedEventsMax)
-    return 'give-up'
+    return 'drop'
   }
 
   /** Ends a failure period. Events that first failed during it are due immediately. */
@@ -173,14 +165,10 @@ export class DeliveryQueue {
   }
 
   progress(): WebhookProgress {
-    const open = [...this.#pending.values()].map(({ number, sinceMs }): WebhookProgress['open'][number] => [
-      number,
-      sinceMs,
-    ])
     return {
       ...this.#run,
       place: this.#cursor,
-      open,
+      open: [...this.#pending.values()].map(({ number, sinceMs }) => [number, sinceMs]),
       failingSinceMs: this.#failingSinceMs,
       givenUp: this.#givenUp,
     }

@@ -2,7 +2,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Environment } from '../../util/environment.ts'
 import type { ShopEvent } from '../events/event.ts'
 import { recentDeliveriesMax } from './messages.ts'
-import type { OutgoingPost, Post } from './port.ts'
+import type { OutgoingPost, WebhookPorts } from './port.ts'
 import type { DeliveryOutcome } from './queue.ts'
 import { signedHeaders } from './signature.ts'
 import type { Delivery, Webhook } from './webhook.ts'
@@ -13,15 +13,7 @@ const responseLengthMax = 300
 const unavailableStatuses: ReadonlySet<number> = new Set([408, 429, 502, 503, 504])
 const goneStatus = 410
 
-/**
- * Builds an event's payload. `isNamed` means that the webhook subscribes to this exact type, and may receive reset links.
- */
-export type EventSerializer = (event: ShopEvent, isNamed: boolean) => object
-
-type SenderContext = Environment & {
-  readonly post: Post
-  readonly eventDocument: EventSerializer
-}
+type SenderContext = Environment & Pick<WebhookPorts, 'post' | 'serializeEvent'>
 
 /** Signs and sends single events, and retains each webhook's recent delivery attempts in memory. */
 export class WebhookSender {
@@ -62,15 +54,12 @@ export class WebhookSender {
   }
 
   #buildRequest({ url, secrets, events }: Webhook, event: ShopEvent, id: string): OutgoingPost {
-    const nowMs = this.#context.clock.wallMs()
-    const body = JSON.stringify({ ...this.#context.eventDocument(event, events.includes(event.type)), id })
+    const { clock, serializeEvent } = this.#context
+    const nowMs = clock.wallMs()
+    const body = JSON.stringify({ ...serializeEvent(event, events.includes(event.type)), id })
     const valid = secrets.filter(({ endsAtMs }) => endsAtMs === null || endsAtMs > nowMs)
-    const signed = signedHeaders(
-      id,
-      body,
-      valid.map(({ secret }) => secret),
-      nowMs,
-    )
+    const keys = valid.map(({ secret }) => secret)
+    const signed = signedHeaders(id, body, keys, nowMs)
     return { url, body, headers: { 'content-type': 'application/json', ...signed } }
   }
 }
@@ -87,6 +76,6 @@ function sanitizeResponse(text: string): string {
 /** Classifies an attempt by its HTTP status. `gone` (410) means that the receiver has unsubscribed. */
 export function classifyDelivery({ status }: Delivery): DeliveryOutcome | 'gone' {
   if (status === goneStatus) return 'gone'
-  if (status === null || unavailableStatuses.has(status)) return 'silent'
-  return status >= 200 && status < 300 ? 'accepted' : 'refused'
+  if (status === null || unavailableStatuses.has(status)) return 'unavailable'
+  return status >= 200 && status < 300 ? 'accepted' : 'rejected'
 }

@@ -55,13 +55,10 @@ export class WebhookService {
   async list(): Promise<WebhookView[]> {
     const webhooks = Object.entries(this.#all())
     if (webhooks.length === 0) return []
-    const states = (await this.#collectReports(null)).find((report) => report.states !== null)?.states ?? []
+    const reports = await this.#collectReports(null)
     return webhooks
       .toSorted(([one], [other]) => (one < other ? -1 : 1))
-      .map(([name, { url, events, off }]) => {
-        const state = states.find((known) => known.name === name)?.state ?? null
-        return { name, url, events, off, state }
-      })
+      .map(([name, webhook]) => toView(name, webhook, reports))
   }
 
   /** Returns a webhook with its recent deliveries, newest first, or null if it does not exist. */
@@ -69,13 +66,10 @@ export class WebhookService {
     const webhook = this.#get(name)
     if (webhook === null) return null
     const reports = await this.#collectReports(name)
-    const { url, events, off } = webhook
-    const states = reports.find((report) => report.states !== null)?.states ?? []
     const deliveries = reports
       .flatMap((report) => report.deliveries)
       .toSorted((one, other) => (one.at > other.at ? -1 : 1))
-    const state = states.find((known) => known.name === name)?.state ?? null
-    return { name, url, events, off, state, deliveries }
+    return { ...toView(name, webhook, reports), deliveries }
   }
 
   /**
@@ -198,6 +192,11 @@ export class WebhookService {
     )
     return [this.#report(name), ...reports.filter((report) => report !== null)]
   }
+}
+
+function toView(name: string, { url, events, off }: Webhook, reports: readonly Report[]): WebhookView {
+  const states = reports.find((report) => report.states !== null)?.states
+  return { name, url, events, off, state: states?.find((known) => known.name === name)?.state ?? null }
 }
 
 /** Uses `hasOwn`, because `constructor` is a valid webhook name. */

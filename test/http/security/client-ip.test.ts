@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { ClientIpResolver } from '../../../http/security/client-ip.ts'
 import { computeIpLimits } from '../../../http/security/ip-limits.ts'
 import type { HttpServer } from '../../../http/server.ts'
-import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
+import { trustedProxies } from '../../../node/process/flag-values.ts'
 import { startShop, type LogLine } from '../../fixtures/shop.ts'
 
 const logged: LogLine[] = []
@@ -98,6 +98,10 @@ test.each([
   '10.0.0.0/8/8',
 ])('--trusted-proxy “%s” is refused', (text) => {
   expect(trustedProxies.safeParse(text).success).toBe(false)
+})
+
+test.each(['fe80::1%br-lan', 'fe80::%eth0.100/64'])('--trusted-proxy “%s” may name an interface', (text) => {
+  expect(trustedProxies.parse(text).check('fe80::1', 'ipv6')).toBe(true)
 })
 
 describe('behind a TLS proxy', () => {

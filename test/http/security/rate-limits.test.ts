@@ -6,7 +6,7 @@ import { RateLimiter } from '../../../http/security/rate-limiter.ts'
 import { routeCosts } from '../../../http/security/route-costs.ts'
 import { TimeSlicer } from '../../../http/security/time-slicer.ts'
 import type { Rate } from '../../../http/security/token-buckets.ts'
-import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
+import { trustedProxies } from '../../../node/process/flag-values.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import {
   asAdmin,

@@ -7,7 +7,7 @@ import { afterEach, expect, test, vi } from 'vitest'
 import { defaultTimeouts } from '../../../http/common/limits.ts'
 import type { HttpOptions } from '../../../http/context.ts'
 import type { HttpServer } from '../../../http/server.ts'
-import { trustedProxies } from '../../../node/process/trusted-proxies.ts'
+import { trustedProxies } from '../../../node/process/flag-values.ts'
 import {
   adminToken,
   asAdmin,

@@ -1,7 +1,7 @@
-import { computeCatalogDigest } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
 /** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
 import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
+import { computeCatalogDigest } from '../../fixtures/catalog-digest.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'

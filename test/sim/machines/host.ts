@@ -232,7 +232,7 @@ export class Host {
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
-      eventDocument: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
+      serializeEvent: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,
       onFatal: (error) => this.#fatal(clock, error),

@@ -51,9 +51,9 @@ export class StringPool {
     return this.texts.push(text) - 1
   }
 
-  /** Returns the code of a value, or -1 if it is unknown. */
-  find(text: string): number {
-    return this.#codes.get(text) ?? -1
+  /** Returns the code to filter by: null if there is no filter value, and -1, which matches nothing, for an unknown value. */
+  find(text: string | undefined): number | null {
+    return text === undefined ? null : (this.#codes.get(text) ?? -1)
   }
 }
 
@@ -155,7 +155,10 @@ export class ProductColumns {
 
   /** Returns the stored JSON of the given products. */
   getTexts(ids: readonly number[]): string[] {
-    if (this.#textsLength > textsLengthMax) this.#clearTextCache()
+    if (this.#textsLength > textsLengthMax) {
+      this.#texts.fill('')
+      this.#textsLength = 0
+    }
     const missing = ids.filter((id) => this.#texts[id] === '')
     if (missing.length > 0) {
       const sql = `SELECT id, json FROM products WHERE ${idInList}`
@@ -165,11 +168,6 @@ export class ProductColumns {
       }
     }
     return ids.map((id) => this.#texts[id] ?? '')
-  }
-
-  #clearTextCache(): void {
-    this.#texts.fill('')
-    this.#textsLength = 0
   }
 
   /** Clears the columns and starts a full load. Rows written during the load are reloaded afterwards. */
@@ -189,7 +187,7 @@ export class ProductColumns {
     this.categories = new StringPool(this.dictionary)
     this.vendors = new StringPool(this.dictionary)
     this.tagNames = new StringPool(this.dictionary)
-    for (const order of Object.values(this.orders)) order.clear()
+    for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
   /** Writes rows into the columns, replacing the stale entries in `dirtyIds` (null during a full load). */

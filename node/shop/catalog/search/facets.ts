@@ -9,28 +9,6 @@ const bandsMax = 5
 /** Results cached until the catalog changes. Each has at most about 150 values. */
 const cacheEntriesMax = 256
 
-class FacetCounter {
-  readonly #columns: ProductColumns
-  readonly category: Int32Array
-  readonly vendor: Int32Array
-  readonly tag: Int32Array
-
-  constructor(columns: ProductColumns) {
-    this.#columns = columns
-    this.category = new Int32Array(columns.categories.texts.length)
-    this.vendor = new Int32Array(columns.vendors.texts.length)
-    this.tag = new Int32Array(columns.tagNames.texts.length)
-  }
-
-  /** Counts a product toward every facet if it passes all filters, or toward one facet if it fails only that filter. */
-  count(id: number, misses: number): void {
-    const { category, vendor, tags } = this.#columns
-    if (misses === 0 || misses === filterBits.category) add(this.category, category[id] ?? 0)
-    if (misses === 0 || misses === filterBits.vendor) add(this.vendor, vendor[id] ?? 0)
-    if (misses === 0 || misses === filterBits.tag) for (const tag of tags[id] ?? []) add(this.tag, tag)
-  }
-}
-
 /** Computes and caches the facets of product queries. */
 export class ProductFacetCounts {
   readonly #columns: ProductColumns
@@ -50,11 +28,7 @@ export class ProductFacetCounts {
       this.#generation = this.#columns.generation
     }
     const key = JSON.stringify([query.q?.trim() ?? '', query.nearest, filtersKey(query)])
-    const known = this.#cache.get(key)
-    if (known !== undefined) return known
-    const facets = this.#count(query)
-    this.#cache.set(key, facets)
-    return facets
+    return this.#cache.getOrInsertComputed(key, () => this.#count(query))
   }
 
   /** Returns the categories of active products, sorted by name. */
@@ -71,19 +45,25 @@ export class ProductFacetCounts {
   }
 
   #count(query: ProductQuery): ProductFacets {
-    const counter = new FacetCounter(this.#columns)
+    const { end, category, categories, vendor, vendors, tags, tagNames } = this.#columns
+    const byCategory = new Int32Array(categories.texts.length)
+    const byVendor = new Int32Array(vendors.texts.length)
+    const byTag = new Int32Array(tagNames.texts.length)
     const misses = computeFilterMisses(this.#columns, query)
     const ranking = this.#ranking.search(query)
-    const isFound = (id: number): boolean => ranking === null || ranking.scores[id] !== 0
-    for (let id = 0; id < this.#columns.end; id += 1) if (isFound(id)) counter.count(id, misses[id] ?? 0)
-    const { categories, vendors, tagNames } = this.#columns
+    /** A match counts toward a facet if it passes all filters, or fails only that facet's own filter. */
+    const isCounted = (id: number, filterBit: number): boolean =>
+      (misses[id] === 0 || misses[id] === filterBit) && ranking?.scores[id] !== 0
+    for (let id = 0; id < end; id += 1) {
+      if (isCounted(id, filterBits.category)) add(byCategory, category[id] ?? 0)
+      if (isCounted(id, filterBits.vendor)) add(byVendor, vendor[id] ?? 0)
+      if (isCounted(id, filterBits.tag)) for (const tag of tags[id] ?? []) add(byTag, tag)
+    }
     return {
-      category: listFacetValues(categories, counter.category, query.category),
-      vendor: listFacetValues(vendors, counter.vendor, query.vendor),
-      tag: listFacetValues(tagNames, counter.tag, query.tag),
-      price: computePriceFacet(
-        this.#prices((id) => isFound(id) && (misses[id] === 0 || misses[id] === filterBits.price)),
-      ),
+      category: listFacetValues(categories, byCategory, query.category),
+      vendor: listFacetValues(vendors, byVendor, query.vendor),
+      tag: listFacetValues(tagNames, byTag, query.tag),
+      price: computePriceFacet(this.#prices((id) => isCounted(id, filterBits.price))),
     }
   }
 

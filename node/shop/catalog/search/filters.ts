@@ -1,5 +1,5 @@
 import type { ProductQuery } from '../queries.ts'
-import { statusCode, type StringPool, type ProductColumns } from './columns.ts'
+import { statusCode, type ProductColumns } from './columns.ts'
 
 type Filters = Pick<ProductQuery, 'category' | 'tag' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'>
 
@@ -13,9 +13,9 @@ export function computeFilterMisses(columns: ProductColumns, filters: Filters): 
   const wanted = statusCode(filters.status)
   for (let id = 0; id < end; id += 1)
     if (status[id] === 0 || (wanted !== 0 && status[id] !== wanted)) misses[id] = filterBits.status
-  markMismatches(misses, filterBits.category, category, findFilterCode(columns.categories, filters.category))
-  markMismatches(misses, filterBits.vendor, vendor, findFilterCode(columns.vendors, filters.vendor))
-  const tag = findFilterCode(columns.tagNames, filters.tag)
+  markMismatches(misses, filterBits.category, category, columns.categories.find(filters.category))
+  markMismatches(misses, filterBits.vendor, vendor, columns.vendors.find(filters.vendor))
+  const tag = columns.tagNames.find(filters.tag)
   if (tag !== null)
     for (let id = 0; id < end; id += 1) if (tags[id]?.includes(tag) !== true) misses[id]! |= filterBits.tag
   const { minPrice = 0, maxPrice = Number.POSITIVE_INFINITY } = filters
@@ -28,11 +28,6 @@ export function computeFilterMisses(columns: ProductColumns, filters: Filters): 
 function markMismatches(misses: Uint8Array, bit: number, column: Int32Array, wanted: number | null): void {
   if (wanted === null) return
   for (let id = 0; id < misses.length; id += 1) if (column[id] !== wanted) misses[id]! |= bit
-}
-
-/** Returns null if the filter is not set, and -1, which matches nothing, for an unknown value. */
-function findFilterCode(names: StringPool, text: string | undefined): number | null {
-  return text === undefined ? null : names.find(text)
 }
 
 /** Returns the cache key of a set of filters. */

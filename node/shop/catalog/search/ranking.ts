@@ -1,4 +1,5 @@
 import type { Connection } from '../../../core/sqlite/connection.ts'
+import { LruMap } from '../../../util/lru.ts'
 import type { SearchFallback, ProductQuery } from '../queries.ts'
 import type { Synonyms } from '../synonyms.ts'
 import type { ProductColumns } from './columns.ts'
@@ -32,8 +33,7 @@ const correctedWordsMax = 3
 export class ProductRanking {
   readonly #connection: Connection
   readonly #columns: ProductColumns
-  /** An LRU cache, least recently used first. */
-  readonly #rankings = new Map<string, Ranking>()
+  readonly #rankings = new LruMap<string, Ranking>(rankingsMax)
   #generation = -1
   #thesaurus = new Thesaurus([])
   /** The number of active products per term id. Computed on the first spelling correction. */
@@ -60,10 +60,7 @@ export class ProductRanking {
     }
     const key = `${nearest} ${typed}`
     const ranking = this.#rankings.get(key) ?? this.#rank(typed, nearest)
-    this.#rankings.delete(key)
     this.#rankings.set(key, ranking)
-    const oldest = this.#rankings.keys().next().value
-    if (this.#rankings.size > rankingsMax && oldest !== undefined) this.#rankings.delete(oldest)
     return ranking
   }
 
@@ -72,9 +69,9 @@ export class ProductRanking {
     const named = this.#findByIdentifier(typed)
     const terms = this.#toTerms(words)
     const found = this.#findByTerms(terms)
-    if (!isNearest || this.#isAnyActive(named) || this.#isAnyActive(found))
-      return this.#buildRanking(terms, found, named, null)
-    return this.#rankNearMatches(words) ?? this.#buildRanking(terms, found, named, null)
+    const needsFallback = isNearest && !this.#isAnyActive(named) && !this.#isAnyActive(found)
+    const fallback = needsFallback ? this.#rankNearMatches(words) : null
+    return fallback ?? this.#buildRanking(terms, found, named, null)
   }
 
   #buildRanking(
@@ -107,7 +104,7 @@ export class ProductRanking {
     const sorted = new Int32Array(count)
     for (const id of found.subarray(0, count)) sorted[offsets[getKey(id)]!++] = id
     const order = this.#columns.orderBy(getKey)
-    order.setSorted(sorted)
+    order.ids = sorted
     return order
   }
 
@@ -194,18 +191,8 @@ export class ProductRanking {
   /** Counts the products per term. Only active products count, so corrections never leak words from drafts. */
   #countProductsByTerm(): Int32Array {
     if (this.#productCounts !== null) return this.#productCounts
-    const {
-      dictionary: glossary,
-      titleWords,
-      end,
-      vendors,
-      vendor,
-      categories,
-      category,
-      tagNames,
-      tags,
-    } = this.#columns
-    const counts = new Int32Array(glossary.words.length)
+    const { titleWords, end, vendors, vendor, categories, category, tagNames, tags } = this.#columns
+    const counts = new Int32Array(this.#columns.dictionary.words.length)
     const count = (codes: readonly number[]): void => {
       for (const code of codes) counts[code]! += 1
     }

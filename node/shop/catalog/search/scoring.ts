@@ -13,34 +13,24 @@ const rankedTermsMax = 5
 /** The score of a product whose SKU or handle matches the query. */
 export const exactMatchScore = 255
 
-/** Scores products for one query word, using lookup tables by title term, vendor, category and tag. */
-class WordScorer {
-  readonly #columns: ProductColumns
-  readonly #title: Uint8Array
-  readonly #vendor: Uint8Array
-  readonly #category: Uint8Array
-  readonly #tag: Uint8Array
-
-  constructor(columns: ProductColumns, word: QueryWord) {
-    const matches = columns.dictionary.match(word)
-    const scoreValues = ({ words }: StringPool, value: number): Uint8Array =>
-      Uint8Array.from(words, (codes) => (codes.some((code) => matches[code] !== matchKinds.none) ? value : 0))
-    this.#columns = columns
-    this.#title = matches.map((fit) => titleScores[fit]!)
-    this.#vendor = scoreValues(columns.vendors, fieldScores.vendor)
-    this.#category = scoreValues(columns.categories, fieldScores.category)
-    this.#tag = scoreValues(columns.tagNames, fieldScores.tag)
-  }
-
-  score(id: number): number {
-    const { titleWords, vendor, category, tags } = this.#columns
+/** Returns a function that scores a product for one query word, using lookup tables by title term, vendor, category and tag. */
+function createScorer(columns: ProductColumns, word: QueryWord): (id: number) => number {
+  const { titleWords, vendor, category, tags } = columns
+  const matches = columns.dictionary.match(word)
+  const scoreValues = ({ words }: StringPool, value: number): Uint8Array =>
+    Uint8Array.from(words, (codes) => (codes.some((code) => matches[code] !== matchKinds.none) ? value : 0))
+  const byTitleWord = matches.map((kind) => titleScores[kind]!)
+  const byVendor = scoreValues(columns.vendors, fieldScores.vendor)
+  const byCategory = scoreValues(columns.categories, fieldScores.category)
+  const byTag = scoreValues(columns.tagNames, fieldScores.tag)
+  return (id) => {
     let best = 0
     const words = titleWords[id]!
-    for (let at = 0; at < words.length; at += 1) best = Math.max(best, this.#title[words[at]!]!)
+    for (let at = 0; at < words.length; at += 1) best = Math.max(best, byTitleWord[words[at]!]!)
     if (best > 0) return best
-    best = Math.max(this.#vendor[vendor[id]!]!, this.#category[category[id]!]!)
+    best = Math.max(byVendor[vendor[id]!]!, byCategory[category[id]!]!)
     if (best > 0) return best
-    for (const tag of tags[id]!) best = Math.max(best, this.#tag[tag]!)
+    for (const tag of tags[id]!) best = Math.max(best, byTag[tag]!)
     return best
   }
 }
@@ -54,15 +44,15 @@ export function scoreProducts(
 ): void {
   for (const id of found) scores[id] = 1
   for (const { alternatives } of terms.slice(0, rankedTermsMax)) {
-    const ranked = alternatives.map((words) => words.map((word) => new WordScorer(columns, word)))
+    const ranked = alternatives.map((words) => words.map((word) => createScorer(columns, word)))
     const [first] = ranked[0] ?? []
     if (first !== undefined && ranked.length === 1 && ranked[0]?.length === 1) {
       // Fast path for a single word without synonyms: the common case, which may match every product.
-      for (const id of found) scores[id]! += first.score(id)
+      for (const id of found) scores[id]! += first(id)
       continue
     }
     for (const id of found) {
-      const alternativeScores = ranked.map((words) => Math.min(...words.map((word) => word.score(id))))
+      const alternativeScores = ranked.map((scorers) => Math.min(...scorers.map((score) => score(id))))
       scores[id]! += Math.max(...alternativeScores)
     }
   }

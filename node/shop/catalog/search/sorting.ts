@@ -20,23 +20,11 @@ type Options<K extends string | number> = {
 /** An index of product ids, sorted by a key and then by handle. */
 export class SortedIndex<K extends string | number = string | number> {
   readonly #options: Options<K>
-  #ids = new Int32Array(0)
+  /** The product ids, in index order. */
+  ids = new Int32Array(0)
 
   constructor(options: Options<K>) {
     this.#options = options
-  }
-
-  get ids(): Int32Array {
-    return this.#ids
-  }
-
-  clear(): void {
-    this.#ids = new Int32Array(0)
-  }
-
-  /** Replaces the contents with ids that are already sorted. */
-  setSorted(ids: Int32Array<ArrayBuffer>): void {
-    this.#ids = ids
   }
 
   /** Removes the ids flagged in `isChanged`, then sorts `present` and merges it in. */
@@ -46,7 +34,7 @@ export class SortedIndex<K extends string | number = string | number> {
       compareKeys(getKey(a), getKey(b)) || compareTexts(getHandle(a), getHandle(b))
     const added = Int32Array.from(present).sort(compare)
     const unchanged = this.#without(isChanged)
-    this.#ids = unchanged.length === 0 ? added : this.#merge(unchanged, added)
+    this.ids = unchanged.length === 0 ? added : this.#merge(unchanged, added)
   }
 
   getPosition(id: number): CursorPosition {
@@ -67,10 +55,10 @@ export class SortedIndex<K extends string | number = string | number> {
   }
 
   #without(isChanged: Uint8Array | null): Int32Array {
-    if (isChanged === null) return this.#ids
-    const unchanged = new Int32Array(this.#ids.length)
+    if (isChanged === null) return this.ids
+    const unchanged = new Int32Array(this.ids.length)
     let count = 0
-    for (const id of this.#ids) if (isChanged[id] !== 1) unchanged[count++] = id
+    for (const id of this.ids) if (isChanged[id] !== 1) unchanged[count++] = id
     return unchanged.subarray(0, count)
   }
 

@@ -97,11 +97,9 @@ export class Thesaurus {
         const others = group.filter((other) => other !== text)
         const [first] = words
         if (first === undefined) continue
-        const entries = [...(this.#entries.get(first) ?? []), { words, group: others }]
-        this.#entries.set(
-          first,
-          entries.sort((a, b) => b.words.length - a.words.length),
-        )
+        const entries = this.#entries.getOrInsert(first, [])
+        entries.push({ words, group: others })
+        entries.sort((a, b) => b.words.length - a.words.length)
       }
   }
 
@@ -110,9 +108,9 @@ export class Thesaurus {
     const terms: Term[] = []
     for (let index = 0; index < words.length;) {
       const rest = words.slice(index)
-      const pair = rest.slice(0, 2).map(({ normalized: word }) => word)
-      const entry =
-        this.#findEntry(rest) ?? (pair.length === 2 && isWord(pair.join('')) ? toCompoundEntry(pair) : null)
+      const pair = rest.slice(0, 2).map(({ normalized }) => normalized)
+      const compound = { words: pair, group: [pair.join('')] }
+      const entry = this.#findEntry(rest) ?? (pair.length === 2 && isWord(pair.join('')) ? compound : null)
       const length = entry?.words.length ?? 1
       const others = (entry?.group ?? []).map(parseQueryWords).filter(({ length: count }) => count > 0)
       terms.push({ alternatives: [rest.slice(0, length), ...others] })
@@ -132,10 +130,6 @@ export class Thesaurus {
   }
 }
 
-function toCompoundEntry(words: readonly string[]): SynonymEntry {
-  return { words, group: [words.join('')] }
-}
-
 /** Builds the FTS5 MATCH expression that requires all terms. Words are quoted, so no input causes a syntax error. */
 export function toMatchExpression(terms: readonly Term[]): string {
   const quoted = (word: string): string => `"${word}"`
@@ -144,10 +138,6 @@ export function toMatchExpression(terms: readonly Term[]): string {
     const others = forms.filter((form) => (isPrefix ? !form.startsWith(own) : form !== own))
     return `(${[quoted(typed) + (isPrefix ? '*' : ''), ...others.map(quoted)].join(' OR ')})`
   }
-  return terms
-    .map(
-      ({ alternatives }) =>
-        `(${alternatives.map((words) => words.map(toWordExpression).join(' AND ')).join(' OR ')})`,
-    )
-    .join(' AND ')
+  const toAlternative = (words: readonly QueryWord[]): string => words.map(toWordExpression).join(' AND ')
+  return terms.map(({ alternatives }) => `(${alternatives.map(toAlternative).join(' OR ')})`).join(' AND ')
 }

@@ -3,10 +3,10 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { orderStepSchema } from '../../../../node/shop/orders/order.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
+import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   copySnapshot,

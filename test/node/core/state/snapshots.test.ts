@@ -8,8 +8,8 @@ import {
 } from '../../../../node/core/state/snapshots/format.ts'
 import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   copySnapshot,

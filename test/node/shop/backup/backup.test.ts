@@ -44,7 +44,7 @@ test('a restored shop has the orders, accounts, carts and catalog, but none of t
     expect([shop.includes(id), shop.includes(nodeConfig.p2p)]).toEqual([false, false])
   const restored = await restoredCluster(file)
   const other = (restored.hosts[1] as Host).api
-  expect(other.catalog.digest()).toBe(api.catalog.digest())
+  expect(other.catalogReplicator.state().digest).toBe(api.catalogReplicator.state().digest)
   expect(
     restored.up[0]?.parts.members
       .list()

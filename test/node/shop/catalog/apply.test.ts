@@ -2,9 +2,9 @@
 import { describe, expect, test } from 'vitest'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import { catalogVersionSizeBytesMax } from '../../../../node/shop/catalog/apply.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { CatalogChangeResult, ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { emptyDigest } from '../../../../node/util/digest.ts'
+import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
   TestStateMachine,
   createStateMachine,

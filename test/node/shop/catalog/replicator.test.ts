@@ -6,9 +6,9 @@ import {
   classifyVersion,
   type VersionAction,
 } from '../../../../node/shop/catalog/apply-broadcast.ts'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
+import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import {
   createStateMachine,
   handle,

@@ -1,9 +1,9 @@
 /** Detection and repair of corrupt or diverged catalogs. */
 import { describe, expect, test } from 'vitest'
-import { computeCatalogDigest } from '../../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
+import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
@@ -150,7 +150,7 @@ describe('a corrupt catalog', () => {
     await restart(cluster, victim, damage)
     await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
     await cluster.waitFor('it is the same', () => {
-      const [own, theirs] = [victim, primary].map((host) => host.api.catalog.digest())
+      const [own, theirs] = [victim, primary].map((host) => host.api.catalogReplicator.state().digest)
       return own === theirs && problem(victim) === null
     })
     expect(rowsMatchDigest(victim)).toBe(true)

@@ -44,10 +44,10 @@ test('a rejected event backs off without blocking other subjects', () => {
   const waits: number[] = []
   for (let nowMs = 0, turn = 0; turn < 4; turn += 1) {
     expect(due(queue, nowMs)[0]).toBe(1)
-    queue.recordOutcome(1, 'refused', nowMs, 1)
+    queue.recordOutcome(1, 'rejected', nowMs, 1)
     const from = nowMs
     while (queue.next(nowMs) !== 1) nowMs += 1_000
-    queue.recordOutcome(1, 'refused', nowMs, 1)
+    queue.recordOutcome(1, 'rejected', nowMs, 1)
     waits.push(nowMs - from)
     nowMs += 3_600_000
   }
@@ -57,7 +57,7 @@ test('a rejected event backs off without blocking other subjects', () => {
 
 test('after concurrent timeouts, probes the receiver after one second with a single event', () => {
   const queue = createQueue('abcdefghijkl')
-  for (const number of due(queue, 0)) queue.recordOutcome(number, 'silent', 5, 1)
+  for (const number of due(queue, 0)) queue.recordOutcome(number, 'unavailable', 5, 1)
   expect(due(queue, 500)).toEqual([])
   expect(due(queue, 1_005)).toEqual([9])
   queue.recordOutcome(9, 'accepted', 1_010, 1)
@@ -69,7 +69,7 @@ test('an event that always times out does not block the others', () => {
   const accepted: number[] = []
   for (let nowMs = 0; nowMs < 60_000; nowMs += 1_000)
     for (const number of due(queue, nowMs)) {
-      const outcome: DeliveryOutcome = number === 1 ? 'silent' : 'accepted'
+      const outcome: DeliveryOutcome = number === 1 ? 'unavailable' : 'accepted'
       queue.recordOutcome(number, outcome, nowMs, 1)
       if (outcome === 'accepted') accepted.push(number)
     }
@@ -79,11 +79,11 @@ test('an event that always times out does not block the others', () => {
 test('a new primary resumes the pending events without extending their retry window', () => {
   const queue = createQueue('abcd')
   due(queue, 1)
-  queue.recordOutcome(1, 'refused', 1, 0)
+  queue.recordOutcome(1, 'rejected', 1, 0)
   for (const number of [2, 4]) queue.recordOutcome(number, 'accepted', 2, 0)
   const next = createQueue('abcd', queue.progress())
   expect(due(next, 3)).toEqual([1, 3])
   next.recordOutcome(3, 'accepted', 3, 0)
-  expect(next.recordOutcome(1, 'refused', retryWindowMs + 1, 0)).toBe('give-up')
+  expect(next.recordOutcome(1, 'rejected', retryWindowMs + 1, 0)).toBe('drop')
   expect(next.progress()).toMatchObject({ place: 4, open: [], givenUp: [{ event: 1 }] })
 })

@@ -16,7 +16,7 @@ test('only a webhook subscribed to the exact event type receives a password rese
       bodies.push(body)
       return { status: 200, text: '' }
     },
-    eventDocument: (_event, isNamed) => ({ link: isNamed }),
+    serializeEvent: (_event, mayHaveLinks) => ({ link: mayHaveLinks }),
   })
   const event = { number: 7, at: '', type, subject: 'a1' }
   const off = null

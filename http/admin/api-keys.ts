@@ -9,9 +9,10 @@ import type { AppContext } from '../context.ts'
 import type { ApiKey, PutKeyResult } from '../security/api-keys.ts'
 import { roles, type Role } from '../security/roles.ts'
 import { alert, hidden, table } from '../ui/components.ts'
+import type { FormValues } from '../ui/fields.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { renderWithError, relativeTime } from './components.ts'
+import { breadcrumb, renderWithError, relativeTime } from './components.ts'
 import { adminPage, type AdminVisit } from './login.ts'
 
 const path = '/admin/keys'
@@ -22,14 +23,6 @@ const roleDescriptions: { readonly [role in Role]: string } = {
   catalog: 'manages products, imports and branding',
   orders: 'manages orders and carts; can view products',
   reader: 'read-only access to products and orders',
-}
-
-type KeyFormValues = {
-  readonly name?: string
-  readonly role?: string
-  readonly ends?: string
-  /** The idempotency key of the form that creates an API key. */
-  readonly key?: string
 }
 
 function keyHref({ name }: Pick<ApiKey, 'name'>): string {
@@ -47,19 +40,19 @@ function dayText(iso: string): string {
   return day.format(new Date(iso))
 }
 
-function endText({ apiKeys: keys }: AppContext, key: ApiKey): Html | string {
+function expiryText({ apiKeys }: AppContext, key: ApiKey): Html | string {
   if (key.ends === null) return 'never'
   const text = html`<time datetime="${key.ends}" title="${key.ends}">${dayText(lastValidDay(key))}</time>`
-  return keys.isExpired(key) ? html`<span class="error">expired ${text}</span>` : html`after ${text}`
+  return apiKeys.isExpired(key) ? html`<span class="error">expired ${text}</span>` : html`after ${text}`
 }
 
-function usedText({ apiKeys: keys }: AppContext, key: ApiKey): string {
-  const used = keys.lastUsed(key)
+function lastUseText({ apiKeys }: AppContext, key: ApiKey): string {
+  const used = apiKeys.lastUsed(key)
   if (used === null) return 'never'
-  return used === keys.today() ? 'today' : dayText(used)
+  return used === apiKeys.today() ? 'today' : dayText(used)
 }
 
-function roleFields({ role = 'reader', ends = '' }: KeyFormValues): Html {
+function roleFields({ role = 'reader', ends = '' }: FormValues): Html {
   return html`<fieldset class="roles">
       <legend>Role</legend>
       ${roles.toReversed().map(
@@ -84,7 +77,7 @@ function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
   </div>`
 }
 
-function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValues = {}): View {
+function keysView(shop: AppContext, message: Html | '' = '', typed: FormValues = {}): View {
   const rows = shop.apiKeys
     .list()
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
@@ -92,26 +85,23 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValue
       html`<a href="${keyHref(key)}">${key.name}</a
         ><small>by ${key.by}, ${relativeTime(shop, key.createdAt)}</small>`,
       key.role,
-      usedText(shop, key),
-      endText(shop, key),
+      lastUseText(shop, key),
+      expiryText(shop, key),
     ])
+  const heads = ['Name', 'Role', 'Last used', 'Expires']
   const body = html`<h1>API keys</h1>
     ${message}
     <div class="columns">
       <section>
-        ${
-          rows.length === 0
-            ? html`<p class="empty-state">No API keys yet.</p>`
-            : table('list', ['Name', 'Role', 'Last used', 'Expires'], rows)
-        }
+        ${rows.length === 0 ? html`<p class="empty-state">No API keys yet.</p>` : table('list', heads, rows)}
       </section>
       <section class="box">
         <h2>New key</h2>
         <form method="post" action="${path}">
-          ${hidden({ key: typed.key ?? randomUUID() })}
+          ${hidden({ key: typed['key'] ?? randomUUID() })}
           <label
             >Name of the person or integration
-            <input name="name" value="${typed.name ?? ''}" maxlength="60" required autocomplete="off" />
+            <input name="name" value="${typed['name'] ?? ''}" maxlength="60" required autocomplete="off" />
             <small>Shown in the change history.</small>
           </label>
           ${roleFields(typed)}
@@ -122,9 +112,9 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: KeyFormValue
   return { title: 'API keys', body }
 }
 
-function keyView(shop: AppContext, key: ApiKey, message: string | null = null, typed?: KeyFormValues): View {
+function keyView(shop: AppContext, key: ApiKey, message: string | null = null, typed?: FormValues): View {
   const { name, role, by, createdAt } = key
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${path}">API keys</a></nav>
+  const body = html`${breadcrumb(path, 'API keys')}
     <header class="page-head">
       <h1>${name} <small>created by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
       <div class="toolbar">
@@ -166,11 +156,11 @@ async function create({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context)
   try {
     const name = parseNewKeyName(form['name'])
-    const made = await shop.apiKeys.put({ name, ...check(keyFormSchema, form, 'form') }, staff, {
+    const created = await shop.apiKeys.put({ name, ...check(keyFormSchema, form, 'form') }, staff, {
       requestKey: check(keyField, form['key'], 'key'),
       isNew: true,
     })
-    return keysView(shop, newKeyNotice(made))
+    return keysView(shop, newKeyNotice(created))
   } catch (error) {
     return renderWithError(error, (reason) => keysView(shop, alert(reason), form))
   }

@@ -16,16 +16,16 @@ import { problemKinds } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 import { getBuiltInMessages, type MessageKey } from '../i18n/messages.ts'
 import { alert, hidden } from '../ui/components.ts'
+import type { FormValues } from '../ui/fields.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readMultipart, seeOther } from '../ui/pages.ts'
+import { notice } from './components.ts'
 import { adminPage, type AdminVisit } from './login.ts'
 
-type BrandFormValues = { readonly [name: string]: string }
-
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
-type TextGroup = MessageKey extends `${infer Beginning}.${string}` ? Beginning : never
+type TextGroup = MessageKey extends `${infer Prefix}.${string}` ? Prefix : never
 /** The heading of each group of texts, by key prefix. */
-const textGroupTitles: { readonly [subject in TextGroup]: string } = {
+const textGroupTitles: { readonly [group in TextGroup]: string } = {
   frame: 'Header and footer',
   problem: 'Error pages',
   cart: 'Cart',
@@ -50,42 +50,27 @@ function inheritedBrand({ node }: AppContext): ResolvedBrand {
   return resolveBrand(node.settings.read(themeSetting).value, {})
 }
 
-function linksText({ links }: NonNullable<Brand['footer']>): string {
-  return links.map(({ label, href }) => `${label} ${href}`).join('\n')
+function linksText(footer: Brand['footer']): string {
+  return footer?.links.map(({ label, href }) => `${label} ${href}`).join('\n') ?? ''
 }
 
-function brandToFormValues(shop: AppContext, revision: number, own: Brand): BrandFormValues {
-  const {
-    name,
-    locale,
-    accent,
-    paper,
-    description = '',
-    footer = { links: [] },
-  } = resolveBrand(inheritedBrand(shop), own)
-  const texts = Object.entries(own.texts ?? {}).map(([text, value]) => [`texts.${text}`, value])
-  const fields = {
-    name,
-    locale,
-    accent,
-    paper,
-    description,
-    footer: footer.text ?? '',
-    links: linksText(footer),
-  }
-  return { revision: String(revision), ...fields, ...Object.fromEntries(texts) }
+function brandToFormValues(shop: AppContext, revision: number, own: Brand): FormValues {
+  const { name, locale, accent, paper, description = '', footer } = resolveBrand(inheritedBrand(shop), own)
+  const texts = Object.entries(own.texts ?? {}).map(([key, text]) => [`texts.${key}`, text])
+  const fields = { name, locale, accent, paper, description, footer: footer?.text ?? '' }
+  return { revision: String(revision), ...fields, links: linksText(footer), ...Object.fromEntries(texts) }
 }
 
-function textFields(typed: BrandFormValues, standard: { readonly [name: string]: string }): Html[] {
-  return Object.entries(textGroupTitles).map(([subject, title]) => {
-    const names = Object.keys(standard).filter((name) => name.startsWith(`${subject}.`))
+function textFields(typed: FormValues, builtIn: FormValues): Html[] {
+  return Object.entries(textGroupTitles).map(([group, title]) => {
+    const names = Object.keys(builtIn).filter((name) => name.startsWith(`${group}.`))
     const isChanged = names.some((name) => (typed[`texts.${name}`] ?? '') !== '')
     return html`<details ${isChanged ? raw('open') : ''}>
       <summary>${title}</summary>
       ${names.map(
         (name) =>
           html`<label
-            >${standard[name]}
+            >${builtIn[name]}
             <input name="texts.${name}" value="${typed[`texts.${name}`] ?? ''}" maxlength="2000" />
           </label>`,
       )}
@@ -109,7 +94,7 @@ function logoField(shop: AppContext): Html {
     }`
 }
 
-function brandView(shop: AppContext, typed: BrandFormValues, message: Html | string | null = null): View {
+function brandView(shop: AppContext, typed: FormValues, message: Html | string | null = null): View {
   const field = (name: string, label: string, more: string, help = ''): Html =>
     html`<label
       >${label} <input name="${name}" value="${typed[name] ?? ''}" ${raw(more)} />
@@ -165,7 +150,7 @@ function brandView(shop: AppContext, typed: BrandFormValues, message: Html | str
   return { title: 'Settings', body }
 }
 
-async function readBrandForm(context: Context): Promise<{ typed: BrandFormValues; logo: File | null }> {
+async function readBrandForm(context: Context): Promise<{ typed: FormValues; logo: File | null }> {
   const form = await readMultipart(context, brandFormSizeBytesMax)
   const logo = form.get('logo')
   const texts = [...form].filter((entry): entry is [string, string] => typeof entry[1] === 'string')
@@ -174,7 +159,7 @@ async function readBrandForm(context: Context): Promise<{ typed: BrandFormValues
 }
 
 async function resolveLogo(
-  typed: BrandFormValues,
+  typed: FormValues,
   file: File | null,
   before: Brand['logo'],
 ): Promise<object | undefined> {
@@ -194,7 +179,7 @@ function parseLinks(text: string): object[] {
 }
 
 /** Keeps only values that differ from the inherited brand, so later theme changes still apply to the others. */
-async function formToBrand(shop: AppContext, typed: BrandFormValues, file: File | null): Promise<Brand> {
+async function formToBrand(shop: AppContext, typed: FormValues, file: File | null): Promise<Brand> {
   const base = inheritedBrand(shop)
   const fields = (['name', 'description', 'locale', 'accent', 'paper'] as const).flatMap((name) => {
     const value = typed[name] ?? ''
@@ -204,7 +189,7 @@ async function formToBrand(shop: AppContext, typed: BrandFormValues, file: File 
     name.startsWith('texts.') && text !== '' ? [[name.slice('texts.'.length), text] as const] : [],
   )
   const { footer: text = '', links = '' } = typed
-  const isOwnFooter = text !== (base.footer?.text ?? '') || links !== linksText(base.footer ?? { links: [] })
+  const isOwnFooter = text !== (base.footer?.text ?? '') || links !== linksText(base.footer)
   return checkBrand({
     ...Object.fromEntries(fields),
     logo: await resolveLogo(typed, file, shop.node.settings.read(brandSetting).value.logo),
@@ -214,7 +199,7 @@ async function formToBrand(shop: AppContext, typed: BrandFormValues, file: File 
 }
 
 /** Re-renders the form with its input. After a conflict it carries the current revision, so saving again overwrites. */
-function saveErrorView(shop: AppContext, typed: BrandFormValues, error: SoukError): View {
+function saveErrorView(shop: AppContext, typed: FormValues, error: SoukError): View {
   const { revision } = shop.node.settings.read(brandSetting)
   const isConflict = error.code === 'precondition-failed'
   const message = isConflict
@@ -241,8 +226,7 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 export const brandPages = [
   adminPage('catalog:read').get('/admin/shop', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(brandSetting)
-    const isSaved = context.req.query('saved') === 'true'
-    const message = isSaved ? html`<p class="notice" role="status">Settings saved.</p>` : null
+    const message = context.req.query('saved') === 'true' ? notice('Settings saved.') : null
     return brandView(shop, brandToFormValues(shop, revision, value), message)
   }),
   adminPage('catalog:write').post('/admin/shop', save),

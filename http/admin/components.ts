@@ -9,19 +9,39 @@ import type { Html, View } from '../ui/layout.ts'
 const minuteMs = 60_000
 const dayMs = 86_400_000
 const day = new Intl.DateTimeFormat('en', { month: 'short', day: 'numeric' })
-const dayOfYear = new Intl.DateTimeFormat('en', { dateStyle: 'medium' })
+const dayAndYear = new Intl.DateTimeFormat('en', { dateStyle: 'medium' })
 
 function agoText(agoMs: number, at: Date): string {
   if (agoMs < minuteMs) return 'just now'
   if (agoMs < 60 * minuteMs) return `${Math.floor(agoMs / minuteMs)} min ago`
   if (agoMs < dayMs) return `${Math.floor(agoMs / (60 * minuteMs))} h ago`
-  return (agoMs < 300 * dayMs ? day : dayOfYear).format(at)
+  return (agoMs < 300 * dayMs ? day : dayAndYear).format(at)
 }
 
 /** Renders a relative time ("5 min ago") with the exact time as a tooltip. */
 export function relativeTime({ now }: Pick<AppContext, 'now'>, iso: string): Html {
   const at = new Date(iso)
   return html`<time datetime="${iso}" title="${formatTime(iso)}">${agoText(now() - at.getTime(), at)}</time>`
+}
+
+/** Formats a count with its noun, such as "1 order" or "1,200 orders". */
+export function formatCount(count: number, noun: string): string {
+  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** Converts the first letter to upper case. */
+export function capitalize(text: string): string {
+  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`
+}
+
+/** Renders a message that is not an error. */
+export function notice(text: string): Html {
+  return html`<p class="notice" role="status">${text}</p>`
+}
+
+/** Renders the link to the parent page. */
+export function breadcrumb(href: string, label: string): Html {
+  return html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${href}">${label}</a></nav>`
 }
 
 /** Renders a row of tab links and marks the current tab. */
@@ -38,13 +58,13 @@ export function tabs(
 }
 
 /** Renders the checkbox that selects a table row. */
-export function rowCheckbox(id: string, label: string, isPicked = false): Html {
+export function rowCheckbox(id: string, label: string, isSelected = false): Html {
   return html`<input
     type="checkbox"
     name="pick.${id}"
     value="on"
     aria-label="Select ${label}"
-    ${isPicked ? raw('checked') : ''}
+    ${isSelected ? raw('checked') : ''}
   />`
 }
 /** The "select all" checkbox. It is hidden until the script enables it. */
@@ -74,15 +94,12 @@ const errorMessages: { readonly [code in ErrorCode]?: string } = {
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */
 export function describeError(error: unknown): string {
   if (!isSoukError(error)) throw error
-  return errorMessages[error.code] ?? toSentence(error.message)
+  const { code, message } = error
+  return errorMessages[code] ?? capitalize(/[.!?]$/.test(message) ? message : `${message}.`)
 }
 
 /** Renders `view` with a SoukError's message and HTTP status. Rethrows any other error. */
 export function renderWithError(error: unknown, view: (reason: string) => View): View {
   if (!isSoukError(error)) throw error
   return { ...view(describeError(error)), status: problemKinds[error.code].status }
-}
-
-function toSentence(text: string): string {
-  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`
 }

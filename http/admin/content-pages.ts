@@ -15,13 +15,16 @@ import { problemKinds } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 import { findPage, requirePage } from '../storefront/content-pages.ts'
 import { alert, hidden, table } from '../ui/components.ts'
+import type { FormValues } from '../ui/fields.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
+import { notice } from './components.ts'
 import { adminPage, type AdminVisit } from './login.ts'
 import { slugify } from './products/draft.ts'
 import { plainTextToHtml } from './products/plain-text.ts'
 
 const listPath = '/admin/pages'
+const editHref = (name: string): string => `${listPath}/${encodeURIComponent(name)}`
 
 type PageFormValues = { readonly title: string; readonly text: string; readonly revision: number }
 
@@ -32,10 +35,7 @@ function pageForm(name: string | null, { title, text, revision }: PageFormValues
     <p>Links to this page will stop working.</p>
     <button class="secondary" name="remove" value="true" formnovalidate>Yes, delete page</button>
   </details>`
-  return html`<form
-    method="post"
-    action="${name === null ? listPath : `${listPath}/${encodeURIComponent(name)}`}"
-  >
+  return html`<form method="post" action="${name === null ? listPath : editHref(name)}">
     ${hidden({ revision: String(revision) })}
     <label for="title">Title</label>
     <input id="title" name="title" value="${title}" required maxlength="${titleLengthMax}" />
@@ -62,15 +62,10 @@ function editView(page: ContentPage, typed: PageFormValues, message: Html | stri
   return { title: page.title, body }
 }
 
-function listView(
-  shop: AppContext,
-  typed: PageFormValues,
-  message: Html | string | null = null,
-  isSaved = false,
-): View {
+function listView(shop: AppContext, typed: PageFormValues, message: Html | ''): View {
   const { pages } = shop.branding
   const rows = pages.map((page) => [
-    html`<a href="${listPath}/${encodeURIComponent(page.name)}">${page.title}</a>`,
+    html`<a href="${editHref(page.name)}">${page.title}</a>`,
     html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
   ])
   const body = html`<a href="/admin/shop">Settings</a>
@@ -79,8 +74,7 @@ function listView(
       Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in
       the shop’s footer.
     </p>
-    ${alert(message)} ${isSaved ? html`<p class="notice" role="status">Pages saved.</p>` : ''}
-    ${rows.length === 0 ? '' : table('list', ['Page', 'URL'], rows)}
+    ${message} ${rows.length === 0 ? '' : table('list', ['Page', 'URL'], rows)}
     ${
       pages.length < contentPagesMax
         ? html`<h2>New page</h2>
@@ -91,15 +85,10 @@ function listView(
 }
 
 /** Returns the pages with the submitted form applied. `name` is null for a new page, whose slug comes from its title. */
-function applyForm(
-  pages: readonly ContentPage[],
-  name: string | null,
-  fields: { [name: string]: string },
-): ContentPage[] {
+function applyForm(pages: readonly ContentPage[], name: string | null, fields: FormValues): ContentPage[] {
   if (fields['remove'] === 'true') return pages.filter((page) => page.name !== name)
   const { title = '', text = '' } = fields
-  const written = { title: title.trim(), text: plainTextToHtml(text) }
-  const edited = { name: name ?? slugify(title), ...written }
+  const edited = { name: name ?? slugify(title), title: title.trim(), text: plainTextToHtml(text) }
   // Resubmitting a new page after a lost response is idempotent.
   if (name === null && pages.some((page) => isDeepStrictEqual(page, edited))) return [...pages]
   const next = name === null ? [...pages, edited] : pages.map((page) => (page.name === name ? edited : page))
@@ -130,7 +119,7 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
     const revision = isConflict ? settings.read(contentPagesSetting).revision : Number(fields['revision'])
     const typed = { title: fields['title'] ?? '', text: fields['text'] ?? '', revision }
     const message = saveErrorMessage(error)
-    const view = page === null ? listView(shop, typed, message) : editView(page, typed, message)
+    const view = page === null ? listView(shop, typed, alert(message)) : editView(page, typed, message)
     return { ...view, status: problemKinds[error.code].status }
   }
 }
@@ -139,7 +128,8 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
 export const adminContentPages = [
   adminPage('catalog:read').get(listPath, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
-    return listView(shop, { title: '', text: '', revision }, null, context.req.query('saved') === 'true')
+    const message = context.req.query('saved') === 'true' ? notice('Pages saved.') : ''
+    return listView(shop, { title: '', text: '', revision }, message)
   }),
   adminPage('catalog:write').post(listPath, async (visit) => await save(visit, null)),
   adminPage('catalog:read').get(`${listPath}/:name`, ({ shop, context }) => {

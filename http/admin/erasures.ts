@@ -5,6 +5,7 @@ import { check } from '../common/input.ts'
 import { descriptionList, hidden } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm } from '../ui/pages.ts'
+import { notice } from './components.ts'
 import { adminPage, type AdminVisit } from './login.ts'
 import { orderHref } from './orders/components.ts'
 
@@ -18,10 +19,10 @@ function view(title: string, content: Html): View {
   return { title, body }
 }
 
-function searchView(notice: Html | '' = ''): View {
+function searchView(message: Html | '' = ''): View {
   return view(
     'Erase customer data',
-    html`${notice}
+    html`${message}
       <p>
         Find a customer’s account and orders by email address. You can review them before anything is erased.
       </p>
@@ -58,7 +59,7 @@ async function preview(visit: AdminVisit): Promise<View> {
   const email = await readEmail(visit)
   const report = await visit.shop.node.erasures.preview(email)
   if (report.account === null && report.closedOrders + report.openOrders === 0)
-    return searchView(html`<p class="notice" role="status">No account or orders found for ${email}.</p>`)
+    return searchView(notice(`No account or orders found for ${email}.`))
   return view(
     `Erase ${email}?`,
     html`${reportHtml(report)}

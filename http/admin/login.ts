@@ -38,39 +38,31 @@ const versionMaxAgeSeconds = 10
 /** A request to an admin page by an authenticated staff member. */
 export type AdminVisit = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
-/** Defines admin pages that need `permission`. */
+/** Defines admin pages. Each checks the origin (CSRF), the API key and `permission`, then renders in the admin layout. */
 export function adminPage(permission: Permission) {
-  return createPageBuilder<AdminVisit>((...request) => serveAdminPage(permission, ...request), permission)
-}
-
-/** Checks the origin (CSRF), the API key and the permission, then renders the view in the admin layout. */
-async function serveAdminPage(
-  permission: Permission,
-  shop: AppContext,
-  context: Context,
-  handler: (visit: AdminVisit) => PageResult,
-): Promise<Response> {
-  const { path } = context.req
-  shop.auth.requireSameOrigin(context)
-  const token = getCookie(context, tokenCookie)
-  const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
-  if (staff === null) return redirectToLogin(shop, context, token !== undefined)
-  // Redirect roles that may not open the dashboard to their first menu item.
-  if (path === '/admin' && !hasPermission(staff, permission)) return seeOther(shop, findLandingPath(staff))
-  // Read-your-writes: the previous response may have come from a node that is ahead of this node.
-  const seen = Number(getCookie(context, versionCookie))
-  if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
-  const result = await runAuthorized({ shop, context, staff }, permission, handler)
-  const response =
-    result instanceof Response
-      ? result
-      : await render(shop, result, adminLayout(shop, { staff, permission, path, q: result.q ?? '' }))
-  const version = String(shop.node.catalog.version())
-  response.headers.append(
-    'Set-Cookie',
-    shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
-  )
-  return response
+  return createPageBuilder<AdminVisit>(async (shop, context, handler) => {
+    const { path } = context.req
+    shop.auth.requireSameOrigin(context)
+    const token = getCookie(context, tokenCookie)
+    const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
+    if (staff === null) return redirectToLogin(shop, context, token !== undefined)
+    // Redirect roles that may not open the dashboard to their first menu item.
+    if (path === '/admin' && !hasPermission(staff, permission)) return seeOther(shop, findLandingPath(staff))
+    // Read-your-writes: the previous response may have come from a node that is ahead of this node.
+    const seen = Number(getCookie(context, versionCookie))
+    if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
+    const result = await runAuthorized({ shop, context, staff }, permission, handler)
+    const response =
+      result instanceof Response
+        ? result
+        : await render(shop, result, adminLayout(shop, { staff, permission, path, q: result.q ?? '' }))
+    const version = String(shop.node.catalog.version())
+    response.headers.append(
+      'Set-Cookie',
+      shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
+    )
+    return response
+  }, permission)
 }
 
 function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
@@ -158,8 +150,11 @@ export const loginPages = [
         ...loginView('Invalid API key. Check that it is complete and has not expired.', typed),
         status: 401,
       }
-    const cookies = { [tokenCookie]: token.trim(), [nameCookie]: parseStaffName(name) }
-    return seeOther(shop, safeRedirectPath(next), ...adminCookies(shop, context, cookies))
+    const cookies = [
+      shop.auth.createAdminCookie(context, tokenCookie, token.trim()),
+      shop.auth.createAdminCookie(context, nameCookie, parseStaffName(name)),
+    ]
+    return seeOther(shop, safeRedirectPath(next), ...cookies)
   }),
   visitors.post('/admin/logout', ({ shop, context }) => seeOther(shop, '/', ...logoutCookies(shop, context))),
   movedPage('get', '/admin/log-on', '/admin/login'),
@@ -167,14 +162,6 @@ export const loginPages = [
   movedPage('post', '/admin/log-off', '/admin/logout'),
 ]
 
-function logoutCookies(shop: AppContext, context: Context): string[] {
-  return adminCookies(shop, context, { [tokenCookie]: null, [nameCookie]: null })
-}
-
-function adminCookies(
-  shop: AppContext,
-  context: Context,
-  values: { [name: string]: string | null },
-): string[] {
-  return Object.entries(values).map(([name, value]) => shop.auth.createAdminCookie(context, name, value))
+function logoutCookies({ auth }: AppContext, context: Context): string[] {
+  return [tokenCookie, nameCookie].map((name) => auth.createAdminCookie(context, name, null))
 }

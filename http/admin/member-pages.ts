@@ -60,18 +60,17 @@ function parseAction({ context }: AdminVisit): { node: NodeName; action: Action;
 
 function confirmation(
   { node, action: { title, effect }, path }: ReturnType<typeof parseAction>,
-  failure: { message: string; confirm: string | null } | null = null,
+  message: string | null = null,
+  confirm?: string,
 ): View {
   const name = title(node)
-  const confirm = failure?.confirm ?? null
-  const agreed = confirm === null ? {} : { confirm }
   const body = html`<article class="narrow">
     <h1>${name}?</h1>
-    ${alert(failure?.message ?? null)}
+    ${alert(message)}
     <p>${effect}</p>
     <form method="post" action="${path}">
-      ${hidden(agreed)}
-      <button>${confirm === null ? name : `${name} anyway`}</button>
+      ${hidden({ confirm })}
+      <button>${confirm === undefined ? name : `${name} anyway`}</button>
     </form>
     <p><a href="/cluster">Back to cluster</a></p>
   </article>`
@@ -91,9 +90,8 @@ export const memberPages = [
       if (!isSoukError(error)) throw error
       // The member is already gone, typically because this is a retry after a lost response.
       if (error.code === 'not-found') return seeOther(shop, '/cluster')
-      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : null
-      const { status } = problemKinds[error.code]
-      return { ...confirmation(request, { message: error.message, confirm: needed }), status }
+      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : undefined
+      return { ...confirmation(request, error.message, needed), status: problemKinds[error.code].status }
     }
     return seeOther(shop, '/cluster')
   }),

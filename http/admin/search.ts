@@ -42,16 +42,11 @@ async function searchOrders(shop: AppContext, q: string): Promise<Pick<OrderPage
   return { items: items.slice(0, shownMax), next }
 }
 
-function section(
-  title: string,
-  href: string,
-  rows: readonly (readonly (Html | string | number)[])[],
-  isMore: boolean,
-): Html {
+function section(title: string, href: string, rows: (Html | string)[][], hasMore: boolean): Html {
   return html`<section>
     <h2>${title}</h2>
     ${rows.length === 0 ? html`<p class="empty-state">No results.</p>` : table('list brief amounts', [], rows)}
-    ${isMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
+    ${hasMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
   </section>`
 }
 
@@ -68,18 +63,16 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
 }
 
 async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
-  const { q = '' } = checkQuery(
-    { q: context.req.query('q')?.trim() ?? '' },
-    adminProductsQuery.pick({ q: true }),
-  )
+  const q = context.req.query('q')?.trim() ?? ''
+  checkQuery({ q }, adminProductsQuery)
   if (q === '') return seeOther(shop, '/admin')
-  const seesOrders = hasPermission(staff, 'orders:read')
-  const numbered = seesOrders ? await findOrderByNumber(shop, q) : undefined
+  const mayReadOrders = hasPermission(staff, 'orders:read')
+  const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
   const products = shop.node.catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
   const productRows = products.items.map((text) => productRow(shop, JSON.parse(text) as Product))
   const body = html`<h1>“${q}”</h1>
-    ${seesOrders ? await ordersSection(shop, q) : ''}
+    ${mayReadOrders ? await ordersSection(shop, q) : ''}
     ${section('Products', `/admin/products${toQueryString({ q })}`, productRows, products.next !== null)}`
   return { title: q, body, q }
 }

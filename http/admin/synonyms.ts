@@ -11,7 +11,7 @@ import { productFormSizeBytesMax } from '../common/limits.ts'
 import { alert, textarea, hidden } from '../ui/components.ts'
 import type { View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { renderWithError } from './components.ts'
+import { notice, renderWithError } from './components.ts'
 import { adminPage } from './login.ts'
 
 /** Formats synonym groups as text, one group per line. */
@@ -25,15 +25,11 @@ export function parseSynonyms(text: string): string[][] | string {
   for (const [index, line] of text.split(/\r?\n/).entries()) {
     if (line.trim() === '') continue
     const words = [...new Set(line.split(/[=,]/).map((word) => word.trim()))].filter((word) => word !== '')
-    const problem =
-      words.length < 2
-        ? 'needs at least two synonyms, such as “sofa = couch”'
-        : words.length > synonymsPerGroupMax
-          ? `has more than ${synonymsPerGroupMax} words`
-          : words.some((word) => word.length > synonymLengthMax)
-            ? `has a word with more than ${synonymLengthMax} characters`
-            : null
-    if (problem !== null) return `Line ${index + 1} ${problem}.`
+    const where = `Line ${index + 1}`
+    if (words.length < 2) return `${where} needs at least two synonyms, such as “sofa = couch”.`
+    if (words.length > synonymsPerGroupMax) return `${where} has more than ${synonymsPerGroupMax} words.`
+    if (words.some((word) => word.length > synonymLengthMax))
+      return `${where} has a word with more than ${synonymLengthMax} characters.`
     groups.push(words)
   }
   return groups.length > synonymGroupsMax ? `There are more than ${synonymGroupsMax} lines.` : groups
@@ -45,7 +41,7 @@ function synonymsView(text: string, revision: number, message: string | null, is
       A search for one synonym also finds products that match the others. Enter one group per line, such as
       <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.
     </p>
-    ${alert(message)} ${isSaved ? html`<p class="notice" role="status">Synonyms saved.</p>` : ''}
+    ${alert(message)} ${isSaved ? notice('Synonyms saved.') : ''}
     <form method="post" action="/admin/synonyms">
       ${hidden({ revision: String(revision) })} ${textarea('text', 'Synonym groups', text, 'rows="12"')}
       <button>Save</button>

@@ -8,16 +8,15 @@ import {
   type WebhookView,
 } from '../../node/shop/webhooks/webhook.ts'
 import { isSoukError } from '../../node/util/errors.ts'
-import { omitUndefined } from '../../node/util/id-schemas.ts'
 import { parseFeedCursor, feedCursorSchema } from '../api/admin/event-serializer.ts'
-import { unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
+import { requireWebhook, unknownWebhook, webhookBody, webhookName } from '../api/admin/webhooks.ts'
 import { check, invalidRequest } from '../common/input.ts'
 import { keyField } from '../common/request-schemas.ts'
 import type { AppContext } from '../context.ts'
 import { alert, hidden, table } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm, seeOther } from '../ui/pages.ts'
-import { renderWithError, relativeTime } from './components.ts'
+import { breadcrumb, renderWithError, relativeTime } from './components.ts'
 import { adminPage, type AdminVisit } from './login.ts'
 
 const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const
@@ -27,9 +26,9 @@ type Form = {
   readonly url: string
   readonly events: readonly string[]
   /** The idempotency key of the form that creates a webhook. */
-  readonly key?: string
+  readonly key?: string | undefined
 }
-type WebhookDetails = NonNullable<Awaited<ReturnType<AppContext['node']['webhooks']['find']>>>
+type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
 function eventLabel(type: EventType): string {
   const label = type.replace(/^\w+\./, '').replace('-', ' ')
@@ -96,14 +95,14 @@ function stateHtml(shop: AppContext, { off, state }: Pick<WebhookView, 'off' | '
   const { waiting, hasMore, oldestAt, failingSince } = state
   if (failingSince !== null)
     return html`<span class="badge dead">failing</span> since ${relativeTime(shop, failingSince)},
-      ${waitingText(state)}`
+      ${pendingText(state)}`
   return waiting === 0 && !hasMore
     ? healthyBadge
     : html`${healthyBadge}
-      ${waitingText(state)}${oldestAt === null ? '' : html`, oldest: ${relativeTime(shop, oldestAt)}`}`
+      ${pendingText(state)}${oldestAt === null ? '' : html`, oldest: ${relativeTime(shop, oldestAt)}`}`
 }
 
-function waitingText({ waiting, hasMore }: WebhookState): string {
+function pendingText({ waiting, hasMore }: WebhookState): string {
   return `${waiting}${hasMore ? ' or more' : ''} ${waiting === 1 && !hasMore ? 'event pending' : 'events pending'}`
 }
 
@@ -186,7 +185,7 @@ function replayForm(name: string, after: number): Html {
   </form>`
 }
 
-function givenUpHtml(shop: AppContext, name: string, { givenUp }: WebhookState): Html | '' {
+function failedEventsHtml(shop: AppContext, name: string, { givenUp }: WebhookState): Html | '' {
   if (givenUp.length === 0) return ''
   return html`<section>
     <h2>Failed events</h2>
@@ -251,31 +250,27 @@ function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): 
 
 function detailView(shop: AppContext, found: WebhookDetails, top: Html | '' = '', typed?: Form): View {
   const { name, url, off, state, deliveries } = found
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
-      <a href="/admin/webhooks">Webhooks</a>
-    </nav>
+  const body = html`${breadcrumb('/admin/webhooks', 'Webhooks')}
     <header class="page-head">
       <h1>${name} <small class="receiver">${url}</small></h1>
     </header>
     ${top}
     <p>${stateHtml(shop, found)}</p>
     ${off === null ? '' : html`<p>${off.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
-    ${actionsHtml(found, typed)} ${state === null ? '' : givenUpHtml(shop, name, state)}
+    ${actionsHtml(found, typed)} ${state === null ? '' : failedEventsHtml(shop, name, state)}
     <h2>Recent deliveries</h2>
     ${deliveriesHtml(shop, name, deliveries)}`
   return { title: name, body }
 }
 
-async function requireWebhook({ shop, context }: AdminVisit): Promise<WebhookDetails> {
-  const found = await shop.node.webhooks.find(webhookName(context))
-  if (found === null) throw unknownWebhook()
-  return found
+function loadWebhook({ shop, context }: AdminVisit): Promise<WebhookDetails> {
+  return requireWebhook(shop, webhookName(context))
 }
 
 function parseForm(fields: { readonly [name: string]: string }): Form {
   const events = Object.keys(fields).flatMap((name) => (name.startsWith('event.') ? [name.slice(6)] : []))
   const { name = '', url = '', key } = fields
-  return { name: name.trim(), url: url.trim(), events, ...omitUndefined({ key }) }
+  return { name: name.trim(), url: url.trim(), events, key }
 }
 
 async function create({ shop, context }: AdminVisit): Promise<View> {
@@ -287,9 +282,7 @@ async function create({ shop, context }: AdminVisit): Promise<View> {
       throw invalidRequest('The name can contain only lowercase letters, numbers and hyphens')
     const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
     const secret = await webhooks.save(name, { url, events, isOn: true }, check(keyField, form.key, 'key'))
-    const found = await webhooks.find(name)
-    if (found === null) throw unknownWebhook()
-    return detailView(shop, found, secret === null ? '' : secretHtml(secret))
+    return detailView(shop, await requireWebhook(shop, name), secret === null ? '' : secretHtml(secret))
   } catch (error) {
     const known = await webhooks.list()
     return renderWithError(error, (reason) => listView(shop, known, form, reason))
@@ -306,7 +299,7 @@ async function withErrorNotice(
     return await work()
   } catch (error) {
     if (isSoukError(error) && error.code === 'not-found') throw error
-    const found = await requireWebhook(visit)
+    const found = await loadWebhook(visit)
     return renderWithError(error, (reason) => detailView(visit.shop, found, alert(reason), typed))
   }
 }
@@ -320,12 +313,12 @@ export const webhookPages = [
   adminPage('system').get('/admin/webhooks/:name', async (visit) => {
     const notice = notices[visit.context.req.query('done') ?? '']
     const top = notice === undefined ? '' : html`<p class="notice done" role="status">${notice}</p>`
-    return detailView(visit.shop, await requireWebhook(visit), top)
+    return detailView(visit.shop, await loadWebhook(visit), top)
   }),
   adminPage('system').post('/admin/webhooks/:name', async (visit) => {
     const form = parseForm(await readForm(visit.context))
     const change = async (): Promise<Response> => {
-      const { name, off } = await requireWebhook(visit)
+      const { name, off } = await loadWebhook(visit)
       const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
       await visit.shop.node.webhooks.save(name, { url, events, isOn: off === null })
       return seeOther(visit.shop, `${webhookHref(name)}?done=saved`)
@@ -337,7 +330,7 @@ export const webhookPages = [
     const { after = '' } = await readForm(context)
     return await withErrorNotice(visit, async () => {
       const { webhooks } = shop.node
-      const { name, url, events } = await requireWebhook(visit)
+      const { name, url, events } = await loadWebhook(visit)
       const action = context.req.param('action')
       const done = (what: string): Response => seeOther(shop, `${webhookHref(name)}?done=${what}`)
       switch (action) {
@@ -350,7 +343,7 @@ export const webhookPages = [
           return done('saved')
         case 'secret': {
           const secret = await webhooks.rotateSecret(name)
-          return detailView(shop, await requireWebhook(visit), secretHtml(secret))
+          return detailView(shop, await loadWebhook(visit), secretHtml(secret))
         }
         case 'replay':
           if (!feedCursorSchema.safeParse(after).success) throw invalidRequest('Enter a valid event ID')

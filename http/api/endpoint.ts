@@ -54,7 +54,7 @@ export type Endpoint = EndpointSpec & {
 
 type Caller = { readonly user: UserId | null }
 /** A handler's argument: the authenticated caller, and the validated query and body. */
-type Request<Who, Query extends z.ZodType, Body extends z.ZodType> = Who & {
+type Request<Identity, Query extends z.ZodType, Body extends z.ZodType> = Identity & {
   readonly shop: AppContext
   readonly context: Context
   readonly query: z.output<Query>
@@ -70,30 +70,30 @@ async function readBody(context: Context, endpoint: Omit<Endpoint, 'respond'>): 
   return await readJson(context, body, { types, sizeBytesMax, isOptional: isBodyOptional })
 }
 
-type EndpointDefinition<Who, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
+type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
   readonly query?: Query
   readonly body?: Body
-  readonly handler: (request: Request<Who, Query, Body>) => HandlerResult
+  readonly handler: (request: Request<Identity, Query, Body>) => HandlerResult
 }
 
-function createEndpointBuilder<Who extends Caller>(
+function createEndpointBuilder<Identity extends Caller>(
   caller: Endpoint['caller'],
   roles: readonly Role[],
-  authenticate: (shop: AppContext, context: Context) => Who,
+  authenticate: (shop: AppContext, context: Context) => Identity,
 ) {
   const method =
     (name: Endpoint['method']) =>
     <Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      { handler, ...described }: EndpointDefinition<Who, Query, Body>,
+      { handler, ...spec }: EndpointDefinition<Identity, Query, Body>,
     ): Endpoint => {
-      const endpoint = { ...described, method: name, path, caller, roles }
+      const endpoint = { ...spec, method: name, path, caller, roles }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Monitoring tools append their own parameters to probes such as /healthz.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
       const respond = (shop: AppContext, context: Context): HandlerResult => {
-        const who = authenticate(shop, context)
+        const identity = authenticate(shop, context)
         const run = (): HandlerResult => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
           if (name !== 'get') requireKnownPreconditions(context, headers)
@@ -101,11 +101,11 @@ function createEndpointBuilder<Who extends Caller>(
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
           const handle = (body: unknown): HandlerResult =>
-            handler({ ...who, shop, context, query, body: body as z.output<Body> })
+            handler({ ...identity, shop, context, query, body: body as z.output<Body> })
           // GET handlers are called synchronously, so that catalog reads need no promise.
           return name === 'get' ? handle(undefined) : readBody(context, endpoint).then(handle)
         }
-        return who.user === null ? run() : runForShopper(shop, context, who.user, run)
+        return identity.user === null ? run() : runForShopper(shop, context, identity.user, run)
       }
       return { ...endpoint, respond }
     }

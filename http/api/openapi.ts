@@ -95,26 +95,22 @@ function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
 
 function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
   const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
-  const response = (answer: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
-    if (typeof answer === 'string') return { description: answer, headers }
-    const media = answer instanceof z.ZodType ? { 'application/json': answer } : answer
+  const response = (body: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
+    if (typeof body === 'string') return { description: body, headers }
+    const media = body instanceof z.ZodType ? { 'application/json': body } : body
     return { description: endpoint.summary, headers, content: toContent(media) }
   }
   return Object.fromEntries(
-    Object.entries(endpoint.responses).map(([status, answer]) => [status, response(answer)]),
+    Object.entries(endpoint.responses).map(([status, body]) => [status, response(body)]),
   )
 }
 
-/** Returns the error responses by status, including the errors that any endpoint can return. */
+/** The errors that any endpoint can return. */
+const commonProblems = ['invalid-request', 'behind', 'internal', 'overloaded', 'too-many-requests'] as const
+
+/** Returns the error responses by status. */
 function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
-  const codes = new Set<ErrorCode>([
-    'invalid-request',
-    'behind',
-    'internal',
-    'overloaded',
-    'too-many-requests',
-  ])
-  for (const code of endpoint.problems ?? []) codes.add(code)
+  const codes = new Set<ErrorCode>([...commonProblems, ...(endpoint.problems ?? [])])
   if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
   if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
   const byStatus = Map.groupBy(codes, (code) => problemKinds[code].status)
@@ -149,17 +145,14 @@ export function registerEndpoint(shop: AppContext, tag: string, endpoint: Endpoi
 
 /** Adds an HTML page to the document. */
 function registerPage(shop: AppContext, path: string, summary: string): void {
-  const responses = { 200: { 'text/html': z.string() } }
-  const problems = path.includes('{') ? (['not-found'] as const) : []
-  registerEndpoint(shop, 'system', {
+  const page = {
     method: 'get',
-    path,
-    summary,
     caller: 'anybody',
     roles: [],
-    responses,
-    problems,
-  })
+    responses: { 200: { 'text/html': z.string() } },
+  } as const
+  const problems = path.includes('{') ? (['not-found'] as const) : []
+  registerEndpoint(shop, 'system', { ...page, path, summary, problems })
 }
 
 const description =
@@ -170,9 +163,7 @@ const documents = new WeakMap<AppContext, object>()
 
 /** Returns the app's OpenAPI document. */
 export function openApiDocument(shop: AppContext): object {
-  const known = documents.get(shop) ?? build(shop)
-  documents.set(shop, known)
-  return known
+  return documents.getOrInsertComputed(shop, build)
 }
 
 function build(shop: AppContext): object {

@@ -14,7 +14,7 @@ export const streamEndpoint = {
 export function openStream(
   shop: AppContext,
   context: Context,
-  listener: Omit<StreamClient, 'address'>,
+  client: Omit<StreamClient, 'address'>,
   first: readonly ServerSentEvent[],
   listen: (stream: EventStream) => () => void,
 ): Response {
@@ -27,8 +27,8 @@ export function openStream(
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
   const address = shop.clientIps.resolve(getIncoming(context))
   const isAuthorized =
-    listener.kind === 'administrator' ? shop.auth.createKeyCheck(context) : listener.isAuthorized
-  const stream = shop.streams.open({ ...listener, isAuthorized, address }, () => end())
+    client.kind === 'administrator' ? shop.auth.createKeyCheck(context) : client.isAuthorized
+  const stream = shop.streams.open({ ...client, isAuthorized, address }, () => end())
   const end = listen(stream)
   for (const frame of first) stream.send(frame)
   if (first.length === 0) stream.sendKeepAlive()
@@ -51,10 +51,10 @@ export async function eventStreamResponse(
   const channel = channels.get(subject, subscribe)
   // Read the id before the snapshot, so that a concurrent event is duplicated and not lost.
   const id = channel.newest
-  const now = await snapshot()
+  const current = await snapshot()
   const missed = channel.since(context.req.header('last-event-id') ?? '')
   const first = missed ?? [
-    ...now.map((frame) => ({ ...frame, id })),
+    ...current.map((frame) => ({ ...frame, id })),
     ...(channel.since(id) ?? channel.buffered),
   ]
   return openStream(shop, context, source, first, (stream) => {

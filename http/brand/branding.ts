@@ -14,7 +14,7 @@ export class Branding {
   readonly #settings: NodeApi['settings']
   #sources: readonly [theme: Brand, brand: Brand]
   #brand: ResolvedBrand
-  #words: I18n
+  #i18n: I18n
 
   constructor({ settings, catalog }: Pick<NodeApi, 'settings' | 'catalog'>) {
     this.#currencyDigits = () => catalog.currency().digits
@@ -22,7 +22,7 @@ export class Branding {
     this.#settings = settings
     this.#sources = this.#read()
     this.#brand = resolveBrand(...this.#sources)
-    this.#words = createMessages(this.#brand, this.#currencyDigits)
+    this.#i18n = createMessages(this.#brand, this.#currencyDigits)
     settings.onChange(() => this.#refresh())
   }
 
@@ -36,7 +36,7 @@ export class Branding {
   }
 
   get i18n(): I18n {
-    return this.#words
+    return this.#i18n
   }
 
   #read(): [theme: Brand, brand: Brand] {
@@ -49,7 +49,7 @@ export class Branding {
     if (sources.every((source, index) => source === this.#sources[index])) return
     this.#sources = sources
     this.#brand = resolveBrand(...sources)
-    this.#words = createMessages(this.#brand, this.#currencyDigits)
+    this.#i18n = createMessages(this.#brand, this.#currencyDigits)
     this.changed.emit()
   }
 }

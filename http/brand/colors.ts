@@ -18,8 +18,8 @@ function parseHex(hex: string): Rgb {
   return [value >> 16, (value >> 8) & 255, value & 255]
 }
 
-function toHex(colour: Rgb): string {
-  return `#${colour.map((part) => Math.round(part).toString(16).padStart(2, '0')).join('')}`
+function toHex(color: Rgb): string {
+  return `#${color.map((part) => Math.round(part).toString(16).padStart(2, '0')).join('')}`
 }
 
 /** Interpolates linearly: `share` 0 returns `one`, and 1 returns `other`. */
@@ -27,22 +27,18 @@ function mix(one: Rgb, other: Rgb, share: number): Rgb {
   return one.map((part, index) => part + ((other[index] ?? 0) - part) * share) as unknown as Rgb
 }
 
-function luminance(colour: Rgb): number {
-  const [red = 0, green = 0, blue = 0] = colour.map((part) => {
+function luminance(color: Rgb): number {
+  const [red = 0, green = 0, blue = 0] = color.map((part) => {
     const share = part / 255
     return share <= 0.04045 ? share / 12.92 : ((share + 0.055) / 1.055) ** 2.4
   })
   return 0.2126 * red + 0.7152 * green + 0.0722 * blue
 }
 
+/** Returns the WCAG contrast ratio, from 1 to 21. */
 function contrast(one: Rgb, other: Rgb): number {
   const [high = 0, low = 0] = [luminance(one), luminance(other)].toSorted((a, b) => b - a)
   return (high + 0.05) / (low + 0.05)
-}
-
-/** Returns the WCAG contrast ratio of two hex colors, from 1 to 21. */
-export function contrastRatio(one: string, other: string): number {
-  return contrast(parseHex(one), parseHex(other))
 }
 
 function pickTextColor(paper: Rgb): Rgb {
@@ -58,7 +54,7 @@ function ensureContrast(
 ): Rgb {
   for (let share = 0; share < 1; share += 0.05) {
     const shade = mix(color, end, share)
-    if (backgrounds.every((ground) => contrast(shade, ground) >= contrastWanted)) return shade
+    if (backgrounds.every((background) => contrast(shade, background) >= contrastWanted)) return shade
   }
   return end
 }
@@ -94,16 +90,10 @@ export function computePalette(accentHex: string, paperHex: string): { readonly 
 }
 
 /** Returns the CSS that defines the light and the dark palette. */
-export function paletteStyles({
-  accent,
-  paper,
-}: {
-  readonly accent: string
-  readonly paper: string
-}): string {
-  const rule = (palette: { readonly [name: string]: string }): string =>
-    `:root{${Object.entries(palette)
-      .map(([name, value]) => `--souk-${name}:${value}`)
-      .join(';')}}`
-  return `${rule(computePalette(accent, paper))}@media (prefers-color-scheme:dark){${rule(computePalette(accent, darkPaper))}}`
+export function paletteStyles({ accent, paper }: { accent: string; paper: string }): string {
+  const rule = (background: string): string => {
+    const colors = Object.entries(computePalette(accent, background))
+    return `:root{${colors.map(([name, value]) => `--souk-${name}:${value}`).join(';')}}`
+  }
+  return `${rule(paper)}@media (prefers-color-scheme:dark){${rule(darkPaper)}}`
 }

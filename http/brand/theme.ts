@@ -16,7 +16,8 @@ const logos: { readonly [file: string]: LogoType } = {
   'logo.jpg': 'image/jpeg',
 }
 /** Retry backoff. An election takes seconds, but members on an older release can block the write for a day. */
-const retryDelayMs = { min: 1_000, max: 60_000 }
+const retryMinMs = 1_000
+const retryMaxMs = 60_000
 
 /** Reads and validates a theme directory. @throws `invalid-request`, naming the file or field at fault */
 export function readTheme(directory: string): Brand {
@@ -66,11 +67,7 @@ export class ThemePublisher {
   }
 
   async #publishWithRetry(theme: Brand): Promise<void> {
-    for (
-      let pauseMs = retryDelayMs.min;
-      this.#theme === theme;
-      pauseMs = Math.min(2 * pauseMs, retryDelayMs.max)
-    ) {
+    for (let delayMs = retryMinMs; this.#theme === theme; delayMs = Math.min(2 * delayMs, retryMaxMs)) {
       const { value, revision } = this.#settings.read(themeSetting)
       if (isDeepStrictEqual(value, theme)) return
       try {
@@ -79,7 +76,7 @@ export class ThemePublisher {
       } catch (error) {
         if (!isSoukError(error)) throw error
         this.#logger.debug({ reason: error.message }, 'could not publish the theme; retrying')
-        await sleep(pauseMs, null, { ref: false })
+        await sleep(delayMs, null, { ref: false })
       }
     }
   }

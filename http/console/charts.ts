@@ -15,7 +15,7 @@ type Chart = {
   /** The minimum top of the y-axis, so that small values do not fill the chart. */
   readonly topMin: number
   /** The chart is highlighted when the current value reaches this threshold. */
-  readonly badFrom: number
+  readonly alertFrom: number
 }
 
 /** Returns the rolling sum over the minute that ends at each value. */
@@ -66,7 +66,7 @@ function formatNumber(value: number): string {
 }
 
 /** Renders a chart, and highlights and labels the line with the highest current value, so that an outlier stands out. */
-function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
+function chartHtml({ title, unit, lines, topMin, alertFrom }: Chart): Html {
   const drawn = lines.map((line) => ({ ...line, points: downsample(line.series) }))
   const ranked = drawn.toSorted((one, other) => (one.series.at(-1) ?? -1) - (other.series.at(-1) ?? -1))
   const worst = ranked.at(-1)
@@ -74,7 +74,7 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
   const peak = highest(drawn.flatMap(({ points }) => points)) ?? 0
   const top = roundUp(Math.max(topMin, peak))
   const width = Math.max(1, (worst?.points.length ?? 1) - 1)
-  const isBad = now !== null && now >= badFrom
+  const isBad = now !== null && now >= alertFrom
   const at =
     worst?.node === null || worst === undefined || now === null || now === 0 ? '' : ` on ${worst.node}`
   return html`<figure class="chart ${isBad ? 'bad' : ''}">
@@ -102,23 +102,14 @@ function chartHtml({ title, unit, lines, topMin, badFrom }: Chart): Html {
 export function chartsHtml({ intervalMs, orders, members }: StatsSeries): Html {
   const toLines = (measure: Measure): Line[] =>
     members.map((member) => ({ node: member.node, series: member[measure] }))
-  const failures = toLines('failures').map((line) => ({
-    ...line,
-    series: perMinute(line.series, intervalMs),
-  }))
-  const never = Number.POSITIVE_INFINITY
+  const failures = members.map((one) => ({ node: one.node, series: perMinute(one.failures, intervalMs) }))
+  const placed = [{ node: null, series: perMinute(orders, intervalMs) }]
   const charts: Chart[] = [
-    {
-      title: 'Orders',
-      unit: ' per minute',
-      lines: [{ node: null, series: perMinute(orders, intervalMs) }],
-      topMin: 5,
-      badFrom: never,
-    },
-    { title: 'Failed requests', unit: ' per minute', lines: failures, topMin: 5, badFrom: 1 },
-    { title: 'p95 latency', unit: ' ms', lines: toLines('slowMs'), topMin: 50, badFrom: 1_000 },
-    { title: 'Load', unit: '%', lines: toLines('loadPercent'), topMin: 100, badFrom: 90 },
-    { title: 'Disk usage', unit: '%', lines: toLines('diskPercent'), topMin: 100, badFrom: 90 },
+    { title: 'Orders', unit: ' per minute', lines: placed, topMin: 5, alertFrom: Infinity },
+    { title: 'Failed requests', unit: ' per minute', lines: failures, topMin: 5, alertFrom: 1 },
+    { title: 'p95 latency', unit: ' ms', lines: toLines('slowMs'), topMin: 50, alertFrom: 1_000 },
+    { title: 'Load', unit: '%', lines: toLines('loadPercent'), topMin: 100, alertFrom: 90 },
+    { title: 'Disk usage', unit: '%', lines: toLines('diskPercent'), topMin: 100, alertFrom: 90 },
   ]
   return html`<div class="charts">${charts.map(chartHtml)}</div>`
 }

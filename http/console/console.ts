@@ -30,21 +30,18 @@ function healthHtml({ condition }: ClusterView): Html {
 }
 
 /** Returns how long the member has been down, or null if that is unknown. */
-function computeDowntimeMs(
-  { events, nowMs }: ConsoleState,
-  { node, lastSeenMs }: MemberStatus,
-): number | null {
-  const left = events.findLast((event) => event.node === node && downKinds.has(event.kind))
-  if (left !== undefined) return Math.max(0, nowMs - Date.parse(left.at))
+function computeDowntimeMs({ events, nowMs }: ConsoleState, { node, lastSeenMs }: MemberStatus) {
+  const wentDown = events.findLast((event) => event.node === node && downKinds.has(event.kind))
+  if (wentDown !== undefined) return Math.max(0, nowMs - Date.parse(wentDown.at))
   return lastSeenMs === neverSeenMs ? null : lastSeenMs
 }
 
 function stateText(snapshot: ConsoleState, member: MemberStatus): string {
   if (member.alive) return member.draining ? 'draining' : 'healthy'
-  const away = computeDowntimeMs(snapshot, member)
+  const downtimeMs = computeDowntimeMs(snapshot, member)
   const kind = member.troubles.find(({ kind }) => downKinds.has(kind))?.kind
   const state = kind === 'silent' ? 'unresponsive' : (kind ?? 'no heartbeat yet')
-  return away === null ? state : `${state} for ${formatDuration(away)}`
+  return downtimeMs === null ? state : `${state} for ${formatDuration(downtimeMs)}`
 }
 
 /** Renders a status icon inside a ring that shows the member's load. */
@@ -86,14 +83,14 @@ function renderRoles(member: MemberStatus): Html[] {
 
 /** Renders the member's health problems with their remedies, then informational notes. */
 function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
-  const wrong = member.troubles.map(
+  const problems = member.troubles.map(
     ({ kind, sentence, remedy }) =>
       // The card's header already says that the member is down.
       html`<p class="error">
         ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
       </p>`,
   )
-  if (!member.alive) return wrong
+  if (!member.alive) return problems
   const { undeliveredCarts, oldestUndeliveredMs, capacity, capacityInUse, catalogVersion } = member
   const carts =
     undeliveredCarts === 1 ? '1 cart has been waiting' : `${undeliveredCarts} carts have been waiting`
@@ -105,20 +102,13 @@ function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
       `Catalog is behind, at version ${catalogVersion} of ${view.catalog.version}.`,
   ]
   return [
-    ...wrong,
+    ...problems,
     ...notes.filter((note) => note !== false).map((note) => html`<p class="note">${note}</p>`),
   ]
 }
 
-function renderActions({
-  node,
-  alive,
-  primary,
-  voter,
-  draining,
-  replaceable,
-  troubles,
-}: MemberStatus): Html[] {
+function renderActions(member: MemberStatus): Html[] {
+  const { node, alive, primary, voter, draining, replaceable, troubles } = member
   const actions: [boolean, string, string][] = [
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
@@ -135,10 +125,9 @@ function renderActions({
 function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
   const { node, url, alive, users, carts, troubles } = member
   const count = (value: number, one: string): string => `${value} ${one}${value === 1 ? '' : 's'}`
-  const isWrong = troubles.length > 0
   return html`<article
     id="member-${node}"
-    class="member ${alive ? '' : 'down'} ${isWrong ? 'troubled' : ''}"
+    class="member ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
     data-member="${node}"
     data-url="${url}"
   >

@@ -20,9 +20,7 @@ type Operation = {
     readonly description?: string
   }[]
   readonly requestBody?: { readonly content?: Content }
-  readonly responses?: {
-    readonly [status: string]: { readonly description?: string; readonly content?: Content }
-  }
+  readonly responses: { readonly [status: string]: { description: string; content?: Content } }
 }
 type Document = {
   readonly info?: { readonly description?: string; readonly version?: string }
@@ -48,18 +46,22 @@ function contentHtml(content: Content | undefined): Html | string {
   )}`
 }
 
-/** Describes the accepted credentials, such as "session or a key with the role operator or catalog". */
+/** Describes the accepted credentials, such as "session or an API key with the role operator or catalog". */
 function describeSecurity({ security = [] }: Operation): string {
-  const ways = security.flatMap((entry) => Object.entries(entry))
-  const others = ways.filter(([, roles]) => roles.length === 0).map(([name]) => name)
-  const roles = ways.flatMap(([, allowed]) => allowed)
-  return [...others, ...(roles.length === 0 ? [] : [`an API key with the role ${roles.join(' or ')}`])].join(
-    ' or ',
-  )
+  const schemes = security.flatMap((entry) => Object.entries(entry))
+  const accepted = schemes.filter(([, roles]) => roles.length === 0).map(([name]) => name)
+  const roles = schemes.flatMap(([, allowed]) => allowed)
+  if (roles.length > 0) accepted.push(`an API key with the role ${roles.join(' or ')}`)
+  return accepted.join(' or ')
 }
 
 function operationHtml(path: string, method: string, operation: Operation): Html {
   const needs = describeSecurity(operation)
+  const responses = Object.entries(operation.responses).map(([status, { description, content }]) => [
+    status,
+    description,
+    contentHtml(content),
+  ])
   return html`<details class="operation">
     <summary>
       <span class="method ${method}">${method.toUpperCase()}</span>
@@ -75,15 +77,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
         </p>`,
     )}
     ${operation.requestBody === undefined ? '' : html`<p>Body: ${contentHtml(operation.requestBody.content)}</p>`}
-    ${table(
-      'striped',
-      [],
-      Object.entries(operation.responses ?? {}).map(([status, response]) => [
-        status,
-        response.description ?? '',
-        contentHtml(response.content),
-      ]),
-    )}
+    ${table('striped', [], responses)}
   </details>`
 }
 

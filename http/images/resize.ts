@@ -25,25 +25,16 @@ async function getSharp(): Promise<Sharp> {
   try {
     return await (loading ??= loadSharp())
   } catch (cause) {
-    throw new SoukError(
-      'overloaded',
-      'image processing is unavailable on this node; try another',
-      {},
-      { cause },
-    )
+    const message = 'image processing is unavailable on this node; try another'
+    throw new SoukError('overloaded', message, {}, { cause })
   }
 }
 
 function toDecodeError(cause: unknown): SoukError {
-  const isTooLarge = cause instanceof Error && /pixel limit/.test(cause.message)
-  return isTooLarge
-    ? new SoukError('too-large', `an image can have at most ${imagePixelsMax / 1_000_000} megapixels`)
-    : new SoukError(
-        'invalid-request',
-        'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF',
-        {},
-        { cause },
-      )
+  if (cause instanceof Error && /pixel limit/.test(cause.message))
+    return new SoukError('too-large', `an image can have at most ${imagePixelsMax / 1_000_000} megapixels`)
+  const message = 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
+  return new SoukError('invalid-request', message, {}, { cause })
 }
 
 /** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. */
@@ -68,11 +59,11 @@ export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
   const { width, height, channels } = info
   const sizes: ImageSize[] = []
   for (const each of [...imageWidths.filter((one) => one < width), width]) {
-    const made = await sharp(data, { raw: { width, height, channels } })
+    const resized = await sharp(data, { raw: { width, height, channels } })
       .resize({ width: each })
       .webp({ quality, alphaQuality: quality })
       .toBuffer({ resolveWithObject: true })
-    sizes.push({ width: each, height: made.info.height, bytes: made.data })
+    sizes.push({ width: each, height: resized.info.height, bytes: resized.data })
   }
   return sizes
 }

@@ -23,25 +23,16 @@ function readDrawing(name: string): string {
   return readFileSync(new URL(drawings.has(file) ? file : 'placeholder.svg', drawingsDirectory), 'utf8')
 }
 
-/** Returns the width in a file name such as `640.webp` or `2048x1536.webp`, or null. */
-function parseWidth(file: string): number | null {
-  const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(file) ?? []
-  return width === undefined ? null : Number(width)
-}
-
-function imageNotFound(): SoukError {
-  return new SoukError('not-found', 'there is no such image')
-}
-
 /** Registers the routes that serve uploaded images and bundled SVG files. */
 export function imageRoutes(shop: AppContext): void {
   const { responses, node } = shop
   const serveImage = async ({ req }: Context): Promise<Response> => {
     const { data: name } = imageNameSchema.safeParse(req.param('name'))
-    const width = parseWidth(req.param('file') ?? '')
-    if (name === undefined || width === null) throw imageNotFound()
-    const size = await node.images.size(name, width)
-    if (size === null) throw imageNotFound()
+    // The file name is `640.webp` or `2048x1536.webp`.
+    const [, width] = /^(\d{1,5})(?:x\d{1,5})?\.webp$/.exec(req.param('file') ?? '') ?? []
+    const size =
+      name === undefined || width === undefined ? null : await node.images.size(name, Number(width))
+    if (size === null) throw new SoukError('not-found', 'there is no such image')
     return responses.raw(new Uint8Array(size.bytes), 200, {
       'Content-Type': 'image/webp',
       'Cache-Control': cacheImmutable,

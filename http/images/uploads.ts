@@ -1,6 +1,7 @@
 import type { NodeApi } from '../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../node/shop/images/image.ts'
 import { SoukError } from '../../node/util/errors.ts'
+import { Semaphore } from '../../node/util/semaphore.ts'
 import { uploadsMax } from '../common/limits.ts'
 import { resizeImage } from './resize.ts'
 
@@ -18,7 +19,7 @@ export class ImageUploader {
   readonly #images: NodeApi['images']
   #count = 0
   /** Serializes resizing, to leave the other CPU cores to shoppers. */
-  #resizeQueue: Promise<unknown> = Promise.resolve()
+  readonly #resizing = new Semaphore(1)
 
   constructor(images: NodeApi['images']) {
     this.#images = images
@@ -34,18 +35,12 @@ export class ImageUploader {
     this.#count += 1
     try {
       const bytes = await read()
-      const sizes = await this.#resize(bytes)
+      const sizes = await this.#resizing.run(() => resizeImage(bytes))
       const { name, acks, wanted } = await this.#images.add(sizes)
       const { width, height } = sizes.at(-1) as ImageSize
       return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }
     } finally {
       this.#count -= 1
     }
-  }
-
-  async #resize(bytes: Uint8Array): Promise<ImageSize[]> {
-    const made = this.#resizeQueue.then(async () => await resizeImage(bytes))
-    this.#resizeQueue = made.catch(() => undefined)
-    return await made
   }
 }

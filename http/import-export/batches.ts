@@ -162,10 +162,6 @@ function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
   }
 }
 
-function createDryRunSender(shop: AppContext): Send {
-  return async (changes) => await Promise.resolve(shop.node.catalog.preview(changes))
-}
-
 /**
  * Commits all changes (each line is `[line, change]` as JSON) in pipelined batches, and waits until this node has applied
  * them. A dry run changes nothing. Calls `onProgress` after each batch.
@@ -177,7 +173,8 @@ export async function sendAll(
   tally: ImportTally,
   onProgress: () => void = () => undefined,
 ): Promise<void> {
-  const send = dryRun ? createDryRunSender(shop) : createLogSender(shop, keyHash, by)
+  const preview: Send = async (changes) => shop.node.catalog.preview(changes)
+  const send = dryRun ? preview : createLogSender(shop, keyHash, by)
   const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
   const begin = (batch: readonly LineChange[], isFirst = false): void => {
     const changes = batch.map(({ change }) => change)

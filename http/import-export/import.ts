@@ -10,14 +10,14 @@ import { Spool } from './spool.ts'
 type ImportOptions = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly key: string | undefined
   /** Retains the file after a dry run, so that it can be imported without another upload. */
-  readonly keepsFile?: boolean
+  readonly retainsFile?: boolean
 }
 
 /** Spools an upload to disk and returns the task that imports it. @throws `disk-full`, or what `chunks` throws */
 export async function receiveImport(
   shop: AppContext,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  { key, keepsFile = false, ...options }: ImportOptions,
+  { key, retainsFile = false, ...options }: ImportOptions,
 ): Promise<ImportTask> {
   const file = await Spool.open()
   const hash = createHash('sha256')
@@ -34,19 +34,19 @@ export async function receiveImport(
   const name = [key ?? randomUUID(), hash.digest('hex')].join('\0')
   const keyHash = createHash('sha256').update(name).digest('hex')
   const drop = async (): Promise<void> => await file.close()
-  const createTask = (about: Omit<ImportOptions, 'key'>): ImportTask => ({
-    ...about,
-    run: async (onProgress) => await importFile(shop, file, { ...about, keyHash }, onProgress),
+  const createTask = (details: Omit<ImportOptions, 'key'>): ImportTask => ({
+    ...details,
+    run: async (onProgress) => await importFile(shop, file, { ...details, keyHash }, onProgress),
     drop,
   })
   const importFor = (by: string): ImportTask => createTask({ ...options, by, dryRun: false })
-  return keepsFile ? { ...createTask(options), previewFile: { importFor, drop } } : createTask(options)
+  return retainsFile ? { ...createTask(options), importFor } : createTask(options)
 }
 
 async function importFile(
   shop: AppContext,
   file: Spool,
-  { type, dryRun, by, keyHash }: Omit<ImportOptions, 'key' | 'keepsFile'> & { readonly keyHash: string },
+  { type, dryRun, by, keyHash }: Omit<ImportOptions, 'key' | 'retainsFile'> & { readonly keyHash: string },
   onProgress: Parameters<ImportTask['run']>[0],
 ): Promise<ImportResponse> {
   const tally = new ImportTally(shop.node.catalog.version())

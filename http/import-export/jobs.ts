@@ -17,11 +17,11 @@ export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
   /** Deletes the spooled file. */
   readonly drop: () => Promise<void>
-  /** Set for a dry run whose file is retained for the import that may follow. */
-  readonly previewFile?: PreviewFile
+  /** Set for a dry run whose file is retained. Returns the task that imports the file. */
+  readonly importFor?: (by: string) => ImportTask
 }
 /** The retained file of a dry run. */
-type PreviewFile = { readonly importFor: (by: string) => ImportTask; readonly drop: () => Promise<void> }
+type PreviewFile = Required<Pick<ImportTask, 'importFor' | 'drop'>>
 type Started = { readonly id: string; readonly ended: Promise<ImportResponse> }
 
 const initialProgress = {
@@ -86,7 +86,7 @@ export class ImportJobs {
       if (this.#jobs.has(preview)) this.#change(preview, { importedAs: id })
       return id
     } catch (error) {
-      this.#files.keep(preview, file)
+      this.#files.add(preview, file)
       throw error
     }
   }
@@ -132,8 +132,7 @@ export class ImportJobs {
   }
 
   #onChange(id: string, listener: (job: ImportJob) => void): () => void {
-    const listeners = this.#listeners.get(id) ?? new Set()
-    this.#listeners.set(id, listeners.add(listener))
+    const listeners = this.#listeners.getOrInsert(id, new Set()).add(listener)
     return () => {
       listeners.delete(listener)
       if (listeners.size === 0) this.#listeners.delete(id)
@@ -149,12 +148,13 @@ export class ImportJobs {
       throw new SoukError('overloaded', 'too many imports are running')
     this.#running += 1
     try {
-      const { run, drop, previewFile: kept, ...about } = await receive()
+      const task = await receive()
+      const { type, dryRun, by } = task
       const id = randomUUID()
       const startedAt = new Date(this.#now()).toISOString()
-      const job = { id, state: 'reading', ...initialProgress, ...about, startedAt } as const
+      const job = { id, state: 'reading', ...initialProgress, type, dryRun, by, startedAt } as const
       this.#set({ ...job, endedAt: null, answer: null, problem: null })
-      const ended = this.#runAndCleanUp(id, run, { drop, kept })
+      const ended = this.#run(id, task)
       // Avoids an unhandled rejection. The job records the error for clients that poll.
       ended.catch(() => undefined)
       return { id, ended }
@@ -165,31 +165,21 @@ export class ImportJobs {
   }
 
   /** Runs the job, then retains the file of a successful preview and deletes any other file. */
-  async #runAndCleanUp(
-    id: string,
-    run: ImportTask['run'],
-    { drop, kept }: { readonly drop: ImportTask['drop']; readonly kept: PreviewFile | undefined },
-  ): Promise<ImportResponse> {
-    try {
-      return await this.#run(id, run)
-    } finally {
-      if (kept !== undefined && this.#jobs.get(id)?.state === 'done') this.#files.keep(id, kept)
-      else await drop()
-    }
-  }
-
-  async #run(id: string, run: ImportTask['run']): Promise<ImportResponse> {
+  async #run(id: string, { run, drop, importFor }: ImportTask): Promise<ImportResponse> {
     const end = (change: Partial<ImportJob>): void =>
       this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
     try {
-      const answer = await run((progress) => this.#change(id, progress))
-      end({ state: 'done', answer })
-      return answer
+      const report = await run((progress) => this.#change(id, progress))
+      end({ state: 'done', answer: report })
+      return report
     } catch (error) {
       end({ state: 'failed', problem: toProblemOrInternal(this.#logger, error, { import: id }).body })
       throw error
     } finally {
       this.#running -= 1
+      if (importFor !== undefined && this.#jobs.get(id)?.state === 'done')
+        this.#files.add(id, { importFor, drop })
+      else await drop()
     }
   }
 

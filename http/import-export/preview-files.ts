@@ -7,7 +7,7 @@ export class PreviewFiles<File extends Droppable> {
   /** By preview job id, oldest first. */
   readonly #entries = new Map<string, { readonly file: File; readonly timer: NodeJS.Timeout }>()
 
-  keep(preview: string, file: File): void {
+  add(preview: string, file: File): void {
     const timer = setTimeout(() => void this.take(preview)?.drop(), previewFileRetentionMs).unref()
     this.#entries.set(preview, { file, timer })
     const [oldest] = this.#entries.keys()

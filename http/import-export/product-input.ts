@@ -1,5 +1,5 @@
-/** Converts product input from the admin API and forms to catalog changes. */
 import {
+  type Product,
   productDefaults,
   singleVariantTitle,
   type ProductFields,
@@ -8,8 +8,17 @@ import {
 } from '../../node/shop/catalog/product.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
+import type { Handle } from '../../node/util/ids.ts'
 import { invalidField } from '../common/input.ts'
 import type { ProductBody, ProductPatchBody } from '../common/request-schemas.ts'
+/** Converts product input from the admin API and forms to catalog changes. */
+import type { AppContext } from '../context.ts'
+
+/** Returns this node's copy of a product, or null if there is none. */
+export function findProduct({ node }: AppContext, handle: Handle): Product | null {
+  const text = node.catalog.productJson(handle)
+  return text === null ? null : (JSON.parse(text) as Product)
+}
 
 /** Returns a variant's default title: its option values, or Shopify's title for a variant without options. */
 export function variantTitle(options: { readonly [name: string]: string }): string {
@@ -39,43 +48,25 @@ export function deriveOptions(
   variants: readonly { options: { [name: string]: string } }[],
 ): ProductFields['options'] {
   const values = new Map<string, Set<string>>()
-  for (const { options } of variants) {
-    for (const [name, value] of Object.entries(options)) {
-      const known = values.get(name) ?? new Set()
-      values.set(name, known.add(value))
-    }
-  }
+  for (const { options } of variants)
+    for (const [name, value] of Object.entries(options)) values.getOrInsert(name, new Set()).add(value)
   return [...values].map(([name, known]) => ({ name, values: [...known] }))
 }
 
 /** Converts a PUT body to product fields. Key order must stay stable, because the command id hashes this JSON. */
-export function toProductFields(
-  {
-    handle: _handle,
-    catalogVersion: _version,
-    updatedAt: _updatedAt,
-    options,
-    variants,
-    ...rest
-  }: ProductBody,
-  currency: Currency,
-): ProductFields {
+export function toProductFields(body: ProductBody, currency: Currency): ProductFields {
+  const { handle: _handle, catalogVersion: _version, updatedAt: _at, options, variants, ...rest } = body
   return { ...rest, options: options ?? deriveOptions(variants), variants: toVariants(variants, currency) }
 }
 
 const defaults: { readonly [name: string]: unknown } = productDefaults
 
 /** Converts a JSON merge patch (RFC 7396): absent fields stay, `null` resets to the default, and arrays are replaced. */
-export function toProductPatch(
-  { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, variants, ...patch }: ProductPatchBody,
-  currency: Currency,
-): ProductPatch {
+export function toProductPatch(body: ProductPatchBody, currency: Currency): ProductPatch {
+  const { handle: _handle, catalogVersion: _version, updatedAt: _at, variants, ...patch } = body
   const fields = Object.entries(omitUndefined(patch)).map(([name, value]) => [name, value ?? defaults[name]])
   const merge = Object.fromEntries(fields) as ProductPatch
   if (variants === undefined) return merge
-  return {
-    ...merge,
-    variants: toVariants(variants, currency),
-    options: merge.options ?? deriveOptions(variants),
-  }
+  const options = merge.options ?? deriveOptions(variants)
+  return { ...merge, variants: toVariants(variants, currency), options }
 }

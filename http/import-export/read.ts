@@ -1,7 +1,7 @@
 /** Phase 1 of an import: validates the file and spools its changes to disk, before the catalog is touched. */
 import { setImmediate } from 'node:timers/promises'
 import type { z } from 'zod'
-import { productChangeSchema, type Product } from '../../node/shop/catalog/product.ts'
+import { productChangeSchema } from '../../node/shop/catalog/product.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { compiled } from '../../node/util/id-schemas.ts'
@@ -13,7 +13,7 @@ import type { AppContext } from '../context.ts'
 import { changeSizeBytesMax, type ImportTally } from './batches.ts'
 import { readCsvProducts, type ProductLookup, type LineChange, type OnReject } from './csv/products.ts'
 import { readCsv } from './csv/records.ts'
-import { toProductPatch } from './product-input.ts'
+import { findProduct, toProductPatch } from './product-input.ts'
 import { Spool, readLines } from './spool.ts'
 
 type Source = { readonly type: ImportJob['type']; readonly file: Spool }
@@ -30,14 +30,10 @@ async function* readChanges(
   tally: ImportTally,
 ): AsyncGenerator<LineChange> {
   const reject: OnReject = (rejected) => tally.reject(rejected)
-  const { catalog } = shop.node
-  const currency = catalog.currency()
+  const currency = shop.node.catalog.currency()
   if (type === 'application/jsonl')
     return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, reject)
-  const current: ProductLookup = (handle) => {
-    const text = catalog.productJson(handle)
-    return text === null ? null : (JSON.parse(text) as Product)
-  }
+  const current: ProductLookup = (handle) => findProduct(shop, handle)
   const rows = await Spool.open()
   try {
     const reading = { currency: currency.code, digits: currency.digits, current }

@@ -16,7 +16,6 @@ export class Spool {
   readonly #handle: FileHandle
   #buffered: Uint8Array[] = []
   #bufferedSizeBytes = 0
-  #sizeBytes = 0
 
   private constructor(handle: FileHandle) {
     this.#handle = handle
@@ -51,16 +50,7 @@ export class Spool {
     this.#buffered = []
     this.#bufferedSizeBytes = 0
     try {
-      for (let written = 0; written < bytes.length;) {
-        const { bytesWritten } = await this.#handle.write(
-          bytes,
-          written,
-          bytes.length - written,
-          this.#sizeBytes,
-        )
-        written += bytesWritten
-        this.#sizeBytes += bytesWritten
-      }
+      await this.#handle.appendFile(bytes)
     } catch (error) {
       throw mapDiskFull(error)
     }
@@ -68,15 +58,10 @@ export class Spool {
 
   async *chunks(): AsyncGenerator<Buffer> {
     await this.#flush()
-    for (let offset = 0; offset < this.#sizeBytes;) {
-      const { bytesRead, buffer } = await this.#handle.read(
-        Buffer.alloc(chunkSizeBytes),
-        0,
-        chunkSizeBytes,
-        offset,
-      )
+    for (let position = 0; ;) {
+      const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(chunkSizeBytes), { position })
       if (bytesRead === 0) return
-      offset += bytesRead
+      position += bytesRead
       yield buffer.subarray(0, bytesRead)
     }
   }
@@ -102,8 +87,9 @@ export async function* readLines(
   // Collect the pieces of an unfinished line and join them once, to avoid quadratic copying.
   let rest: string[] = []
   let restLength = 0
-  for await (const text of decodeUtf8(chunks, what)) {
-    const lines = text.split('\n')
+  const decode = createUtf8Decoder(what)
+  for await (const chunk of chunks) {
+    const lines = decode(chunk).split('\n')
     const last = lines.pop() ?? ''
     if (lines.length > 0) {
       lines[0] = rest.join('') + lines[0]
@@ -116,19 +102,18 @@ export async function* readLines(
       throw new SoukError('invalid-request', `${what} has a line of more than ${lineLengthMax} characters`)
     yield* lines
   }
+  decode(null)
   if (restLength > 0) yield rest.join('')
 }
 
-/** Decodes a byte stream whose chunks may split a character. @throws `invalid-request` for invalid UTF-8 */
-async function* decodeUtf8(chunks: AsyncIterable<Uint8Array>, what: string): AsyncGenerator<string> {
+/** Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request` for invalid UTF-8. */
+export function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
-  const decoded = (bytes: Uint8Array | null): string => {
+  return (chunk) => {
     try {
-      return bytes === null ? decoder.decode() : decoder.decode(bytes, { stream: true })
-    } catch (error) {
-      throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause: error })
+      return chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true })
+    } catch (cause) {
+      throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause })
     }
   }
-  for await (const chunk of chunks) yield decoded(chunk)
-  yield decoded(null)
 }

@@ -17,7 +17,6 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
   const highest = bars.find(({ value }) => value === top)
   const peak =
     highest === undefined ? 'no data yet' : `highest on ${dayText.format(highest.at)}: ${highest.text}`
-  const [first, last] = [bars[0], bars.at(-1)]
   return html`<figure class="bars">
     <figcaption>${title}</figcaption>
     <svg
@@ -32,7 +31,7 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
           <title>${dayText.format(at)}: ${text}</title>
           <rect class="day" x="${index * step}" y="0" width="${step}" height="${height}" />
           <rect
-            class="${bars[index + 1] === undefined ? 'bar now' : 'bar'}"
+            class="${index === bars.length - 1 ? 'bar now' : 'bar'}"
             x="${index * step + gap / 2}"
             y="${height - barHeight}"
             width="${step - gap}"
@@ -41,9 +40,6 @@ export function barChart(title: string, bars: readonly Bar[]): Html {
         </g>`
       })}
     </svg>
-    <small class="scale">
-      <span>${first === undefined ? '' : dayText.format(first.at)}</span>
-      <span>${last === undefined ? '' : 'today'}</span>
-    </small>
+    <small class="scale"><span>${dayText.format(bars[0]?.at)}</span> <span>today</span></small>
   </figure>`
 }

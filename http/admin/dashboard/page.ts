@@ -1,20 +1,13 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
-import {
-  countedMax,
-  type OpenOrders,
-  type OrderRecord,
-  type OrderSummary,
-} from '../../../node/shop/orders/order.ts'
-import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
+import { countedMax, type OpenOrders, type OrderSummary } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { ImportJob } from '../../common/response-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { defaultAdminName } from '../../security/roles.ts'
 import { table } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { relativeTime } from '../components.ts'
+import { notice, formatCount, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import {
   formatCustomer,
@@ -36,13 +29,7 @@ const remoteTimeoutMs = 400
 const recentMs = 2 * 86_400_000
 
 type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
-type Dashboard = {
-  readonly sales: Sales | null
-  readonly waiting: readonly OrderRecord[] | null
-  readonly refused: readonly OrderRecord[]
-  readonly imports: readonly ImportJob[]
-  readonly webhooks: readonly WebhookView[]
-}
+type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
 
 /** Turns a SoukError into null, so that an unavailable section does not fail the page. */
 async function orNull<T>(promise: Promise<T>): Promise<T | null> {
@@ -54,17 +41,12 @@ async function orNull<T>(promise: Promise<T>): Promise<T | null> {
   }
 }
 
-async function ordersToShip(shop: AppContext): Promise<readonly OrderRecord[]> {
-  const query = { open: readyToShipFilter(shop), oldest: true, limit: ordersShown } as const
-  return (await shop.node.orders.list(query)).items
-}
-
-async function loadDashboard(shop: AppContext): Promise<Dashboard> {
+async function loadDashboard(shop: AppContext) {
   const { orders } = shop.node
   const nowMs = shop.now()
-  const [summary, waiting, refused, imports, webhooks] = await Promise.all([
+  const [summary, toShip, refused, imports, webhooks] = await Promise.all([
     orNull(orders.summary(firstHour(nowMs, daysShown))),
-    orNull(ordersToShip(shop)),
+    orNull(orders.list({ open: readyToShipFilter(shop), oldest: true, limit: ordersShown })),
     orNull(orders.list({ status: 'refused', limit: refusedShown })),
     Promise.race([orNull(shop.imports.newestFirst()), setTimeout(remoteTimeoutMs, null, { ref: false })]),
     Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
@@ -72,7 +54,7 @@ async function loadDashboard(shop: AppContext): Promise<Dashboard> {
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
   return {
     sales: summary === null ? null : { summary, days: groupByDay(summary.hours, nowMs, daysShown) },
-    waiting,
+    toShip: toShip?.items ?? null,
     refused: (refused?.items ?? []).filter(({ createdAt }) => isRecent(createdAt)),
     imports: (imports ?? []).filter(
       ({ state, rejectedLines, dryRun, startedAt }) =>
@@ -89,15 +71,11 @@ function countText(count: number): string {
   return `${count.toLocaleString('en')}${count >= countedMax ? '+' : ''}`
 }
 
-function ordersText(count: number): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? 'order' : 'orders'}`
-}
-
 /** Formats the week-over-week change. Empty if the previous week had no sales. */
 function changeText(now: number, before: number): string {
   if (before === 0) return ''
   const percent = Math.round((now / before - 1) * 100)
-  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)} % vs. previous week`
+  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)}% vs. previous week`
 }
 
 function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
@@ -107,7 +85,7 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const lastWeek = sumSales(days.slice(-2 * week, -week))
   const { payments } = shop
   const toShip = summary.paid + (payments.requiresPrepayment ? 0 : summary.toShip)
-  const toPay = payments.requiresPrepayment ? summary.toShip : 0
+  const unpaid = payments.requiresPrepayment ? summary.toShip : 0
   const figure = (name: string, value: string, more: string | Html): Html =>
     html`<div>
       <dt>${name}</dt>
@@ -118,34 +96,30 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
       'To ship',
       countText(toShip),
       html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref(readyToShipFilter(shop))}">View orders</a>`}
-      ${toPay === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(toPay)} awaiting payment</a>`}`,
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(unpaid)} awaiting payment</a>`}`,
     )}
-    ${figure('Today', money(today.total), ordersText(today.placed))}
-    ${figure('Last 7 days', money(thisWeek.total), html`${ordersText(thisWeek.placed)} ${changeText(thisWeek.total, lastWeek.total)}`)}
+    ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
+    ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
   </dl>`
 }
 
 function chartsHtml(shop: AppContext, { days }: Sales): Html {
   const currency = shop.node.catalog.currency().code
-  const turnover = days.map(({ at, total }) => ({
-    at,
-    value: total,
-    text: shop.i18n.money(total, currency),
-  }))
-  const orders = days.map(({ at, placed }) => ({ at, value: placed, text: ordersText(placed) }))
-  return html`<div class="columns even">${barChart('Sales', turnover)} ${barChart('Orders', orders)}</div>`
+  const sales = days.map(({ at, total }) => ({ at, value: total, text: shop.i18n.money(total, currency) }))
+  const orders = days.map(({ at, placed }) => ({ at, value: placed, text: formatCount(placed, 'order') }))
+  return html`<div class="columns even">${barChart('Sales', sales)} ${barChart('Orders', orders)}</div>`
 }
 
-function waitingHtml(shop: AppContext, waiting: Dashboard['waiting']): Html {
-  const rows = (waiting ?? []).map((order) => [
+function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
+  const rows = (toShip ?? []).map((order) => [
     html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
     formatCustomer(order),
     itemsHtml(order),
   ])
-  const nothing = waiting === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
+  const emptyText = toShip === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
   return html`<section>
     <h2>To ship <small>oldest first</small></h2>
-    ${rows.length === 0 ? html`<p class="empty-state">${nothing}</p>` : table('list brief', [], rows)}
+    ${rows.length === 0 ? html`<p class="empty-state">${emptyText}</p>` : table('list brief', [], rows)}
   </section>`
 }
 
@@ -159,7 +133,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Ht
   return html`<section>
     <h2>
       Best sellers
-      ${lookedAt === 0 ? '' : html`<small>in the last ${lookedAt === 1 ? 'order' : ordersText(lookedAt)}</small>`}
+      ${lookedAt === 0 ? '' : html`<small>in the last ${lookedAt === 1 ? 'order' : formatCount(lookedAt, 'order')}</small>`}
     </h2>
     ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}
   </section>`
@@ -167,7 +141,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Ht
 
 function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: Dashboard): Html {
   const { condition } = shop.node.cluster.view()
-  const troubles: Html[] = refused.map(
+  const problems: Html[] = refused.map(
     (order) =>
       html`<li>
         Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}.
@@ -176,45 +150,47 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
   )
   const refundDue = sales?.summary.refundDue ?? 0
   if (refundDue > 0)
-    troubles.unshift(
+    problems.unshift(
       html`<li>
-        <a href="/admin/orders?status=&payment=refund-due">${ordersText(refundDue)}</a>
+        <a href="/admin/orders?status=&payment=refund-due">${formatCount(refundDue, 'order')}</a>
         ${refundDue === 1 ? 'needs' : 'need'} a refund
       </li>`,
     )
   const count = sumSales(sales?.days.slice(-2) ?? []).refused
   if (count > refused.length)
-    troubles.push(
-      html`<li><a href="/admin/orders?status=refused">${ordersText(count)} rejected since yesterday</a></li>`,
+    problems.push(
+      html`<li>
+        <a href="/admin/orders?status=refused">${formatCount(count, 'order')} rejected since yesterday</a>
+      </li>`,
     )
   for (const { id, state, rejectedLines, startedAt } of imports)
-    troubles.push(
+    problems.push(
       html`<li>
         <a href="/admin/imports/${id}"
-          >${state === 'failed' ? 'An import failed' : `An import skipped ${rejectedLines} ${rejectedLines === 1 ? 'line' : 'lines'}`}</a
+          >${state === 'failed' ? 'An import failed' : `An import skipped ${formatCount(rejectedLines, 'line')}`}</a
         >, ${relativeTime(shop, startedAt)}
       </li>`,
     )
   for (const { name, off } of webhooks)
-    troubles.push(
+    problems.push(
       html`<li>
         <a href="/admin/webhooks/${name}">Webhook ${name} ${off === null ? 'is failing' : 'was disabled'}</a>,
         so its events are not being delivered
       </li>`,
     )
   // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
-  const isQuiet = troubles.length > 0 && condition.state === 'well'
-  const servers = html`<p class="condition-line ${condition.state}">
+  const isHealthHidden = problems.length > 0 && condition.state === 'well'
+  const health = html`<p class="condition-line ${condition.state}">
     <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
   </p>`
   return html`<section>
     <h2>Needs attention</h2>
-    ${isQuiet ? '' : servers}
+    ${isHealthHidden ? '' : health}
     ${
-      troubles.length === 0
+      problems.length === 0
         ? html`<p class="empty-state">No rejected orders or failed imports.</p>`
         : html`<ul class="problems">
-            ${troubles}
+            ${problems}
           </ul>`
     }
   </section>`
@@ -227,10 +203,10 @@ const firstSteps = html`<p class="notice">
 </p>`
 
 async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
-  const today = await loadDashboard(shop)
-  const { sales, waiting } = today
+  const dashboard = await loadDashboard(shop)
+  const { sales, toShip } = dashboard
   const date = new Intl.DateTimeFormat('en', { dateStyle: 'full' }).format(shop.now())
-  const noSales = html`<p class="notice" role="status">Sales figures are temporarily unavailable.</p>`
+  const noSales = notice('Sales figures are temporarily unavailable.')
   const body = html`<header class="page-head">
       <h1>
         Dashboard <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small>
@@ -239,8 +215,10 @@ async function dashboardView({ shop, staff }: AdminVisit): Promise<View> {
     ${shop.node.catalog.version() === 0 ? firstSteps : ''}
     ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
-      ${waitingHtml(shop, waiting)}
-      <div>${problemsHtml(shop, today)} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}</div>
+      ${toShipHtml(shop, toShip)}
+      <div>
+        ${problemsHtml(shop, dashboard)} ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}
+      </div>
     </div>`
   return { title: 'Dashboard', body }
 }

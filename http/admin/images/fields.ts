@@ -2,8 +2,8 @@
  * Converts between the image inputs of the product form (`picture.0.src`, `picture.0.alt`, …) and the draft's single
  * `images` field, which has one `URL | alt text` per line.
  */
+import type { FormValues } from '../../ui/fields.ts'
 
-type Draft = { readonly [name: string]: string }
 /** A product image: its URL and alt text. */
 export type Image = { readonly src: string; readonly alt: string }
 
@@ -24,29 +24,24 @@ export function formatImages(images: readonly Image[]): string {
   return images.map(({ src, alt }) => (alt === '' ? src : `${src} | ${alt}`)).join('\n')
 }
 
-type SortableImage = { readonly image: Image; readonly order: number }
-
-/** Offsets the sort key by a half, so that a moved image displaces the image at its target position. */
-function withSortKey(image: Image, position: number, before: number): SortableImage {
-  const wanted = Number.isFinite(position) && position > 0 ? position : before
-  return { image, order: wanted + Math.sign(wanted - before) / 2 }
-}
-
-function readImageInputs(draft: Draft): Image[] {
-  const found: SortableImage[] = []
+function readImageInputs(draft: FormValues): Image[] {
+  const found: { image: Image; sortKey: number }[] = []
   for (let index = 0; index < imageInputsMax; index += 1) {
     const field = (name: string): string => (draft[`picture.${index}.${name}`] ?? '').trim()
     if (field('src') === '' || field('remove') !== '') continue
-    const image = { src: field('src'), alt: field('alt') }
-    found.push(withSortKey(image, Number(field('place') || Number.NaN), index + 1))
+    const [before, entered] = [index + 1, Number(field('place'))]
+    const position = Number.isFinite(entered) && entered > 0 ? entered : before
+    // The offset of a half makes a moved image displace the image at its target position.
+    const sortKey = position + Math.sign(position - before) / 2
+    found.push({ image: { src: field('src'), alt: field('alt') }, sortKey })
   }
-  return found.toSorted((one, other) => one.order - other.order).map(({ image }) => image)
+  return found.toSorted((one, other) => one.sortKey - other.sortKey).map(({ image }) => image)
 }
 
 /** Collapses the draft's image inputs into its `images` field and appends `added`. */
-export function withImages(draft: Draft, added: readonly Image[] = []): Draft {
+export function withImages(draft: FormValues, added: readonly Image[] = []): FormValues {
   const others = Object.entries(draft).filter(([name]) => !/^(picture\.|files$)/.test(name))
-  const elsewhere = parseImages(draft['picture.address'])
-  const images = [...readImageInputs(draft), ...elsewhere, ...added]
+  const fromUrl = parseImages(draft['picture.address'])
+  const images = [...readImageInputs(draft), ...fromUrl, ...added]
   return { ...Object.fromEntries(others), images: formatImages(images) }
 }

@@ -1,4 +1,3 @@
-/** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { isCleanText } from '../../../node/util/ids.ts'
 import { contentType, invalidRequest, readBytes, requireBody, requireType } from '../../common/input.ts'
@@ -9,8 +8,9 @@ import {
 } from '../../common/limits.ts'
 import type { AppContext } from '../../context.ts'
 import { imageTypes } from '../../images/types.ts'
-import type { UploadedImage } from '../../images/uploads.ts'
 import { readForm, readMultipart } from '../../ui/pages.ts'
+/** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
+import { formatCount } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { withImages, type Image } from './fields.ts'
 import { imageRow } from './section.ts'
@@ -18,32 +18,24 @@ import { imageRow } from './section.ts'
 /** If `remark` is set, the form is shown again with that message instead of being saved. */
 type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }
 
-const isFile = (value: unknown): value is File => value instanceof File
-
-async function uploadFile(shop: AppContext, file: File): Promise<UploadedImage> {
-  if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
-  return await shop.uploads.add(async () => new Uint8Array(await file.arrayBuffer()))
-}
-
 /** Uploads the valid files and reports the others in `remark`. */
-async function uploadAll(
-  shop: AppContext,
-  files: readonly File[],
-): Promise<{ images: Image[]; remark: string }> {
+async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Image[]; remark: string }> {
   const images: Image[] = []
-  const refused: string[] = []
+  const errors: string[] = []
   for (const file of files) {
     try {
-      images.push({ src: (await uploadFile(shop, file)).src, alt: '' })
+      if (file.size > imageUploadSizeBytesMax)
+        throw new SoukError('too-large', 'an image can be at most 20 MB')
+      const { src } = await shop.uploads.add(() => file.bytes())
+      images.push({ src, alt: '' })
     } catch (error) {
       if (!isSoukError(error)) throw error
-      refused.push(`${file.name}: ${error.message}.`)
+      errors.push(`${file.name}: ${error.message}.`)
     }
   }
-  const count = images.length === 1 ? '1 image uploaded.' : `${images.length} images uploaded.`
-  const next =
-    images.length === 0 ? 'No images were added.' : `${count} Save the product to apply your changes.`
-  return { images, remark: [...refused, next].join(' ') }
+  const uploaded = `${formatCount(images.length, 'image')} uploaded. Save the product to apply your changes.`
+  const summary = images.length === 0 ? 'No images were added.' : uploaded
+  return { images, remark: [...errors, summary].join(' ') }
 }
 
 /** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
@@ -56,15 +48,13 @@ export async function readProductForm({ shop, context }: AdminVisit): Promise<Pr
     return { draft: withImages(fields), remark }
   }
   const form = await readMultipart(context, imageFormSizeBytesMax)
-  const files = form.getAll('files').filter(isFile)
+  const files = form.getAll('files').filter((value) => value instanceof File)
   const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
   if (!fields.every(([, value]) => isCleanText(value)))
     throw invalidRequest('the form contains invalid characters')
   // An empty file input submits one nameless, empty file.
-  const { images, remark } = await uploadAll(
-    shop,
-    files.filter(({ size, name }) => size > 0 || name !== ''),
-  )
+  const chosen = files.filter(({ size, name }) => size > 0 || name !== '')
+  const { images, remark } = await uploadAll(shop, chosen)
   return { draft: withImages(Object.fromEntries(fields), images), remark }
 }
 

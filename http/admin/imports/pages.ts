@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -14,7 +13,7 @@ import { receiveImport } from '../../import-export/import.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readMultipart, seeOther } from '../../ui/pages.ts'
-import { describeError, relativeTime } from '../components.ts'
+import { formatCount, describeError, relativeTime } from '../components.ts'
 import { adminPage } from '../login.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
 
@@ -43,11 +42,6 @@ const importFields = z.object({
 /** Allowance for multipart boundaries and the other form fields. */
 const multipartOverheadBytes = 8_192
 
-async function formFields(context: Context): Promise<z.output<typeof importFields>> {
-  const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
-  return check(importFields, Object.fromEntries(form), 'form')
-}
-
 function rejectedTable({ rejected }: ImportResponse): Html | '' {
   if (rejected.length === 0) return ''
   const rows = rejected.slice(0, previewRowsMax).map(({ line, reason }) => [`Line ${line}`, reason])
@@ -60,6 +54,7 @@ function ignoredHtml({ ignoredColumns }: ImportResponse): Html | '' {
   return html`<p>Ignored columns: ${ignoredColumns.join(', ')}.</p>`
 }
 
+/** The page title by state: of an import, and of a preview. */
 const headlines = {
   reading: ['Reading file', 'Reading file'],
   changing: ['Importing', 'Preparing preview'],
@@ -67,38 +62,25 @@ const headlines = {
   failed: ['Import failed', 'Preview failed'],
 } as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
 
-function productsText(count: number): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? 'product' : 'products'}`
-}
-
 function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: ImportJob): Html {
   const parts = [
-    `${productsText(created)} ${dryRun ? 'to create' : 'created'}`,
+    `${formatCount(created, 'product')} ${dryRun ? 'to create' : 'created'}`,
     `${updated.toLocaleString('en')} ${dryRun ? 'to update' : 'updated'}`,
     `${unchanged.toLocaleString('en')} unchanged`,
-    ...(rejectedLines === 0
-      ? []
-      : [`${rejectedLines.toLocaleString('en')} ${rejectedLines === 1 ? 'line' : 'lines'} skipped`]),
   ]
+  if (rejectedLines > 0) parts.push(`${formatCount(rejectedLines, 'line')} skipped`)
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
-function confirmImportHtml({
-  id,
-  dryRun,
-  state,
-  created,
-  updated,
-  rejectedLines,
-  importedAs,
-}: ImportJob): Html | '' {
+function confirmImportHtml(job: ImportJob): Html | '' {
+  const { id, dryRun, state, created, updated, rejectedLines, importedAs } = job
   if (!dryRun || state !== 'done') return ''
   if (importedAs !== undefined)
     return html`<p>This file has been <a href="${importHref(importedAs)}">imported</a>.</p>`
   const count = created + updated
   if (count === 0) return html`<p>There is nothing to import. <a href="${path}">Choose another file</a></p>`
   return html`<form method="post" action="${importHref(id)}" class="confirm-form">
-    <button>Import ${productsText(count)}</button>
+    <button>Import ${formatCount(count, 'product')}</button>
     ${rejectedLines === 0 ? '' : html`<small>Lines with errors will be skipped.</small>`}
     <a href="${path}">Choose another file</a>
   </form>`
@@ -151,11 +133,12 @@ export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
   adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
     const { id } = await shop.imports.start(async () => {
-      const { file, dryRun, key } = await formFields(context)
+      const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
+      const { file, dryRun, key } = check(importFields, Object.fromEntries(form), 'form')
       const type = file.name.endsWith('.jsonl') ? 'application/jsonl' : 'text/csv'
       const isPreview = dryRun !== undefined
-      const options = { type, key, by: staff.name, dryRun: isPreview, keepsFile: isPreview } as const
-      return await receiveImport(shop, [new Uint8Array(await file.arrayBuffer())], options)
+      const options = { type, key, by: staff.name, dryRun: isPreview, retainsFile: isPreview } as const
+      return await receiveImport(shop, [await file.bytes()], options)
     })
     return seeOther(shop, importHref(id))
   }),

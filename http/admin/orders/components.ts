@@ -1,4 +1,3 @@
-/** Order components and helpers shared by the admin list, the detail page and printouts. */
 import { html } from 'hono/html'
 import {
   isUnpaid,
@@ -7,9 +6,11 @@ import {
   type OrderStatus,
 } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { parseOrderId, type OrderId } from '../../../node/util/ids.ts'
+/** Order components and helpers shared by the admin list, the detail page and printouts. */
+import { orderIdSchema } from '../../../node/util/id-schemas.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
 import { trackingUrl } from '../../common/carriers.ts'
-import { invalidRequest } from '../../common/input.ts'
+import { check, invalidRequest } from '../../common/input.ts'
 import { listLimitMax } from '../../common/limits.ts'
 import type { AppContext } from '../../context.ts'
 import { addressLines } from '../../storefront/accounts/address.ts'
@@ -115,19 +116,11 @@ const readConcurrency = 20
  */
 export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
   if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
-  const wanted = [...new Set(ids)].map((id) => {
-    try {
-      return parseOrderId(id)
-    } catch {
-      throw invalidRequest('form: pick: not an order')
-    }
-  })
+  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
   const found: OrderRecord[] = []
   for (let at = 0; at < wanted.length; at += readConcurrency) {
-    const some = wanted
-      .slice(at, at + readConcurrency)
-      .map(async (id) => (await shop.node.orders.get(id)).order)
-    found.push(...(await Promise.all(some)))
+    const reads = wanted.slice(at, at + readConcurrency).map((id) => shop.node.orders.get(id))
+    found.push(...(await Promise.all(reads)).map(({ order }) => order))
   }
   return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
 }

@@ -1,4 +1,3 @@
-/** The admin order list, with filters and bulk actions for shipping and printing. */
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
@@ -10,10 +9,12 @@ import type { AppContext } from '../../context.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
 import { toOrderQuery } from '../../import-export/order-query.ts'
 import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
+/** The admin order list, with filters and bulk actions for shipping and printing. */
+import type { FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther } from '../../ui/pages.ts'
-import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
+import { notice, formatCount, rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '../login.ts'
 import {
   statusBadge,
@@ -24,14 +25,12 @@ import {
   shipmentHtml,
 } from './components.ts'
 
-type Filter = { readonly [name: string]: string }
-
 /** Stores the last filter, which is restored when the list is opened without a query. */
 const filterCookie = 'souk_admin_orders'
 const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
 const pageLength = 50
 
-const listTabs = (shop: AppContext): readonly (readonly [string, Filter])[] => [
+const listTabs = (shop: AppContext): readonly (readonly [string, FormValues])[] => [
   ['To ship', { open: readyToShipFilter(shop) }],
   ...(shop.payments.requiresPrepayment ? [['Awaiting payment', { open: 'unpaid' }] as const] : []),
   ['Shipped', { status: 'shipped' }],
@@ -45,12 +44,13 @@ const listTabs = (shop: AppContext): readonly (readonly [string, Filter])[] => [
 const tabParams = ['status', 'payment', 'open'] as const
 
 /** Always includes `status`, even if empty (all orders), because a URL without a query restores the last filter. */
-function listHref(filter: Filter, change: Filter = {}): string {
+function listHref(filter: FormValues, change: FormValues = {}): string {
   const { status = '', ...rest } = { ...filter, ...change }
-  return `/admin/orders?${new URLSearchParams({ status, ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== '')) }).toString()}`
+  const others = Object.entries(rest).filter(([, value]) => value !== '')
+  return `/admin/orders?${new URLSearchParams([['status', status], ...others]).toString()}`
 }
 
-function filterForm(filter: Filter): Html {
+function filterForm(filter: FormValues): Html {
   const date = (name: string, label: string): Html =>
     html`<label>${label} <input type="date" name="${name}" value="${filter[name] ?? ''}" /></label>`
   const sorts = [
@@ -87,32 +87,26 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
 const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
   <button class="secondary" formaction="/admin/orders/parcels">Ship with tracking numbers…</button>`
 
+const printButton = (sheet: string, label: string): Html =>
+  html`<button
+    class="secondary outline"
+    name="sheet"
+    value="${sheet}"
+    formaction="/admin/orders/print"
+    formtarget="_blank"
+  >
+    ${label}
+  </button>`
+
 /** The ship buttons appear only on tabs that can contain shippable orders. */
-const actions = ({ status = '', payment }: Filter): Html =>
+const actions = ({ status = '', payment }: FormValues): Html =>
   html`<div class="actions" role="toolbar" aria-label="Bulk actions">
     <span class="count" role="status"></span>
     ${payment === undefined && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
-    <button
-      class="secondary outline"
-      name="sheet"
-      value="slip"
-      formaction="/admin/orders/print"
-      formtarget="_blank"
-    >
-      Packing slips
-    </button>
-    <button
-      class="secondary outline"
-      name="sheet"
-      value="invoice"
-      formaction="/admin/orders/print"
-      formtarget="_blank"
-    >
-      Invoices
-    </button>
+    ${printButton('slip', 'Packing slips')} ${printButton('invoice', 'Invoices')}
   </div>`
 
-function listHtml(shop: AppContext, found: OrderPage, filter: Filter): Html {
+function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
   // A search scans a bounded number of orders per page, so an empty page may still have a next page.
   if (found.items.length === 0)
     return html`<p class="empty-state">
@@ -129,13 +123,11 @@ function listHtml(shop: AppContext, found: OrderPage, filter: Filter): Html {
 /** Renders the success notice after the redirect from bulk shipping. */
 function shippedNotice(count: string | undefined): Html | '' {
   if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
-  return html`<p class="notice done" role="status">
-    ${count === '1' ? '1 order' : `${count} orders`} shipped.
-  </p>`
+  return html`<p class="notice done" role="status">${formatCount(Number(count), 'order')} shipped.</p>`
 }
 
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
-function restoreFilter(shop: AppContext, text: string | undefined): Filter {
+function restoreFilter(shop: AppContext, text: string | undefined): FormValues {
   const toShip = `open=${readyToShipFilter(shop)}&sort=oldest`
   const given = Object.fromEntries(new URLSearchParams(text ?? toShip))
   const known = Object.entries(given).filter(([name, value]) => filterNames.includes(name) && value !== '')
@@ -170,10 +162,8 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
 
 /** Renders a warning if the orders were read without a quorum and may be stale. */
 export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
-  if (!stale) return ''
-  return html`<p class="notice" role="status">
-    The cluster has no reachable primary right now, so this information may be out of date.
-  </p>`
+  const text = 'The cluster has no reachable primary right now, so this information may be out of date.'
+  return stale ? notice(text) : ''
 }
 
 /** The admin order list and its export. */

@@ -12,7 +12,7 @@ import { alert, hidden, table } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
-import { relativeTime } from '../components.ts'
+import { breadcrumb, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import {
   addressHtml,
@@ -159,8 +159,8 @@ function orderView(
   const title = `Order ${formatOrderNumber(order)}`
   const cards = [shipForm(shop, order, typed), paymentCard(shop, order, typed.reference)]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
-  const toDo = isOpen(order) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="/admin/orders">Orders</a></nav>
+  const orderedCards = isOpen(order) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
+  const body = html`${breadcrumb('/admin/orders', 'Orders')}
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
       <div class="toolbar">
@@ -172,7 +172,7 @@ function orderView(
     ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <div class="columns">
       <div>${itemsTable(shop, order)} ${historyHtml(shop, order)}</div>
-      <div>${toDo} ${customerCard(shop, order)}</div>
+      <div>${orderedCards} ${customerCard(shop, order)}</div>
     </div>`
   return { title, body, headers: staleHeaders(found) }
 }
@@ -196,11 +196,8 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
   try {
     const shipment = to === 'shipped' ? parseShipment(carrier, tracking) : undefined
     const command = key === '' ? undefined : computeCommandId('order', [key, id, to, reference, shipment])
-    await orders.change(
-      id,
-      { to, by: staff.name, ...omitUndefined({ revision, reference, shipment }) },
-      command,
-    )
+    const step = { to, by: staff.name, ...omitUndefined({ revision, reference, shipment }) }
+    await orders.change(id, step, command)
     return seeOther(shop, orderHref(id))
   } catch (error) {
     const typed = to === 'shipped' ? { carrier, tracking } : omitUndefined({ reference })

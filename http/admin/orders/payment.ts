@@ -14,14 +14,17 @@ const paymentMessages = {
   refunded: 'The payment was refunded.',
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
-type PaymentAction = { readonly to: 'paid' | 'refunded'; readonly button: string; readonly hint: string }
+/** The form for each status that staff can record. */
+const actions = {
+  paid: { button: 'Mark as paid', hint: 'The transaction reference from your bank or payment provider.' },
+  refunded: {
+    button: 'Mark as refunded',
+    hint: 'Issue the refund with your bank or payment provider first, then enter its reference here.',
+  },
+}
 
-function paymentForm(
-  shop: AppContext,
-  order: OrderRecord,
-  { to, button, hint }: PaymentAction,
-  reference: string,
-): Html {
+function paymentForm(shop: AppContext, order: OrderRecord, to: 'paid' | 'refunded', reference: string): Html {
+  const { button, hint } = actions[to]
   return html`<form method="post" action="${orderHref(order.id)}">
     ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: to })}
     <label
@@ -39,28 +42,15 @@ function paymentForm(
   </form>`
 }
 
-const refunded: PaymentAction = {
-  to: 'refunded',
-  button: 'Mark as refunded',
-  hint: 'Issue the refund with your bank or payment provider first, then enter its reference here.',
-}
-const paid: PaymentAction = {
-  to: 'paid',
-  button: 'Mark as paid',
-  hint: 'The transaction reference from your bank or payment provider.',
-}
-
 /** Renders an order's payment status and forms. `reference` restores the input after a failed submission. */
 export function paymentCard(shop: AppContext, order: OrderRecord, reference = ''): Html | '' {
-  const { i18n } = shop
   const { payment, total, currency } = order
   if (payment === undefined && !isUnpaid(order)) return ''
-  const amount = i18n.money(total, currency)
-  const refund = paymentForm(shop, order, refunded, reference)
+  const refund = paymentForm(shop, order, 'refunded', reference)
   return html`<section class="box payment">
-    <h2>Payment <small>${amount}</small></h2>
+    <h2>Payment <small>${shop.i18n.money(total, currency)}</small></h2>
     <p>${payment === undefined ? 'No payment recorded.' : paymentMessages[payment]}</p>
-    ${payment === undefined ? paymentForm(shop, order, paid, reference) : ''}
+    ${payment === undefined ? paymentForm(shop, order, 'paid', reference) : ''}
     ${payment === 'refund-due' ? refund : ''}
     ${
       payment === 'paid'

@@ -1,4 +1,3 @@
-/** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
@@ -9,6 +8,8 @@ import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { shipmentFields } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
+/** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
+import type { FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
 import { rowCheckbox, selectAllCheckbox, selectedIds } from '../components.ts'
@@ -23,8 +24,6 @@ import {
   loadOrders,
   describeOrderError,
 } from './components.ts'
-
-type Form = { readonly [name: string]: string }
 
 /** Renders the carrier input, with the known carriers as suggestions. */
 export function carrierField(carrier = ''): Html {
@@ -42,13 +41,13 @@ export function parseShipment(carrier = '', tracking = ''): Shipment {
 }
 
 /** Accepts only order list URLs, to prevent an open redirect. */
-function returnHref({ back = '' }: Form): string {
+function returnHref({ back = '' }: FormValues): string {
   return back.startsWith('/admin/orders?') ? back : '/admin/orders'
 }
 
 type Parcels = {
   readonly orders: readonly OrderRecord[]
-  readonly form: Form
+  readonly form: FormValues
   readonly message: string | null
   readonly reasons: ReadonlyMap<OrderId, string>
 }
@@ -88,7 +87,7 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
   return { title, body }
 }
 
-function emptySelectionView(form: Form): View {
+function emptySelectionView(form: FormValues): View {
   const body = html`<h1>No orders selected</h1>
     <p>Select at least one order. <a href="${returnHref(form)}">Back to orders</a></p>`
   return { title: 'No orders selected', body, status: 400 }
@@ -117,9 +116,9 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
   const done = orders.length - reasons.size
   const back = returnHref(form)
   if (reasons.size === 0) return seeOther(shop, `${back}${back.includes('?') ? '&' : '?'}shipped=${done}`)
-  const left = (await loadOrders(shop, [...reasons.keys()])).filter(({ id }) => reasons.has(id))
+  const failed = await loadOrders(shop, [...reasons.keys()])
   const message = `${done === 0 ? 'No orders were shipped' : `${done} of ${orders.length} orders were shipped`}. See the errors below.`
-  return { ...parcelsView(shop, { orders: left, form, message, reasons }), status: 409 }
+  return { ...parcelsView(shop, { orders: failed, form, message, reasons }), status: 409 }
 }
 
 /** The routes that ship selected orders, directly or through a form for tracking numbers. */

@@ -1,21 +1,21 @@
-/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { bulkBody, type BulkBody } from '../../api/admin/bulk-body.ts'
-import { applyBulkChange } from '../../api/admin/bulk.ts'
+import { applyBulkChange, bulkBody } from '../../api/admin/bulk.ts'
 import { check, invalidRequest } from '../../common/input.ts'
 import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
 import type { BulkResponse } from '../../common/response-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { alert, hidden, select } from '../../ui/components.ts'
+/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
+import type { FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm } from '../../ui/pages.ts'
-import { describeError, selectedIds } from '../components.ts'
-import { differenceTable } from '../imports/differences.ts'
+import { formatCount, describeError, selectedIds } from '../components.ts'
+import { previewRowsMax, differenceTable } from '../imports/differences.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { productHref } from './history.ts'
 
@@ -28,10 +28,8 @@ const actions = [
   ['price-set', 'Set prices to'],
 ] as const
 
-type Filter = { readonly [name: string]: string }
-
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
-export function bulkActions({ sort: _sort, ...filter }: Filter, total: number, currency: string): Html {
+export function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, currency: string): Html {
   return html`<div class="actions needs-write" role="toolbar" aria-label="Bulk actions">
     ${hidden(filter)}
     <span class="count" role="status"></span>
@@ -81,37 +79,27 @@ const formSchema = z.looseObject({
     .optional(),
   key: z.string().max(200).optional(),
 })
-const prices = ['minPrice', 'maxPrice']
-
-type BulkRequest = {
-  readonly body: BulkBody
-  readonly label: string
-  /** The submitted fields, which the confirmation form sends again. */
-  readonly form: Filter
-  readonly filter: Filter
-  readonly isPreview: boolean
-  readonly key: string | undefined
-}
+const priceFilters = ['minPrice', 'maxPrice']
 
 /** @throws `invalid-request` */
-function parseBulkForm(shop: AppContext, form: Filter): BulkRequest {
+function parseBulkForm(shop: AppContext, form: FormValues) {
   const { action, value, scope, version, key, ...rest } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
   const filter = Object.fromEntries(
-    Object.entries(rest as Filter).filter(([name]) => !name.startsWith('pick.')),
+    Object.entries(rest as FormValues).filter(([name]) => !name.startsWith('pick.')),
   )
   if (scope === 'ticked' && handles.length === 0) throw invalidRequest('select at least one product')
   const given = Object.entries(filter).map(([name, text]) => [
     name,
-    prices.includes(name) ? Number(text) : text,
+    priceFilters.includes(name) ? Number(text) : text,
   ])
-  const which = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
+  const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
   const seen = version === undefined ? {} : { catalogVersion: Number(version) }
   const label = actions.find(([name]) => name === action)?.[1] ?? action
   return {
-    body: check(bulkBody, { ...which, change: parseChange(shop, action, value), ...seen }, 'form'),
+    body: check(bulkBody, { ...selection, change: parseChange(shop, action, value), ...seen }, 'form'),
     label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value}%` : label,
-    form: { ...rest, ...form, scope },
+    scope,
     filter,
     // Only the confirmation form carries the catalog version.
     isPreview: version === undefined,
@@ -122,7 +110,7 @@ function parseBulkForm(shop: AppContext, form: Filter): BulkRequest {
 function skippedHtml({ rejected }: BulkResponse): Html | '' {
   if (rejected.length === 0) return ''
   const items = rejected
-    .slice(0, 500)
+    .slice(0, previewRowsMax)
     .map(({ handle, reason }) => html`<li><a href="${productHref(handle)}">${handle}</a>: ${reason}</li>`)
   return html`<h2>Skipped</h2>
     <ul>
@@ -130,24 +118,20 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
     </ul>`
 }
 
-function productsText(count: number): string {
-  return `${count.toLocaleString('en')} ${count === 1 ? 'product' : 'products'}`
-}
-
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   const form = await readForm(context, productFormSizeBytesMax)
-  const back = (filter: Filter): Html =>
+  const back = (filter: FormValues): Html =>
     html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
   try {
-    const { body, label, form: submitted, filter, isPreview, key } = parseBulkForm(shop, form)
+    const { body, label, scope, filter, isPreview, key } = parseBulkForm(shop, form)
     const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
     const { updated, unchanged, rejected, catalogVersion } = report
-    const agreed = { ...submitted, version: String(catalogVersion), key: randomUUID() }
-    const agree = html`<form method="post" action="/admin/bulk" class="confirm-form">
-      ${hidden(agreed)}<button>Update ${productsText(updated)}</button>
+    const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
+    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form">
+      ${hidden(confirmed)}<button>Update ${formatCount(updated, 'product')}</button>
     </form>`
     const counted = [
-      `${productsText(updated)} ${isPreview ? 'to update' : 'updated'}`,
+      `${formatCount(updated, 'product')} ${isPreview ? 'to update' : 'updated'}`,
       unchanged === 0 ? '' : `${unchanged} unchanged`,
       rejected.length === 0 ? '' : `${rejected.length} skipped`,
     ].filter((text) => text !== '')
@@ -155,18 +139,18 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
       title: label,
       body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
         <p role="status">${counted.join(', ')}.</p>
-        ${isPreview && updated > 0 ? agree : ''} ${skippedHtml(report)} ${differenceTable(shop, report)}
+        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${differenceTable(shop, report)}
         ${back(filter)}`,
     }
   } catch (error) {
-    const isWrong = isSoukError(error) && error.code === 'invalid-request'
+    const isInvalid = isSoukError(error) && error.code === 'invalid-request'
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
-    const again = html`<form method="post" action="/admin/bulk">
+    const retryForm = html`<form method="post" action="/admin/bulk">
       ${hidden(form)}<button>Try again</button>
     </form>`
     const body = html`<h1>Bulk update</h1>
-      ${alert(describeError(error))} ${isWrong ? '' : again} ${back({})}`
-    return { title: 'Products', body, status: isWrong ? 400 : 503 }
+      ${alert(describeError(error))} ${isInvalid ? '' : retryForm} ${back({})}`
+    return { title: 'Products', body, status: isInvalid ? 400 : 503 }
   }
 }
 

@@ -1,26 +1,15 @@
-/** Formats the field-level diffs of the product history for display. */
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
+import { tryParseJson } from '../../../node/util/json.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { sanitize } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
+/** Formats the field-level diffs of the product history for display. */
+import { capitalize, formatCount } from '../components.ts'
 
 const none = '(none)'
 const variantField = /^variants\.(.+?)(?:\.(title|options|price))?$/
 const pricePattern = /^(\d+) ([A-Z]{3})$/
-
-/** Returns undefined for invalid JSON, which occurs because the history truncates long values. */
-function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
-
-function isList(value: unknown): value is readonly unknown[] {
-  return Array.isArray(value)
-}
 
 function formatMoney(i18n: I18n, text: string): string {
   const [, amount, currency] = pricePattern.exec(text) ?? []
@@ -40,48 +29,41 @@ function formatVariant(i18n: I18n, text: string): string {
   return [variant.title, formatMoney(i18n, variant.price)].filter(Boolean).join(', ')
 }
 
+function formatList(text: string): string {
+  const list = tryParseJson(text)
+  return Array.isArray(list) ? list.join(', ') : text
+}
+
+/** The history truncates long values, so a value may not be valid JSON. */
 const formatters: { readonly [field: string]: (text: string) => string } = {
   description: (text) =>
     sanitize(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
       .replaceAll('&amp;', '&')
       .replace(/\s+/g, ' '),
-  tags: (text) => {
-    const tags = tryParseJson(text)
-    return isList(tags) ? tags.join(', ') : text
-  },
+  tags: formatList,
   images: (text) => {
     const images = tryParseJson(text)
-    return isList(images)
-      ? `${images.length} ${images.length === 1 ? 'image' : 'images'}`
-      : 'different images'
+    return Array.isArray(images) ? formatCount(images.length, 'image') : 'different images'
   },
   options: (text) => {
     const options = tryParseJson(text)
-    if (!isList(options)) return text
+    if (!Array.isArray(options)) return text
     return (options as { name: string; values: string[] }[])
       .map(({ name, values }) => `${name}: ${values.join(', ')}`)
       .join('; ')
   },
-  variants: (text) => {
-    const skus = tryParseJson(text)
-    return isList(skus) ? skus.join(', ') : text
-  },
 }
 
-type FieldFormat = { readonly label: string; readonly read: (text: string) => string }
+type FieldFormat = { readonly label: string; readonly format: (text: string) => string }
 
 function getFieldFormat(i18n: I18n, field: string): FieldFormat {
   const [, sku, part] = variantField.exec(field) ?? []
-  const capital = `${field.slice(0, 1).toUpperCase()}${field.slice(1)}`
-  if (sku === undefined)
-    return {
-      label: field === 'variants' ? 'Variant order' : capital,
-      read: formatters[field] ?? ((text) => text),
-    }
-  if (part === 'price') return { label: `Price of ${sku}`, read: (text) => formatMoney(i18n, text) }
-  if (part === 'options') return { label: `Options of ${sku}`, read: formatOptions }
-  if (part === 'title') return { label: `Name of ${sku}`, read: (text) => text }
-  return { label: `Variant ${sku}`, read: (text) => formatVariant(i18n, text) }
+  if (field === 'variants') return { label: 'Variant order', format: formatList }
+  if (sku === undefined) return { label: capitalize(field), format: formatters[field] ?? ((text) => text) }
+  if (part === 'price') return { label: `Price of ${sku}`, format: (text) => formatMoney(i18n, text) }
+  if (part === 'options') return { label: `Options of ${sku}`, format: formatOptions }
+  if (part === 'title') return { label: `Name of ${sku}`, format: (text) => text }
+  return { label: `Variant ${sku}`, format: (text) => formatVariant(i18n, text) }
 }
 
 /** Renders a product change as a list of `field: before → after`. */
@@ -93,8 +75,8 @@ export function changeHtml(
   if (fields.length === 0) return html`${change}`
   const items = fields.map(({ field, before, after }) => {
     if (before === null && after === null) return html`<li>and more</li>`
-    const { label, read } = getFieldFormat(i18n, field)
-    const text = (value: string | null): string => (value === null ? none : read(value) || none)
+    const { label, format } = getFieldFormat(i18n, field)
+    const text = (value: string | null): string => (value === null ? none : format(value) || none)
     return html`<li><strong>${label}</strong>: ${text(before)} → ${text(after)}</li>`
   })
   return html`<ul class="field-changes">

@@ -1,7 +1,3 @@
-/**
- * Converts between a product and the flat inputs of its form. Input names are indexed, so the form needs no script: `sku.0`
- * is the SKU of variant row 0, and `value.0.1` is that row's value for option 1.
- */
 import type { z } from 'zod'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -10,14 +6,17 @@ import { formatPrice, parsePrice } from '../../common/price.ts'
 import { productBody, type ProductBody } from '../../common/request-schemas.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
 import { deriveOptions, variantTitle } from '../../import-export/product-input.ts'
+/**
+ * Converts between a product and the flat inputs of its form. Input names are indexed, so the form needs no script: `sku.0`
+ * is the SKU of variant row 0, and `value.0.1` is that row's value for option 1.
+ */
+import type { Errors } from '../../ui/fields.ts'
 import { parseImages, formatImages } from '../images/fields.ts'
 import { plainTextToHtml } from './plain-text.ts'
 import { buildVariantMatrix, type VariantRow } from './variant-matrix.ts'
 
 /** The product form's values by input name. */
 export type Draft = { readonly [name: string]: string }
-/** Validation messages by input name. */
-export type Errors = { readonly [name: string]: string }
 
 /** The maximum number of variants of a product. */
 export const variantsMax = 500
@@ -102,16 +101,11 @@ export function findVariantRows(draft: Draft): number[] {
 }
 
 function readVariant(draft: Draft, line: number, price: Money): object {
-  const values = readOptionColumns(draft).map(({ column, name }) => [
-    name,
-    trimmed(draft, `value.${line}.${column}`),
-  ])
-  return {
-    sku: trimmed(draft, `sku.${line}`),
-    title: trimmed(draft, `name.${line}`) || undefined,
-    options: Object.fromEntries(values.filter(([, value]) => value !== '')),
-    price,
-  }
+  const options = readOptionColumns(draft)
+    .map(({ column, name }) => [name, trimmed(draft, `value.${line}.${column}`)])
+    .filter(([, value]) => value !== '')
+  const title = trimmed(draft, `name.${line}`) || undefined
+  return { sku: trimmed(draft, `sku.${line}`), title, options: Object.fromEntries(options), price }
 }
 
 /** Returns the options in form order. Drops values that lost their last variant, but keeps values that never had one. */
@@ -125,8 +119,8 @@ function resolveOptions(body: ProductBody, draft: Draft, before: Product | null)
       draft[`values.${column}`] === undefined || typed.join() === splitValues(joinValues(known)).join()
         ? known
         : typed
-    const kept = declared.filter((value) => now.includes(value) || !usedBefore.get(name)?.includes(value))
-    const values = [...new Set([...kept, ...now])]
+    const retained = declared.filter((value) => now.includes(value) || !usedBefore.get(name)?.includes(value))
+    const values = [...new Set([...retained, ...now])]
     return values.length === 0 ? [] : [{ name, values }]
   })
 }
@@ -147,16 +141,16 @@ export function generateVariants(draft: Draft): Draft | null {
   // A price entered without a SKU applies to all generated variants.
   const first = { sku: '', name: '', price: trimmed(draft, 'price.0'), values: columns.map(() => '') }
   const handle = trimmed(draft, 'handle') || slugify(trimmed(draft, 'title'))
-  const made = buildVariantMatrix(
+  const rows = buildVariantMatrix(
     values.filter((own) => own.length > 0),
     lines.length === 0 ? [first] : lines,
     { handle, linesMax: variantsMax },
   )
-  if (made === null) return null
+  if (rows === null) return null
   const others = Object.entries(draft).filter(([name]) => !/^(sku|name|price|value)\./.test(name))
   const after: { [name: string]: string } = Object.fromEntries(others)
   const named = columns.filter((_, index) => (values[index]?.length ?? 0) > 0)
-  made.forEach((line, number) => {
+  rows.forEach((line, number) => {
     after[`sku.${number}`] = line.sku
     after[`name.${number}`] = line.name
     after[`price.${number}`] = line.price
@@ -181,12 +175,11 @@ function toInputName(path: readonly PropertyKey[], lines: readonly number[]): st
   const [field = '', index, part] = path.map(String)
   if (field !== 'variants') return field
   const line = lines[Number(index ?? 0)] ?? 0
-  return `${part === 'price' ? 'price' : part === 'title' ? 'name' : part === 'options' ? 'value' : 'sku'}.${line}${part === 'options' ? '.0' : ''}`
+  if (part === 'options') return `value.${line}.0`
+  return `${part === 'price' ? 'price' : part === 'title' ? 'name' : 'sku'}.${line}`
 }
 
-type Issue = z.core.$ZodIssue
-
-function describeIssue(issue: Issue): string {
+function describeIssue(issue: z.core.$ZodIssue): string {
   const [field] = issue.path.map(String)
   if (issue.code === 'too_big') return `This exceeds the maximum of ${issue.maximum}.`
   if (issue.code === 'too_small' && field === 'title') return 'Enter a title.'
@@ -229,8 +222,8 @@ export function readDraft(draft: Draft, before: Product | null, currency: Curren
 
 /** Attaches a catalog rejection message to the input of the SKU that it mentions, if any. */
 export function mapRejectionToInput(draft: Draft, message: string): Errors {
-  const about = findVariantRows(draft).find((line) =>
+  const row = findVariantRows(draft).find((line) =>
     ` ${message} `.includes(` ${trimmed(draft, `sku.${line}`)} `),
   )
-  return about === undefined ? {} : { [`sku.${about}`]: `${message}.` }
+  return row === undefined ? {} : { [`sku.${row}`]: `${message}.` }
 }

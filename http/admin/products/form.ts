@@ -2,9 +2,10 @@ import { html, raw } from 'hono/html'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
 import { hidden, select, table } from '../../ui/components.ts'
+import type { Errors } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
 import { imageSection } from '../images/section.ts'
-import { readOptionColumns, findVariantRows, range, variantsMax, type Draft, type Errors } from './draft.ts'
+import { readOptionColumns, findVariantRows, range, variantsMax, type Draft } from './draft.ts'
 
 /** The number of empty rows for new variants. */
 const spareLines = 1
@@ -18,14 +19,10 @@ type FormOptions = Fields & {
   /** The URL that previews the unsaved form as a storefront page. */
   readonly preview: string
   readonly categories: readonly string[]
-  /** Extra content for the sidebar. */
-  readonly aside: Html | ''
 }
 
-type Notes = { readonly attributes: Html; readonly notes: Html }
-
 /** Returns an input's error and help text, and the ARIA attributes that link the input to them. */
-function fieldNotes({ errors }: Fields, name: string, help = ''): Notes {
+function fieldNotes({ errors }: Fields, name: string, help = ''): { attributes: Html; notes: Html } {
   const error = errors[name]
   const idSuffix = name.replaceAll('.', '-')
   const ids = [error === undefined ? '' : `error-${idSuffix}`, help === '' ? '' : `help-${idSuffix}`].filter(
@@ -100,7 +97,7 @@ function variantsHtml(fields: Fields, currency: string): Html {
 
 /** Renders the product form with its values and errors. A draft without `version` is new and gets a handle input. */
 export function productForm(options: FormOptions): Html {
-  const { draft, action, key, currency, preview, categories, aside } = options
+  const { draft, action, key, currency, preview, categories } = options
   const { version, status } = draft
   const statuses = productStatusSchema.options.map((name) => [name, name] as const)
   const help =
@@ -136,7 +133,7 @@ export function productForm(options: FormOptions): Html {
           ${input(options, 'tags', 'Tags, separated by commas')}
           ${version === undefined ? input(options, 'handle', 'URL handle', 'placeholder="Generated from the title"') : ''}
         </section>
-        ${imageSection(draft['images'], options.errors['images'])} ${aside}
+        ${imageSection(draft['images'], options.errors['images'])}
       </div>
     </div>
   </form>`

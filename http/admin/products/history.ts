@@ -43,11 +43,8 @@ export function findProductVersion(shop: AppContext, handle: Handle, version: nu
 }
 
 /** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
-function restoreForm(
-  shop: AppContext,
-  { handle, version }: CatalogHistoryEntry,
-  current: number | null,
-): Html | '' {
+function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
+  const { handle, version } = entry
   if (version === current || findProductVersion(shop, handle, version) === null) return ''
   return html`<form method="post" action="${productHref(handle)}/back">
     ${hidden({ key: randomUUID(), to: String(version), version: current === null ? '' : String(current) })}

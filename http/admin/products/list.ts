@@ -9,7 +9,7 @@ import { hidden, nextPageLink, table } from '../../ui/components.ts'
 import { toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
+import { capitalize, rowCheckbox, selectAllCheckbox, tabs, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { bulkActions } from './bulk-page.ts'
 import { productHref } from './history.ts'
@@ -50,7 +50,7 @@ function productsView({ shop, context }: AdminVisit): View {
   const panel = { path, filter, currency, i18n: shop.branding.english }
   const links = [undefined, ...productStatusSchema.options].map((status) => ({
     href: `${path}${toQueryString({ ...filter, status })}`,
-    text: status === undefined ? 'All' : `${status.slice(0, 1).toUpperCase()}${status.slice(1)}`,
+    text: status === undefined ? 'All' : capitalize(status),
     isCurrent: status === query.status,
   }))
   const rows = found.items.map((text) => {

@@ -1,18 +1,20 @@
-/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Product, ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { parseHandle, type Handle } from '../../../node/util/ids.ts'
+/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
+import { handleSchema } from '../../../node/util/id-schemas.ts'
+import type { Handle } from '../../../node/util/ids.ts'
 import { commitProductChange } from '../../api/admin/products.ts'
 import { computeCommandId, invalidRequest, pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
-import { toProductFields } from '../../import-export/product-input.ts'
+import { findProduct, toProductFields } from '../../import-export/product-input.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
+import type { Errors } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
-import { describeError, relativeTime } from '../components.ts'
+import { notice, breadcrumb, describeError, relativeTime } from '../components.ts'
 import { readProductForm } from '../images/pages.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import {
@@ -23,18 +25,12 @@ import {
   readDraft,
   generateVariants,
   type Draft,
-  type Errors,
 } from './draft.ts'
 import { productForm } from './form.ts'
 import { productHistory, productHref, findProductVersion } from './history.ts'
 
 const newPath = '/admin/new'
-const noErrors: Errors = {}
-
-function findProduct(shop: AppContext, handle: Handle): Product | null {
-  const text = shop.node.catalog.productJson(handle)
-  return text === null ? null : (JSON.parse(text) as Product)
-}
+const backToList = breadcrumb('/admin/products', 'Products')
 
 /** @throws `not-found` */
 function requireProduct(shop: AppContext, handle: Handle): Product {
@@ -66,40 +62,35 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
   </details>`
 }
 
-/** A submitted form that is shown again, with its errors. */
-type FormState = { readonly draft: Draft; readonly errors?: Errors; readonly message?: Html | string }
+/** The form's values, and the errors and HTTP status of a submission that was not saved. */
+type FormState = {
+  readonly draft: Draft
+  readonly errors?: Errors
+  readonly message?: Html | string
+  readonly status?: number
+}
 
-function formHtml(
-  shop: AppContext,
-  handle: Handle | null,
-  { draft, errors = noErrors }: FormState,
-  aside: Html | '',
-): Html {
+function formHtml(shop: AppContext, handle: Handle | null, { draft, errors = {}, message }: FormState): Html {
   const { catalog } = shop.node
   const action = handle === null ? newPath : productHref(handle)
   const categories = catalog.categories().map(({ name }) => name)
   const currency = catalog.currency().code
   // A new product has no handle yet.
   const preview = `${productHref(handle ?? '-')}/preview`
-  return productForm({ draft, errors, action, key: randomUUID(), currency, preview, categories, aside })
+  const form = productForm({ draft, errors, action, key: randomUUID(), currency, preview, categories })
+  return html`${alert(message ?? null)} ${form}`
 }
 
 function savedHref(handle: Handle): string {
   return `${productHref(handle)}?saved=true`
 }
 
-async function editView(
-  shop: AppContext,
-  product: Product,
-  typed?: FormState,
-  isSaved = false,
-): Promise<View> {
+/** Without a `draft`, the form shows the stored product. */
+async function editView(shop: AppContext, product: Product, state: Partial<FormState>, isSaved = false) {
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const { message = null, ...shown } = typed ?? { draft: toDraft(product, shop.node.catalog.currency()) }
+  const { draft = toDraft(product, shop.node.catalog.currency()) } = state
   const link = html`<a href="/products/${encodeURIComponent(handle)}">View in shop</a>`
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
-      <a href="/admin/products">Products</a>
-    </nav>
+  const body = html`${backToList}
     <header class="page-head">
       <h1>${title} <span class="badge ${status}">${status}</span></h1>
       <div class="toolbar">
@@ -109,25 +100,21 @@ async function editView(
         ${deleteForm(product)}
       </div>
     </header>
-    ${isSaved ? html`<p class="notice" role="status">Saved.</p>` : ''} ${alert(message)}
-    ${formHtml(shop, handle, shown, '')} ${await productHistory(shop, handle, catalogVersion)}`
-  return { title, body, scripts: ['images.js'] }
+    ${isSaved ? notice('Saved.') : ''} ${formHtml(shop, handle, { ...state, draft })}
+    ${await productHistory(shop, handle, catalogVersion)}`
+  return { title, body, scripts: ['images.js'], status: state.status ?? 200 }
 }
 
-function newView(shop: AppContext, typed: FormState): View {
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
-      <a href="/admin/products">Products</a>
-    </nav>
+function newView(shop: AppContext, state: FormState): View {
+  const body = html`${backToList}
     <header class="page-head"><h1>New product</h1></header>
-    ${alert(typed.message ?? null)} ${formHtml(shop, null, typed, '')}`
-  return { title: 'New product', body, scripts: ['images.js'] }
+    ${formHtml(shop, null, state)}`
+  return { title: 'New product', body, scripts: ['images.js'], status: state.status ?? 200 }
 }
 
 /** A deleted product still shows its history, from which it can be restored. */
 async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
-  const body = html`<nav class="breadcrumbs" aria-label="breadcrumb">
-      <a href="/admin/products">Products</a>
-    </nav>
+  const body = html`${backToList}
     <h1>${handle} <small>does not exist or was deleted</small></h1>
     ${await productHistory(shop, handle, null)}`
   return { title: handle, body, status: 404 }
@@ -144,29 +131,22 @@ async function save({ shop, staff }: AdminVisit, { key = '' }: Draft, change: Pr
   await commitProductChange(shop, change, staff.name, computeCommandId('office', [key, change]))
 }
 
-const notSaved = 'Not saved. Correct the errors below.'
+function toInvalidState(draft: Draft, errors: Errors): FormState {
+  return { draft, errors, message: 'Not saved. Correct the errors below.', status: 400 }
+}
 
-/** Returns the form state that reports a failed save. Rethrows anything but a SoukError. */
-function toFailedState(draft: Draft, error: unknown): FormState & { readonly status: number } {
-  const message = `Not saved. ${describeError(error)}`
-  const soukError = error as SoukError
-  return {
-    draft,
-    message,
-    errors: mapRejectionToInput(draft, soukError.message),
-    status: problemKinds[soukError.code].status,
-  }
+function toFailedState(draft: Draft, error: SoukError): FormState {
+  const errors = mapRejectionToInput(draft, error.message)
+  const { status } = problemKinds[error.code]
+  return { draft, errors, message: `Not saved. ${describeError(error)}`, status }
 }
 
 /** Adds the generated variant rows to the form without saving. */
 function expandVariants(draft: Draft): FormState {
   const after = generateVariants(draft)
-  return after === null
-    ? {
-        draft,
-        message: 'A product can have at most 500 variants. Use fewer options or values.',
-      }
-    : { draft: after, message: 'Variants generated. Review the prices and SKUs, then save.' }
+  if (after === null)
+    return { draft, message: 'A product can have at most 500 variants. Use fewer options or values.' }
+  return { draft: after, message: 'Variants generated. Review the prices and SKUs, then save.' }
 }
 
 async function saveProduct(visit: AdminVisit): Promise<Response | View> {
@@ -178,39 +158,20 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   if (draft['step'] === 'variants') return await editView(shop, before, expandVariants(draft))
   const currency = shop.node.catalog.currency()
   const read = readDraft(draft, before, currency)
-  if ('errors' in read)
-    return {
-      ...(await editView(shop, before, { draft, errors: read.errors, message: notSaved })),
-      status: 400,
-    }
+  if ('errors' in read) return await editView(shop, before, toInvalidState(draft, read.errors))
   try {
-    await save(visit, draft, {
-      op: 'replace',
-      handle,
-      fields: toProductFields(read.body, currency),
-      ifMatch: seenVersion(draft),
-    })
+    const fields = toProductFields(read.body, currency)
+    await save(visit, draft, { op: 'replace', handle, fields, ifMatch: seenVersion(draft) })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
+    if (!isSoukError(error)) throw error
     const saved = requireProduct(shop, handle)
-    if (!isSoukError(error) || error.code !== 'precondition-failed') {
-      const { status, ...typed } = toFailedState(draft, error)
-      return { ...(await editView(shop, saved, typed)), status }
-    }
+    if (error.code !== 'precondition-failed') return await editView(shop, saved, toFailedState(draft, error))
     const message = html`Not saved. Someone else changed this product while you were editing; see the history
       below. ${differences(draft, toDraft(saved, currency))} Save again to overwrite their changes, or
       <a href="${productHref(handle)}">discard yours</a>.`
     const version = String(saved.catalogVersion)
-    return { ...(await editView(shop, saved, { draft: { ...draft, version }, message })), status: 412 }
-  }
-}
-
-/** Returns the entered handle, or else the title's slug. Null if the result is not a valid handle. */
-function newHandle(draft: Draft): Handle | null {
-  try {
-    return parseHandle((draft['handle'] ?? '').trim() || slugify(draft['title'] ?? ''))
-  } catch {
-    return null
+    return await editView(shop, saved, { draft: { ...draft, version }, message, status: 412 })
   }
 }
 
@@ -219,31 +180,31 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const { draft, remark } = await readProductForm(visit)
   if (remark !== null) return newView(shop, { draft, message: remark })
   if (draft['step'] === 'variants') return newView(shop, expandVariants(draft))
-  const handle = newHandle(draft)
+  const entered = (draft['handle'] ?? '').trim()
+  const handle = handleSchema.safeParse(entered || slugify(draft['title'] ?? '')).data ?? null
   const currency = shop.node.catalog.currency()
   const read = readDraft(draft, null, currency)
   if ('errors' in read || handle === null) {
-    const own =
-      handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : noErrors
-    const errors = 'errors' in read ? { ...own, ...read.errors } : own
-    return { ...newView(shop, { draft, errors, message: notSaved }), status: 400 }
+    const errors = handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : {}
+    return newView(shop, toInvalidState(draft, 'errors' in read ? { ...errors, ...read.errors } : errors))
   }
   try {
-    await save(visit, draft, {
-      op: 'replace',
-      handle,
-      fields: toProductFields(read.body, currency),
-      ifMatch: 'none',
-    })
+    const fields = toProductFields(read.body, currency)
+    await save(visit, draft, { op: 'replace', handle, fields, ifMatch: 'none' })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
-    if (isSoukError(error) && error.code === 'precondition-failed') {
-      const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
-      return { ...newView(shop, { draft: { ...draft, handle }, errors, message: notSaved }), status: 400 }
-    }
-    const { status, ...typed } = toFailedState(draft, error)
-    return { ...newView(shop, typed), status }
+    if (!isSoukError(error)) throw error
+    if (error.code !== 'precondition-failed') return newView(shop, toFailedState(draft, error))
+    const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
+    return newView(shop, toInvalidState({ ...draft, handle }, errors))
   }
+}
+
+/** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
+async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
+  const conflict = 'Someone else changed this product. Review their changes first.'
+  const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
+  return await editView(shop, product, { message, status: problemKinds[error.code].status })
 }
 
 async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
@@ -255,14 +216,7 @@ async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
     return seeOther(shop, '/admin/products')
   } catch (error) {
     if (!isSoukError(error)) throw error
-    const product = requireProduct(shop, handle)
-    const isChanged = error.code === 'precondition-failed'
-    const message = `Not deleted. ${isChanged ? 'Someone else changed this product. Review their changes first.' : describeError(error)}`
-    const draftNow = toDraft(product, shop.node.catalog.currency())
-    return {
-      ...(await editView(shop, product, { draft: draftNow, message })),
-      status: problemKinds[error.code].status,
-    }
+    return await failedActionView(shop, requireProduct(shop, handle), 'Not deleted.', error)
   }
 }
 
@@ -279,17 +233,9 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
     await save(visit, form, { op: 'replace', handle, fields: fields satisfies ProductFields, ifMatch })
     return seeOther(shop, productHref(handle))
   } catch (error) {
-    const now = findProduct(shop, handle)
-    if (now === null || !isSoukError(error)) throw error
-    const reason =
-      error.code === 'precondition-failed'
-        ? 'Someone else changed this product in the meantime.'
-        : describeError(error)
-    const draft = toDraft(now, shop.node.catalog.currency())
-    return {
-      ...(await editView(shop, now, { draft, message: `Not restored. ${reason}` })),
-      status: problemKinds[error.code].status,
-    }
+    const product = findProduct(shop, handle)
+    if (product === null || !isSoukError(error)) throw error
+    return await failedActionView(shop, product, 'Not restored.', error)
   }
 }
 
@@ -301,7 +247,7 @@ export const productPages = [
     const handle = pathHandle(context)
     const product = findProduct(shop, handle)
     const isSaved = context.req.query('saved') === 'true'
-    return product === null ? deletedView(shop, handle) : editView(shop, product, undefined, isSaved)
+    return product === null ? deletedView(shop, handle) : editView(shop, product, {}, isSaved)
   }),
   adminPage('catalog:write').post('/admin/products/:handle', saveProduct),
   adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),

@@ -3,13 +3,11 @@ import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { pathHandle } from '../../common/input.ts'
 import type { AppContext } from '../../context.ts'
-import { toProductFields } from '../../import-export/product-input.ts'
+import { findProduct, toProductFields } from '../../import-export/product-input.ts'
 import { catalogPages } from '../../storefront/catalog/pages.ts'
 import { readProductForm } from '../images/pages.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { readDraft } from './draft.ts'
-
-const productPath = '/products/:handle'
 
 /** Returns a context whose catalog serves the unsaved product under its handle. */
 function withUnsavedProduct(shop: AppContext, product: Product): AppContext {
@@ -26,9 +24,11 @@ function withUnsavedProduct(shop: AppContext, product: Product): AppContext {
   return { ...shop, node: { ...node, catalog } }
 }
 
-async function preview(visit: AdminVisit, handle: Handle, before: Product | null) {
+async function preview(visit: AdminVisit) {
   const { shop, context } = visit
   const { catalog } = shop.node
+  const handle = pathHandle(context)
+  const before = findProduct(shop, handle)
   const { draft } = await readProductForm(visit)
   const read = readDraft(draft, before, catalog.currency())
   if ('errors' in read) {
@@ -43,17 +43,10 @@ async function preview(visit: AdminVisit, handle: Handle, before: Product | null
   const fields = toProductFields(read.body, catalog.currency())
   const stamps = { catalogVersion: catalog.version(), updatedAt: new Date(shop.now()).toISOString() }
   const product: Product = { ...fields, status: 'active', handle, ...stamps }
-  const page = catalogPages.find(({ path }) => path === productPath)
+  const page = catalogPages.find(({ path }) => path === '/products/:handle')
   if (page === undefined) throw new Error('the shop has no page for products')
   return await page.respond(withUnsavedProduct(shop, product), context)
 }
 
-/** The route that renders an unsaved product form as its storefront page. */
-export const previewPages = [
-  // The form of a new product posts to the placeholder handle `-`.
-  adminPage('catalog:write').post('/admin/products/:handle/preview', (visit) => {
-    const handle = pathHandle(visit.context)
-    const text = visit.shop.node.catalog.productJson(handle)
-    return preview(visit, handle, text === null ? null : (JSON.parse(text) as Product))
-  }),
-]
+/** The route that renders an unsaved product form as its storefront page. A new product uses the handle `-`. */
+export const previewPages = [adminPage('catalog:write').post('/admin/products/:handle/preview', preview)]

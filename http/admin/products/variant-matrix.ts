@@ -36,23 +36,19 @@ function findSkuPrefix(lines: readonly VariantRow[], handle: string): string {
   return toSkuCode(handle)
 }
 
-function isFree(sku: string, taken: ReadonlySet<string>): boolean {
-  return !taken.has(sku.toUpperCase())
-}
-
 function claimUniqueSku(wanted: string, taken: Set<string>): string {
   let sku = wanted
-  for (let number = 2; !isFree(sku, taken); number += 1) sku = `${wanted}-${number}`
+  for (let number = 2; taken.has(sku.toUpperCase()); number += 1) sku = `${wanted}-${number}`
   taken.add(sku.toUpperCase())
   return sku
 }
 
 /** Returns the price of the row that shares the most option values. */
 function suggestPrice(values: readonly string[], lines: readonly VariantRow[]): string {
-  let best = { likeness: -1, price: '' }
+  let best = { similarity: -1, price: '' }
   for (const line of lines) {
-    const likeness = line.values.filter((value, option) => value === values[option]).length
-    if (line.price !== '' && likeness > best.likeness) best = { likeness, price: line.price }
+    const similarity = line.values.filter((value, option) => value === values[option]).length
+    if (line.price !== '' && similarity > best.similarity) best = { similarity, price: line.price }
   }
   return best.price
 }
@@ -69,27 +65,29 @@ export function buildVariantMatrix(
   const count = values.reduce((product, own) => product * own.length, 1)
   if (count > linesMax) return null
   const combinations = cartesianProduct(values)
-  const left = new Set(lines)
-  const kept = new Map<string[], VariantRow>()
-  const keep = (fits: (own: string, wanted: string | undefined) => boolean): void => {
-    for (const wanted of combinations.filter((combination) => !kept.has(combination))) {
-      const line = [...left].find((one) => one.values.every((value, option) => fits(value, wanted[option])))
+  const unmatched = new Set(lines)
+  const matched = new Map<string[], VariantRow>()
+  const match = (fits: (own: string, wanted: string | undefined) => boolean): void => {
+    for (const wanted of combinations.filter((combination) => !matched.has(combination))) {
+      const line = [...unmatched].find((one) =>
+        one.values.every((value, option) => fits(value, wanted[option])),
+      )
       if (line === undefined) continue
-      left.delete(line)
-      kept.set(wanted, line)
+      unmatched.delete(line)
+      matched.set(wanted, line)
     }
   }
-  keep((own, wanted) => own === wanted)
+  match((own, wanted) => own === wanted)
   // A variant that predates an option takes the first compatible combination.
-  keep((own, wanted) => own === '' || own === wanted)
+  match((own, wanted) => own === '' || own === wanted)
   const taken = new Set(lines.map(({ sku }) => sku.toUpperCase()))
-  const stem = findSkuPrefix(lines, handle)
-  const made = combinations.map((wanted) => {
-    const line = kept.get(wanted)
+  const prefix = findSkuPrefix(lines, handle)
+  const rows = combinations.map((wanted) => {
+    const line = matched.get(wanted)
     if (line !== undefined && line.sku !== '') return { ...line, values: wanted }
     const price = line?.price || suggestPrice(wanted, lines)
-    return { sku: claimUniqueSku(`${stem}${toSkuSuffix(wanted)}`, taken), name: '', price, values: wanted }
+    return { sku: claimUniqueSku(`${prefix}${toSkuSuffix(wanted)}`, taken), name: '', price, values: wanted }
   })
-  const others = [...left].filter(({ sku }) => sku !== '')
-  return made.length + others.length > linesMax ? null : [...made, ...others]
+  const others = [...unmatched].filter(({ sku }) => sku !== '')
+  return rows.length + others.length > linesMax ? null : [...rows, ...others]
 }

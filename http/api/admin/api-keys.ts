@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import { idempotencyKey, invalidRequest, requireSameAsPath } from '../../common/input.ts'
+import { idempotencyKey, invalidField, requireSameAsPath } from '../../common/input.ts'
 import { keyHeader, pathField, readOnlyField } from '../../common/request-schemas.ts'
 import { createListSchema } from '../../common/response-schemas.ts'
 import type { ApiKey, ApiKeys } from '../../security/api-keys.ts'
@@ -58,14 +58,10 @@ const reservedNames = ['admin', 'system', 'user']
 /** Validates the name of a new API key. @throws `invalid-request` */
 export function parseNewKeyName(raw: string | undefined): string {
   const name = parseStaffName(raw)
-  const message =
-    name === null
-      ? "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit"
-      : reservedNames.includes(name.toLowerCase())
-        ? 'this name is reserved'
-        : null
-  if (name !== null && message === null) return name
-  throw invalidRequest(`name: ${message}`, [{ path: 'name', message: message ?? '' }])
+  if (name === null)
+    throw invalidField('name', "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit")
+  if (reservedNames.includes(name.toLowerCase())) throw invalidField('name', 'this name is reserved')
+  return name
 }
 
 function keyName(context: Context): string {
@@ -93,9 +89,7 @@ export const keyRoutes = [
       requireSameAsPath('name', name, body.name)
       const until = body.ends === null ? null : new Date(body.ends).toISOString()
       const input = { name, role: body.role, ends: until }
-      const { key, secret, isNew } = await apiKeys.put(input, staff, {
-        requestKey: idempotencyKey(context),
-      })
+      const { key, secret, isNew } = await apiKeys.put(input, staff, { requestKey: idempotencyKey(context) })
       const shown = secret === null ? {} : { key: secret }
       return responses.json({ ...serializeApiKey(apiKeys, key), ...shown }, isNew ? 201 : 200)
     },

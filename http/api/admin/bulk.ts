@@ -1,48 +1,92 @@
-/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
 import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import type { Product, ProductChange } from '../../../node/shop/catalog/product.ts'
-import { SoukError, InvariantError } from '../../../node/util/errors.ts'
+import { z } from '@hono/zod-openapi'
+import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import { idempotencyKey, invalidRequest } from '../../common/input.ts'
 import { importProductsMax, listLimitMax, productSizeBytesMax } from '../../common/limits.ts'
-import { changeHeaders, importQuery } from '../../common/request-schemas.ts'
+import {
+  handleField,
+  filterText,
+  filterName,
+  changeHeaders,
+  importQuery,
+} from '../../common/request-schemas.ts'
 import { bulkResponse, type BulkResponse } from '../../common/response-schemas.ts'
 import { requireVersion } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { ImportTally, sendAll } from '../../import-export/batches.ts'
+/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
+import { findProduct } from '../../import-export/product-input.ts'
 import { administrator } from '../endpoint.ts'
 import { toProductQuery } from '../store/catalog.ts'
-import { bulkBody, type BulkBody } from './bulk-body.ts'
+
+/** At most two decimals, because prices are computed in basis points. */
+const percent = z
+  .number()
+  .min(-100)
+  .max(1_000)
+  .refine((value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6, 'at most two decimal places')
+const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
+
+/** The request body of a bulk change: which products (handles or a filter), and the status or price change. */
+export const bulkBody = z
+  .strictObject({
+    handles: z.array(handleField).min(1).max(10_000).optional(),
+    filter: z
+      .strictObject({
+        q: filterText,
+        category: filterName,
+        tag: filterName,
+        vendor: filterName,
+        minPrice: z.int().min(0).max(priceAmountMax).optional(),
+        maxPrice: z.int().min(0).max(priceAmountMax).optional(),
+        status: productStatusSchema.optional(),
+      })
+      .optional()
+      .describe('The filters of the product list; `{}` matches all products'),
+    change: z.discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
+      z.strictObject({
+        kind: z.literal('price-percent'),
+        percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
+      }),
+      z.strictObject({ kind: z.literal('price-add'), amount: signedAmount.describe('Minor units') }),
+      z.strictObject({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
+    ]),
+    catalogVersion: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        'The catalog version that you reviewed. Products changed since then are skipped. Required for price changes, except in a dry run',
+      ),
+  })
+  .refine(
+    ({ handles, filter }) => (handles === undefined) !== (filter === undefined),
+    'either handles or filter',
+  )
+  .openapi('BulkChange')
+type BulkBody = z.output<typeof bulkBody>
+type PriceChange = Exclude<BulkBody['change'], { kind: 'status' }>
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 50
 
 /** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
-export function applyPriceChange(amount: number, change: BulkBody['change']): number | null {
+export function applyPriceChange(amount: number, change: PriceChange): number | null {
   const wanted = computeAmount(amount, change)
   return wanted >= 0 && wanted <= priceAmountMax ? wanted : null
 }
 
-function computeAmount(amount: number, change: BulkBody['change']): number {
-  switch (change.kind) {
-    case 'price-percent': {
-      // At most 10^9 × 10^6, which is a safe integer.
-      const scaled = amount * (10_000 + Math.round(change.percent * 100))
-      return Math.floor((scaled + 5_000) / 10_000)
-    }
-    case 'price-add':
-      return amount + change.amount
-    case 'price-set':
-      return change.amount
-    case 'status':
-      throw new InvariantError('a status is no price')
-    default: {
-      const never: never = change
-      throw new Error(`unknown change ${JSON.stringify(never)}`)
-    }
-  }
+function computeAmount(amount: number, change: PriceChange): number {
+  if (change.kind === 'price-set') return change.amount
+  if (change.kind === 'price-add') return amount + change.amount
+  // At most 10^9 × 10^6, which is a safe integer.
+  const scaled = amount * (10_000 + Math.round(change.percent * 100))
+  return Math.floor((scaled + 5_000) / 10_000)
 }
 
 /** Returns the change for one product, or the reason for skipping it. */
@@ -65,10 +109,7 @@ function toProductChange(
 }
 
 /** Collects all handles before changing any, because the changes would disturb the pagination. */
-async function matchedHandles(
-  shop: AppContext,
-  { handles: listed, filter = {} }: BulkBody,
-): Promise<Handle[]> {
+async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()
   let page: { items: string[]; next: string | null } = { items: [], next: null }
@@ -93,8 +134,7 @@ export async function applyBulkChange(
   body: BulkBody,
   options: { dryRun: boolean; key: string | undefined; by: string },
 ): Promise<BulkResponse> {
-  const { catalog } = shop.node
-  const { change, catalogVersion: seen = catalog.version() } = body
+  const { change, catalogVersion: seen = shop.node.catalog.version() } = body
   if (body.catalogVersion === undefined && change.kind !== 'status' && !options.dryRun)
     throw invalidRequest('catalogVersion: required; send the version that a dry run returned', [
       { path: 'catalogVersion', message: 'missing' },
@@ -105,8 +145,7 @@ export async function applyBulkChange(
   const lines = async function* (): AsyncGenerator<string> {
     for (const [line, handle] of handles.entries()) {
       if (line % productsPerTick === 0) await setImmediate()
-      const text = catalog.productJson(handle)
-      const changed = toProductChange(text === null ? null : (JSON.parse(text) as Product), seen, change)
+      const changed = toProductChange(findProduct(shop, handle), seen, change)
       if (typeof changed === 'string') tally.reject({ line, reason: changed })
       else yield JSON.stringify([line, changed])
     }
@@ -114,11 +153,11 @@ export async function applyBulkChange(
   const name = JSON.stringify([options.key ?? randomUUID(), body])
   const keyHash = createHash('sha256').update(name).digest('hex')
   await sendAll(shop, lines(), { ...options, keyHash }, tally)
-  const answer = tally.toReport(options.dryRun)
-  const rejected = answer.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
+  const report = tally.toReport(options.dryRun)
+  const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
   // A preview returns the version that it read; the client confirms by sending that version back.
-  const catalogVersion = options.dryRun ? seen : answer.catalogVersion
-  return { ...answer, catalogVersion, matched: handles.length, rejected }
+  const catalogVersion = options.dryRun ? seen : report.catalogVersion
+  return { ...report, catalogVersion, matched: handles.length, rejected }
 }
 
 /** The endpoint for bulk product changes. */

@@ -26,10 +26,9 @@ export const contentPageRoutes = [
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: pagesBodySchema },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { pages, revision } }) =>
-      shop.responses.json({
-        pages,
-        revision: await shop.node.settings.write(contentPagesSetting, pages, revision),
-      }),
+    handler: async ({ shop, body: { pages, revision } }) => {
+      const next = await shop.node.settings.write(contentPagesSetting, pages, revision)
+      return shop.responses.json({ pages, revision: next })
+    },
   }),
 ]

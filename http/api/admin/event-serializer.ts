@@ -66,12 +66,8 @@ function serializeEventData(event: ShopEvent, currency: Currency, links: Passwor
     return { account: account ?? { id: subject }, ...(reset === null ? {} : { reset }) }
   }
   if (!type.startsWith('product.')) return {}
-  return {
-    product: {
-      handle: subject,
-      now: product === undefined ? null : JSON.parse(serializeProduct(product, currency)),
-    },
-  }
+  const now: unknown = product === undefined ? null : JSON.parse(serializeProduct(product, currency))
+  return { product: { handle: subject, now } }
 }
 
 /** Serializes an event for the feed or a webhook. A null `links` omits password reset links, which open accounts. */

@@ -1,12 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
+import type { FeedPage, FeedQuery, ShopEvent } from '../../../node/shop/events/event.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { EventStream } from '../../common/event-streams.ts'
 import { check } from '../../common/input.ts'
 import { eventsPageDefault, eventsPageMax } from '../../common/limits.ts'
 import { createLimitSchema } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
-import type { PasswordLinks } from '../../security/password-links.ts'
 import { administrator } from '../endpoint.ts'
 import { openStream, streamEndpoint } from '../streams.ts'
 import {
@@ -54,66 +53,48 @@ async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
   }
 }
 
-type StreamQuery = Omit<FeedQuery, 'after'> & { readonly cursor: number }
-
-/** Streams the feed to one client from a cursor, page by page, with backpressure. */
-class FeedStreamer {
-  readonly #shop: AppContext
-  readonly #stream: EventStream
-  readonly #links: PasswordLinks | null
-  readonly #query: Omit<FeedQuery, 'after'>
-  #cursor: number
-  #isSending = false
-  #hasMore = false
-
-  constructor(shop: AppContext, stream: EventStream, links: PasswordLinks | null, query: StreamQuery) {
-    const { cursor, ...wanted } = query
-    this.#shop = shop
-    this.#stream = stream
-    this.#links = links
-    this.#query = wanted
-    this.#cursor = cursor
-  }
-
-  /** Reads and sends any new events. A call during a running read causes one more read. */
-  poll(): void {
-    this.#hasMore = true
-    if (this.#isSending) return
-    this.#isSending = true
-    this.#send()
-      .catch((error: unknown) => {
-        // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
-        // reconnects.
-        if (!isSoukError(error) || error.code !== 'no-primary') this.#stream.close()
-        if (!isSoukError(error)) this.#shop.logger.error({ err: error }, 'an event feed stream failed')
-      })
-      .finally(() => {
-        this.#isSending = false
-      })
-  }
-
-  async #send(): Promise<void> {
-    while (this.#hasMore && (await this.#stream.waitForCapacity())) {
-      // Clear the flag before the read, so that an event that arrives during it is not missed.
-      this.#hasMore = false
-      const page = await this.#shop.node.feed.read({
-        ...this.#query,
-        after: this.#cursor,
-        isCurrent: false,
-      })
-      if (!page.isEnd) this.#hasMore = true
-      this.#cursor = page.next
-      this.send(page)
+/** Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop function. */
+function streamFeed(
+  shop: AppContext,
+  stream: EventStream,
+  query: Omit<FeedQuery, 'after'>,
+  first: FeedPage,
+  serialize: (event: ShopEvent) => ReturnType<typeof serializeEvent>,
+): () => void {
+  let cursor = first.next
+  let isSending = false
+  let hasMore = false
+  const send = ({ events }: FeedPage): void =>
+    stream.sendAll(
+      events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
+    )
+  // A call during a running read causes one more read.
+  const poll = async (): Promise<void> => {
+    hasMore = true
+    if (isSending) return
+    isSending = true
+    try {
+      while (hasMore && (await stream.waitForCapacity())) {
+        // Clear the flag before the read, so that an event that arrives during it is not missed.
+        hasMore = false
+        const page = await shop.node.feed.read({ ...query, after: cursor, isCurrent: false })
+        if (!page.isEnd) hasMore = true
+        cursor = page.next
+        send(page)
+      }
+    } catch (error) {
+      // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
+      // reconnects.
+      if (!isSoukError(error) || error.code !== 'no-primary') stream.close()
+      if (!isSoukError(error)) shop.logger.error({ err: error }, 'an event feed stream failed')
+    } finally {
+      isSending = false
     }
   }
-
-  send({ events }: FeedPage): void {
-    const currency = this.#shop.node.catalog.currency()
-    const documents = events.map((event) => serializeEvent(event, currency, this.#links))
-    this.#stream.sendAll(
-      documents.map((event) => ({ id: event.id, event: event.type, data: JSON.stringify(event) })),
-    )
-  }
+  send(first)
+  const stop = shop.node.feed.follow(() => void poll())
+  if (!first.isEnd) void poll()
+  return stop
 }
 
 /** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
@@ -141,20 +122,17 @@ export const feedRoutes = [
       const after = parseFeedCursor(last === '' ? given : check(feedCursorSchema, last, 'Last-Event-ID'))
       const wanted = { types, limit }
       const page = await read(shop, { ...wanted, after })
+      const serialize = (event: ShopEvent) => serializeEvent(event, shop.node.catalog.currency(), links)
       if (!isStream)
         return shop.responses.json({
-          items: page.events.map((event) => serializeEvent(event, shop.node.catalog.currency(), links)),
+          items: page.events.map(serialize),
           next: String(page.next),
           more: !page.isEnd,
         })
-      const listener = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
-      return openStream(shop, context, listener, [], (stream) => {
-        const streamer = new FeedStreamer(shop, stream, links, { ...wanted, cursor: page.next })
-        streamer.send(page)
-        const stop = shop.node.feed.follow(() => streamer.poll())
-        if (!page.isEnd) streamer.poll()
-        return stop
-      })
+      const client = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
+      return openStream(shop, context, client, [], (stream) =>
+        streamFeed(shop, stream, wanted, page, serialize),
+      )
     },
   }),
 ]

@@ -4,24 +4,22 @@ import { historyQuery, pageQuery } from '../../common/request-schemas.ts'
 import { catalogHistoryResponse, createListSchema } from '../../common/response-schemas.ts'
 import { administrator } from '../endpoint.ts'
 
-const historyEndpoint = {
-  responses: { 200: createListSchema(catalogHistoryResponse) },
-  problems: ['no-primary'],
-} as const
+const responses = { 200: createListSchema(catalogHistoryResponse) }
 
 /** The endpoints that list the changes of the catalog or of one product. */
 export const historyRoutes = [
   administrator('catalog:read').get('/api/admin/history', {
-    ...historyEndpoint,
     summary: 'List catalog changes, newest first. The last 200,000 are retained',
     query: historyQuery,
+    responses,
+    problems: ['no-primary'],
     handler: async ({ shop, query }) =>
       shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}/history', {
-    ...historyEndpoint,
     summary: 'List the changes of a product, even a deleted one, newest first',
     query: pageQuery,
+    responses,
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, query }) => {
       const wanted = { ...omitUndefined(query), handle: pathHandle(context) }

@@ -13,8 +13,8 @@ const importTypes = ['text/csv', 'application/jsonl'] as const
 
 /** Returns whether the request has `Prefer: respond-async` (RFC 7240, section 4.1). */
 function wantsAsync(context: Context): boolean {
-  const settings = (context.req.header('prefer') ?? '').toLowerCase().split(',')
-  return settings.some((preference) => preference.trim().split(';')[0]?.trim() === 'respond-async')
+  const preferences = (context.req.header('prefer') ?? '').toLowerCase().split(',')
+  return preferences.some((preference) => preference.trim().split(';')[0]?.trim() === 'respond-async')
 }
 
 /** The endpoints for catalog import, import progress and catalog export. */

@@ -36,7 +36,7 @@ const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).exten
 
 type Body = z.output<typeof orderStatusBody>
 
-/** @throws `invalid-request` for a payment or refund without the reference that tells a retry from a second one */
+/** @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry */
 function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
     throw invalidRequest(`${to} needs the reference of the payment or refund`, [
@@ -110,11 +110,8 @@ export const adminOrderRoutes = [
         ...omitUndefined({ revision: matched ?? (await implicitRevision(orders, id, body)) }),
       }
       const order = await orders.change(id, change)
-      return shop.responses.json(
-        serializeOrder(order, shop.node.catalog.currency()),
-        200,
-        orderHeaders(shop, order),
-      )
+      const serialized = serializeOrder(order, shop.node.catalog.currency())
+      return shop.responses.json(serialized, 200, orderHeaders(shop, order))
     },
   }),
   administrator('orders:read').get('/api/admin/carts/{user}', {

@@ -29,6 +29,8 @@ import {
   extractCatalogVersion,
 } from '../store/catalog.ts'
 
+type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
+
 /** A product's ETag is the catalog version that last changed it. */
 function parseEtag(tag: string): number | null {
   const digits = /^"(\d{1,15})"$/.exec(tag)?.[1]
@@ -39,10 +41,7 @@ function parseEtag(tag: string): number | null {
  * Parses If-Match and If-None-Match (RFC 9110, sections 13.1.1 and 13.1.2). A command carries only one version, so from a
  * list this picks the tag that matches the local product. A weak or unknown tag becomes version 0, which never matches.
  */
-function parsePrecondition(
-  { shop, context }: ProductRequest,
-  handle: Handle,
-): Pick<ProductChange, 'ifMatch'> {
+function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
   const ifNoneMatch = context.req.header('if-none-match')?.trim()
   if (ifNoneMatch !== undefined && (ifNoneMatch !== '*' || ifMatch !== undefined))
@@ -53,8 +52,8 @@ function parsePrecondition(
   if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) throw invalidField('If-Match', 'not an entity tag')
   const versions = tags.map(parseEtag)
   const text = shop.node.catalog.productJson(handle)
-  const here = text === null ? null : Number(extractCatalogVersion(text))
-  return { ifMatch: versions.find((version) => version !== null && version === here) ?? versions[0] ?? 0 }
+  const local = text === null ? null : Number(extractCatalogVersion(text))
+  return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
 }
 
 /** `version` is the catalog version after the change. */
@@ -77,23 +76,14 @@ export async function commitProductChange(
   throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
 }
 
-type ProductRequest = { readonly shop: AppContext; readonly context: Context }
-
-async function run(
-  { shop, context, staff }: ProductRequest & { readonly staff: Staff },
-  change: ProductChange,
-): Promise<AppliedChange> {
+async function commit({ shop, context, staff }: AdminRequest, change: ProductChange): Promise<AppliedChange> {
   const key = idempotencyKey(context)
   const id = key === undefined ? undefined : computeCommandId('product', [key, context.req.method, change])
   return await commitProductChange(shop, change, staff.name, id)
 }
 
 /** Responds with the product as of this change, even if it has been changed again since. */
-function changedProductResponse(
-  { shop, context }: ProductRequest,
-  handle: Handle,
-  { version }: AppliedChange,
-): Response {
+function changedProductResponse({ shop, context }: AdminRequest, handle: Handle, version: number): Response {
   const { catalog } = shop.node
   const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
   if (text === null || catalog.version() < version)
@@ -153,13 +143,9 @@ export const productRoutes = [
       const handle = parseHandle(request.context.req.param('handle'))
       requireSameAsPath('handle', handle, request.body.handle)
       const fields = toProductFields(request.body, request.shop.node.catalog.currency())
-      const changed = await run(request, {
-        op: 'replace',
-        handle,
-        fields,
-        ...parsePrecondition(request, handle),
-      })
-      return changedProductResponse(request, handle, changed)
+      const change = { op: 'replace', handle, fields, ...parsePrecondition(request, handle) } as const
+      const { version } = await commit(request, change)
+      return changedProductResponse(request, handle, version)
     },
   }),
   administrator('catalog:write').patch('/api/admin/products/{handle}', {
@@ -173,13 +159,13 @@ export const productRoutes = [
       const given = parsePrecondition(request, handle)
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
       const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
-      const changed = await run(request, change).catch((error: unknown) => {
+      const { version } = await commit(request, change).catch((error: unknown) => {
         // Without a client precondition, only the implicit `ifMatch: '*'` can fail, which means 404.
         const isMissing =
           given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
         throw isMissing ? productNotFound(error) : error
       })
-      return changedProductResponse(request, handle, changed)
+      return changedProductResponse(request, handle, version)
     },
   }),
   administrator('catalog:write').delete('/api/admin/products/{handle}', {
@@ -188,7 +174,11 @@ export const productRoutes = [
     responses: { 204: 'Deleted' },
     handler: async (request) => {
       const handle = pathHandle(request.context)
-      const { outcome } = await run(request, { op: 'delete', handle, ...parsePrecondition(request, handle) })
+      const { outcome } = await commit(request, {
+        op: 'delete',
+        handle,
+        ...parsePrecondition(request, handle),
+      })
       if (outcome === 'absent') throw productNotFound()
       return request.shop.responses.empty(204)
     },

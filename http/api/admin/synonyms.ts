@@ -13,10 +13,7 @@ const synonymsBodySchema = z
     groups: z
       .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
       .max(synonymGroupsMax)
-      .openapi({
-        description: 'Groups of equivalent search terms',
-        example: [['sofa', 'couch', 'settee']],
-      }),
+      .openapi({ description: 'Groups of equivalent search terms', example: [['sofa', 'couch', 'settee']] }),
     revision: z.int().min(0).describe('The revision that you last read; initially 0'),
   })
   .openapi('Synonyms')
@@ -38,9 +35,6 @@ export const synonymRoutes = [
     responses: { 200: synonymsBodySchema },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, body: { groups, revision } }) =>
-      shop.responses.json({
-        groups,
-        revision: await shop.node.settings.write(synonyms, groups, revision),
-      }),
+      shop.responses.json({ groups, revision: await shop.node.settings.write(synonyms, groups, revision) }),
   }),
 ]

@@ -11,6 +11,7 @@ import {
 import { SoukError } from '../../../node/util/errors.ts'
 import { pathId, requireSameAsPath } from '../../common/input.ts'
 import { pathField, readOnlyField } from '../../common/request-schemas.ts'
+import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './event-serializer.ts'
 
@@ -92,15 +93,13 @@ const replayBody = z
   })
   .openapi('WebhookReplay')
 
-type WebhookResponse = z.input<typeof webhookResponseSchema>
-
-function serializeWebhook({ off, state, ...webhook }: WebhookView): WebhookResponse {
-  const { name, url, events } = webhook
-  const document = { name, url, events, enabled: off === null, disabled: off }
-  if (state === null) return { ...document, state }
+function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSchema> {
+  const { name, url, events, off, state } = view
+  const webhook = { name, url, events, enabled: off === null, disabled: off }
+  if (state === null) return { ...webhook, state }
   const { waiting, oldestAt, failingSince } = state
   const givenUp = state.givenUp.map(({ event, at }) => ({ event: String(event), at }))
-  return { ...document, state: { waiting, oldestAt, failingSince, givenUp } }
+  return { ...webhook, state: { waiting, oldestAt, failingSince, givenUp } }
 }
 
 function serializeDelivery(delivery: Delivery): z.input<typeof deliveryResponseSchema> {
@@ -115,6 +114,13 @@ export function webhookName(context: Context): string {
 /** Returns the `not-found` error for a webhook. */
 export function unknownWebhook(): SoukError {
   return new SoukError('not-found', 'there is no such webhook')
+}
+
+/** Returns a webhook with its recent deliveries. @throws `not-found` */
+export async function requireWebhook(shop: AppContext, name: string) {
+  const found = await shop.node.webhooks.find(name)
+  if (found === null) throw unknownWebhook()
+  return found
 }
 
 const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
@@ -132,12 +138,9 @@ export const webhookRoutes = [
     responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
     problems: ['not-found'],
     handler: async ({ shop, context }) => {
-      const found = await shop.node.webhooks.find(webhookName(context))
-      if (found === null) throw unknownWebhook()
-      return shop.responses.json({
-        ...serializeWebhook(found),
-        deliveries: found.deliveries.map(serializeDelivery),
-      })
+      const found = await requireWebhook(shop, webhookName(context))
+      const deliveries = found.deliveries.map(serializeDelivery)
+      return shop.responses.json({ ...serializeWebhook(found), deliveries })
     },
   }),
   administrator('system').put('/api/admin/webhooks/{name}', {
@@ -147,16 +150,11 @@ export const webhookRoutes = [
     problems: ['not-found', ...writeProblems],
     handler: async ({ shop, context, body }) => {
       const { url, events, enabled } = body
-      const { webhooks } = shop.node
       const name = webhookName(context)
       requireSameAsPath('name', name, body.name)
-      const secret = await webhooks.save(name, { url, events, isOn: enabled })
-      const saved = await webhooks.find(name)
-      if (saved === null) throw unknownWebhook()
-      const document = serializeWebhook(saved)
-      return secret === null
-        ? shop.responses.json(document)
-        : shop.responses.json({ ...document, secret }, 201)
+      const secret = await shop.node.webhooks.save(name, { url, events, isOn: enabled })
+      const saved = serializeWebhook(await requireWebhook(shop, name))
+      return secret === null ? shop.responses.json(saved) : shop.responses.json({ ...saved, secret }, 201)
     },
   }),
   administrator('system').delete('/api/admin/webhooks/{name}', {

@@ -32,9 +32,9 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
     // Without a cursor, return the newest events.
     const items = since === undefined ? known.slice(-limit) : known.slice(0, limit)
     if (!isStream) return shop.responses.json({ items })
-    const listener = { kind: 'visitor', subject: 'cluster', isAuthorized: () => true } as const
+    const client = { kind: 'visitor', subject: 'cluster', isAuthorized: () => true } as const
     const first = (since === undefined ? items : known).map(toServerSentEvent)
-    return openStream(shop, context, listener, first, (stream) =>
+    return openStream(shop, context, client, first, (stream) =>
       events.follow((event) => stream.send(toServerSentEvent(event))),
     )
   },

@@ -81,15 +81,8 @@ export const clusterRoutes = [
     responses: { 200: memberResponse },
     handler: async ({ shop, context, query, body }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
-      const patch = omitUndefined(body)
-      return shop.responses.json(
-        await shop.node.cluster.patchMember(
-          node,
-          patch,
-          query.confirm !== undefined,
-          query.confirm === 'data-loss',
-        ),
-      )
+      const confirmed = [query.confirm !== undefined, query.confirm === 'data-loss'] as const
+      return shop.responses.json(await shop.node.cluster.patchMember(node, omitUndefined(body), ...confirmed))
     },
   }),
   administrator('system').put('/api/admin/cluster/members/{node}/log-level', {

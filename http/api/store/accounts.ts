@@ -46,9 +46,7 @@ const sessionResponse = z
   .openapi('Session')
 
 const currentSessionResponse = sessionResponse
-  .extend({
-    token: z.string().optional().describe('Absent if the request used the cookie'),
-  })
+  .extend({ token: z.string().optional().describe('Absent if the request used the cookie') })
   .openapi('KnownSession')
 
 const logoutQuery = z.strictObject({
@@ -68,13 +66,13 @@ async function replacingGuest(
   if (credentials.kind !== 'session' || !isGuest(credentials.claims.user))
     return await authenticate(undefined)
   const { user, id, expiresAtMs } = credentials.claims
-  const admitted = await authenticate(user)
+  const authenticated = await authenticate(user)
   try {
     shop.node.users.revoke(id, expiresAtMs)
   } catch (error) {
     rethrowAfterSideEffect('the guest was linked to the account', error)
   }
-  return admitted
+  return authenticated
 }
 
 function clientIp(shop: AppContext, context: Context): string {
@@ -190,14 +188,12 @@ function respondWithSession(
   shop: AppContext,
   context: Context,
   status: 200 | 201,
-  admitted: AuthenticatedUser,
+  authenticated: AuthenticatedUser,
 ): Response {
-  const { user, sessionsSince } = admitted
+  const { user, sessionsSince } = authenticated
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const document = serializeSession(issued.token, admitted)
-  const response = shop.responses.json(document, status, {
-    'Set-Cookie': shop.auth.createSessionCookie(context, issued),
-  })
+  const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, issued) }
+  const response = shop.responses.json(serializeSession(issued.token, authenticated), status, headers)
   return withHomeHeader(shop, user.id, response)
 }
 
@@ -237,7 +233,7 @@ export const accountRoutes = [
     headers: keyHeader,
     body: resetRequestBody,
     responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
-    problems: ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'],
+    problems: accountProblems,
     handler: async ({ shop, context, body }) => {
       await requestPasswordReset(shop, context, body, idempotencyKey(context))
       return shop.responses.empty(204)
@@ -281,10 +277,12 @@ export const accountRoutes = [
       const described = await shop.node.users
         .describe(session.claims.user)
         .catch((error: unknown) => rethrowAfterSideEffect('the password was changed', error))
-      const document = serializeSession(session.byCookie ? null : fresh.token, described)
-      return shop.responses.json(document, 200, {
-        'Set-Cookie': shop.auth.createSessionCookie(context, fresh),
-      })
+      const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, fresh) }
+      return shop.responses.json(
+        serializeSession(session.byCookie ? null : fresh.token, described),
+        200,
+        headers,
+      )
     },
   }),
   shopper.delete('/api/account', {

@@ -1,8 +1,8 @@
 import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
 import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
-import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { requireSameAsPath } from '../../common/input.ts'
+import { pathId, requireSameAsPath } from '../../common/input.ts'
 import { addressBody } from '../../common/request-schemas.ts'
 import { addressResponse } from '../../common/response-schemas.ts'
 import { shopper } from '../endpoint.ts'
@@ -11,11 +11,8 @@ const addressListResponse = z.object({ items: z.array(addressResponse) })
 
 const writeProblems = ['no-primary', 'outcome-unknown'] as const
 
-/** @throws `not-found` if `raw` is not a valid address id. */
-function parseAddressId(raw: string | undefined): string {
-  const id = savedAddressSchema.shape.id.safeParse(raw)
-  if (!id.success) throw new SoukError('not-found', 'there is no such address')
-  return id.data
+function pathAddressId(context: Context): string {
+  return pathId(context, 'id', (raw) => savedAddressSchema.shape.id.parse(raw), 'address')
 }
 
 /** The JSON API of an account's address book. */
@@ -32,7 +29,7 @@ export const addressRoutes = [
     responses: { 200: addressResponse },
     problems: ['not-found', 'conflict', ...writeProblems],
     handler: async ({ shop, context, user, body }) => {
-      const address = { ...omitUndefined(body), id: parseAddressId(context.req.param('id')) }
+      const address = { ...omitUndefined(body), id: pathAddressId(context) }
       requireSameAsPath('id', address.id, body.id)
       await shop.node.addresses.save(user, address)
       return shop.responses.json(address)
@@ -43,7 +40,7 @@ export const addressRoutes = [
     responses: { 204: 'Deleted' },
     problems: writeProblems,
     handler: async ({ shop, context, user }) => {
-      await shop.node.addresses.delete(user, parseAddressId(context.req.param('id')))
+      await shop.node.addresses.delete(user, pathAddressId(context))
       return shop.responses.empty(204)
     },
   }),

@@ -1,14 +1,9 @@
 import { cartEvent } from '../../../node/shop/carts/cart.ts'
 import { orderEvent } from '../../../node/shop/orders/order.ts'
 import { isGuest } from '../../../node/util/ids.ts'
-import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { serializeCart, serializeOrderForShopper } from '../../common/serializers.ts'
 import { shopper } from '../endpoint.ts'
 import { streamEndpoint, eventStreamResponse } from '../streams.ts'
-
-function toFrame(event: string, data: unknown): Omit<ServerSentEvent, 'id'> {
-  return { event, data: JSON.stringify(data) }
-}
 
 /** The endpoint that streams a shopper's cart and order events. */
 export const eventRoutes = [
@@ -24,11 +19,13 @@ export const eventRoutes = [
         isAuthorized: () => shop.auth.isSessionValid(session.claims),
         subscribe: (channel) =>
           shop.node.cartSubscriptions.listen(user, (event) => {
-            const publish = (document: object): void => channel.publish(event.kind, JSON.stringify(document))
+            const publish = (data: object): void => channel.publish(event.kind, JSON.stringify(data))
             if (cartEvent.is(event)) publish(serializeCart(event.data, catalog.currency()))
             if (orderEvent.is(event)) publish(serializeOrderForShopper(event.data, catalog.currency()))
           }),
-        snapshot: async () => [toFrame('cart', serializeCart(await carts.view(user), catalog.currency()))],
+        snapshot: async () => [
+          { event: 'cart', data: JSON.stringify(serializeCart(await carts.view(user), catalog.currency())) },
+        ],
       })
     },
   }),

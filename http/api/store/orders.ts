@@ -31,15 +31,12 @@ async function toRefusalError(
   { order, cart }: PlaceOrderResult,
 ): Promise<SoukError> {
   const currency = shop.node.catalog.currency()
+  const changes = serializeOrderChanges(order, currency)
   switch (order.reason) {
     case 'price-changed':
-      return new SoukError('price-changed', 'prices have changed', {
-        changes: serializeOrderChanges(order, currency),
-      })
+      return new SoukError('price-changed', 'prices have changed', { changes })
     case 'not-for-sale':
-      return new SoukError('not-for-sale', 'some items are not for sale', {
-        changes: serializeOrderChanges(order, currency),
-      })
+      return new SoukError('not-for-sale', 'some items are not for sale', { changes })
     case 'cart-changed':
       return new SoukError('cart-changed', 'the cart has changed', {
         cart: serializeCart(cart ?? (await shop.node.carts.view(user)), currency),
@@ -51,7 +48,7 @@ async function toRefusalError(
     case 'empty-cart':
       return new SoukError('empty-cart', 'the cart is empty')
     case undefined:
-      return new SoukError('conflict', 'the order was cancelled before it was placed', {
+      return new SoukError('conflict', 'the order was canceled before it was placed', {
         order: serializeOrderForShopper(order, currency),
       })
     default: {
@@ -124,12 +121,9 @@ export const orderRoutes = [
         ])
       const order = await placeOrder(shop, context, user, key, body)
       const status = order.status === 'pending' ? 202 : 201
-      const document = withPaymentUrl(
-        shop,
-        order,
-        serializeOrderForShopper(order, shop.node.catalog.currency()),
-      )
-      return shop.responses.json(document, status, { Location: `/api/orders/${order.id}` })
+      const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
+      const headers = { Location: `/api/orders/${order.id}` }
+      return shop.responses.json(withPaymentUrl(shop, order, serialized), status, headers)
     },
   }),
   shopper.get('/api/orders', {
@@ -138,35 +132,28 @@ export const orderRoutes = [
     responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
     problems: ['no-primary', 'no-home'],
-    handler: async ({ shop, user, query }) =>
-      toOrderPageResponse(
-        shop,
-        await shop.node.orders.list({ user, ...omitUndefined(query) }),
-        serializeOrderForShopper,
-      ),
+    handler: async ({ shop, user, query }) => {
+      const page = await shop.node.orders.list({ user, ...omitUndefined(query) })
+      return toOrderPageResponse(shop, page, serializeOrderForShopper)
+    },
   }),
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
     summary: 'Get an order of the user. Staff can get any order',
     responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary', 'no-home'],
-    handler: async ({ shop, context, user }) =>
-      toOrderResponse(
-        shop,
-        await requireOrder(shop, user, pathOrder(context)),
-        user === null ? serializeOrder : serializeOrderForShopper,
-      ),
+    handler: async ({ shop, context, user }) => {
+      const found = await requireOrder(shop, user, pathOrder(context))
+      return toOrderResponse(shop, found, user === null ? serializeOrder : serializeOrderForShopper)
+    },
   }),
   shopper.post('/api/orders/{id}/cancel', {
     summary: 'Cancel an order that has not shipped',
     responses: { 200: orderResponse },
     problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, context, user }) =>
-      shop.responses.json(
-        serializeOrderForShopper(
-          await shop.node.orders.cancel(user, pathOrder(context)),
-          shop.node.catalog.currency(),
-        ),
-      ),
+    handler: async ({ shop, context, user }) => {
+      const order = await shop.node.orders.cancel(user, pathOrder(context))
+      return shop.responses.json(serializeOrderForShopper(order, shop.node.catalog.currency()))
+    },
   }),
 ]

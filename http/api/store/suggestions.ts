@@ -1,28 +1,15 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { FacetCount, SearchFallback } from '../../../node/shop/catalog/queries.ts'
-import type { Money } from '../../../node/util/money.ts'
 import { findLowestPrice } from '../../common/price.ts'
 import { serializeMoney } from '../../common/serializers.ts'
 
 const productsMax = 6
 const categoriesMax = 3
 /** The top products and categories for a partial query. */
-export type Suggestions = {
-  readonly products: readonly {
-    readonly handle: string
-    readonly title: string
-    readonly image: string | null
-    readonly price: Money
-    readonly hasOtherPrices: boolean
-  }[]
-  readonly categories: readonly FacetCount[]
-  readonly total: number
-  readonly nearest: SearchFallback | null
-}
+export type Suggestions = ReturnType<typeof suggest>
 
 /** Returns the suggestions for a partial query. */
-export function suggest(catalog: NodeApi['catalog'], typed: string): Suggestions {
+export function suggest(catalog: NodeApi['catalog'], typed: string) {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const

@@ -1,4 +1,3 @@
-/** Converts CSV rows to catalog changes. Product fields without a column in the file are left unchanged. */
 import type {
   ProductChange,
   ProductFields,
@@ -13,6 +12,8 @@ import { priceAmountMax } from '../../../node/util/money.ts'
 import { importProductsMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
 import { deriveOptions, variantTitle } from '../product-input.ts'
+/** Converts CSV rows to catalog changes. Product fields without a column in the file are left unchanged. */
+import type { Spool } from '../spool.ts'
 import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn, type Header } from './columns.ts'
 import type { CsvFile } from './records.ts'
 
@@ -27,10 +28,7 @@ export type LineChange = { readonly change: ProductChange; readonly line: number
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
 /** On-disk storage for the rows between the two passes. */
-export type RowSpool = {
-  appendLine(text: string): Promise<void>
-  lines(): AsyncIterable<string>
-}
+export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** Rejects the product that is being read. */
 class LineError extends Error {
@@ -87,10 +85,8 @@ function readHandle(row: Row): Handle {
   try {
     return parseHandle(raw)
   } catch {
-    throw new LineError(
-      row.line,
-      raw === '' ? 'the handle is empty' : `"${raw.slice(0, 60)}" is not a valid handle`,
-    )
+    const reason = raw === '' ? 'the handle is empty' : `"${raw.slice(0, 60)}" is not a valid handle`
+    throw new LineError(row.line, reason)
   }
 }
 
@@ -129,22 +125,21 @@ async function* groupRows(
   rows: RowSpool,
   counts: ReadonlyMap<Handle, number>,
 ): AsyncGenerator<Group> {
-  const waiting = new Map<Handle, { rows: Row[]; length: number }>()
-  let waitingLength = 0
+  const buffered = new Map<Handle, { rows: Row[]; length: number }>()
+  let bufferedLength = 0
   for await (const text of rows.lines()) {
     const [handle, line, fields] = JSON.parse(text) as [Handle, number, string[]]
-    const group = waiting.get(handle) ?? { rows: [], length: 0 }
+    const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
     group.rows.push(new Row(header, line, fields))
     group.length += text.length
-    waitingLength += text.length
-    waiting.set(handle, group)
-    for (const [first, { rows: found, length }] of waiting) {
+    bufferedLength += text.length
+    for (const [first, { rows: found, length }] of buffered) {
       if (found.length < (counts.get(first) ?? 1)) break
-      waiting.delete(first)
-      waitingLength -= length
+      buffered.delete(first)
+      bufferedLength -= length
       yield { handle: first, rows: found as [Row, ...Row[]] }
     }
-    if (waitingLength > bufferedLengthMax)
+    if (bufferedLength > bufferedLengthMax)
       throw new SoukError(
         'too-large',
         'the rows of a product are too far apart: sort the file by its Handle column',
@@ -247,10 +242,7 @@ function readSku(handle: Handle, row: Row, options: { [name: string]: string }):
 }
 
 /** Returns the generated title, or undefined to keep a custom title. */
-function deriveVariantTitle(
-  known: Variant | undefined,
-  options: { [name: string]: string },
-): string | undefined {
+function deriveVariantTitle(known: Variant | undefined, options: Variant['options']): string | undefined {
   const isNamed = known !== undefined && known.title !== '' && known.title !== variantTitle(known.options)
   return isNamed ? undefined : variantTitle(options)
 }
@@ -275,12 +267,8 @@ function readVariants(
     if (owner !== undefined) throw new LineError(row.line, `SKU ${sku} belongs to product ${owner}`)
     seen.add(sku)
     const title = hasOptions || before === null ? deriveVariantTitle(known.get(sku), options) : undefined
-    return omitUndefined({
-      sku,
-      title,
-      options: hasOptions ? options : undefined,
-      price: readPrice(reading, row),
-    })
+    const price = readPrice(reading, row)
+    return omitUndefined({ sku, title, options: hasOptions ? options : undefined, price })
   })
   if (!hasOptions) return { variants }
   return { variants, options: deriveOptions(variants) }
@@ -291,9 +279,9 @@ function readGroup(reading: ReadContext, group: Group, reject: OnReject): LineCh
   const { handle, rows } = group
   const [first] = rows
   const { header, line } = first
-  const faulty = rows.flatMap((row) => (row.error === null ? [] : [{ line: row.line, reason: row.error }]))
-  for (const rejected of faulty) reject(rejected)
-  if (faulty.length > 0) return null
+  const malformed = rows.flatMap((row) => (row.error === null ? [] : [{ line: row.line, reason: row.error }]))
+  for (const rejected of malformed) reject(rejected)
+  if (malformed.length > 0) return null
   const hasVariants = header.has('Variant SKU') || header.has('Variant Price') || header.options.length > 0
   return orReject(reject, () => {
     const fields = productFields(first)

@@ -1,8 +1,9 @@
-/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import { SoukError } from '../../../node/util/errors.ts'
+/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
+import { createUtf8Decoder } from '../spool.ts'
 import { Header } from './columns.ts'
 
 /** `line` is the line on which the record begins; the header is on line 1. */
@@ -55,7 +56,7 @@ class LineCounter {
 async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvRecord> {
   let found: Parsed[] = []
   const counter = new LineCounter()
-  const decoder = new TextDecoder('utf-8', { fatal: true })
+  const requireUtf8 = createUtf8Decoder('the CSV file')
   const parser = parse({
     bom: true,
     info: true,
@@ -82,7 +83,7 @@ async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvR
   }
   for await (const chunk of chunks) {
     if (parser.destroyed) break
-    requireUtf8(decoder, chunk)
+    requireUtf8(chunk)
     counter.add(chunk)
     for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
       parser.write(chunk.subarray(at, at + bytesPerTick))
@@ -90,7 +91,7 @@ async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvR
       yield* numbered(false)
     }
   }
-  requireUtf8(decoder, null)
+  requireUtf8(null)
   parser.end()
   try {
     await ended
@@ -101,21 +102,8 @@ async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvR
   yield* numbered(true)
 }
 
-function requireUtf8(decoder: TextDecoder, chunk: Buffer | null): void {
-  try {
-    if (chunk === null) decoder.decode()
-    else decoder.decode(chunk, { stream: true })
-  } catch (error) {
-    throw new SoukError('invalid-request', 'the CSV file is not UTF-8', {}, { cause: error })
-  }
-}
-
-async function* skipEmptyRecords(records: AsyncIterator<CsvRecord>): AsyncGenerator<CsvRecord> {
-  for (;;) {
-    const next = await records.next()
-    if (next.done === true) return
-    if (next.value.fields.some((field) => field !== '')) yield next.value
-  }
+async function* skipEmptyRecords(records: AsyncIterable<CsvRecord>): AsyncGenerator<CsvRecord> {
+  for await (const record of records) if (record.fields.some((field) => field !== '')) yield record
 }
 
 /**

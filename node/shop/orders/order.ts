@@ -7,7 +7,7 @@ import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax, type CartView } from '../carts/cart.ts'
 
 /** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
-export const shipmentSchema = z.object({
+const shipmentSchema = z.object({
   carrier: text().max(100).optional(),
   tracking: text().max(100).optional(),
 })
@@ -65,7 +65,7 @@ export type OrderPayment = z.infer<typeof orderPaymentSchema>
 /** Longest payment or refund reference from a provider or bank. */
 export const referenceLengthMax = 200
 /** Longest name of a staff member or API key. */
-export const staffNameLengthMax = 60
+const staffNameLengthMax = 60
 /** Schema of the reasons for refusing an order. Each is also an HTTP problem code. */
 export const refusalReasonSchema = z.enum([
   'price-changed',
@@ -74,8 +74,6 @@ export const refusalReasonSchema = z.enum([
   'empty-cart',
   'already-sold',
 ])
-/** Why an order was refused. */
-export type RefusalReason = z.infer<typeof refusalReasonSchema>
 
 /** Schema of the filter on open (placed or paid) orders: all, those that await payment, or the rest. */
 export const openOrdersSchema = z.enum(['any', 'unpaid', 'paid'])

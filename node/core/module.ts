@@ -73,8 +73,10 @@ type ModuleDefinition<
   readonly digest: Method<[rows: CoreRows & Combined<Needs, 'rows'> & Rows], unknown> | null
   /** Returns the log index of the latest erasure of personal data. The log is compacted through it promptly. */
   erasedIndex?(rows: Rows): LogIndex
-  /** Deletes an erased user's data from `local.db`. */
-  eraseUser?(rows: LocalRows, user: UserId): void
+  /** Deletes an erased user's rows from `shop.db`. It runs within the erasing command, so it must be deterministic and bounded. */
+  eraseUser?(rows: Rows, user: UserId): void
+  /** Deletes an erased user's rows from `local.db`, on every node. */
+  eraseLocalUser?(rows: LocalRows, user: UserId): void
   /** Forgets what `local.db` knows about other members, when `souk recover` gives them up. */
   forgetMembers?(rows: LocalRows): void
 

@@ -17,8 +17,8 @@ const nodes = ['n1', 'n2', 'n3']
 const testTimeoutMs = 300_000
 
 const changelog = readFileSync(join(root, 'CHANGELOG.md'), 'utf8')
-/** The changelog's second heading names the previous release and its commit. */
-const [, heading = ''] = changelog.match(/^## .*$/gm) ?? []
+/** The changelog's second release heading names the previous release and its commit. */
+const [, heading = ''] = changelog.match(/^## \d.*$/gm) ?? []
 const [, version, commit = ''] = /^## (\S+) – [\d-]+, commit (\w+)$/.exec(heading) ?? []
 assert(version !== undefined, `CHANGELOG.md must name the commit of the previous release: ${heading}`)
 const history: Requirement = {

@@ -43,7 +43,7 @@ export class LocalDatabase {
     this.transaction(() => {
       this.records.delete(user)
       this.#connection.run('INSERT OR IGNORE INTO erased_users (user) VALUES (?)', user)
-      for (const module of this.#modules) module.eraseUser?.(this, user)
+      for (const module of this.#modules) module.eraseLocalUser?.(this, user)
     })
   }
 

@@ -1,6 +1,6 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { LogIndex } from '../../util/ids.ts'
+import type { LogIndex, UserId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { addRows, CoreRows } from './rows.ts'
@@ -37,6 +37,11 @@ export class ShopDatabase extends CoreRows {
   /** Returns the log index of the latest erasure of personal data, or 0. */
   erasedIndex(): LogIndex {
     return Math.max(0, ...this.application.modules.map((module) => module.erasedIndex?.(this) ?? 0))
+  }
+
+  /** Deletes a user's rows in every module that has an `eraseUser` hook. Call it from a command. */
+  eraseUser(user: UserId): void {
+    for (const module of this.application.modules) module.eraseUser?.(this, user)
   }
 
   /**

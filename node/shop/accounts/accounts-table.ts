@@ -17,6 +17,7 @@ export type AccountRows = CatalogRows & {
   readonly accounts: AccountTable
   readonly addresses: AddressTable
   readonly erasures: ErasureTable
+  eraseUser(user: UserId): void
 }
 
 /** An account that was erased, or whose sessions were all revoked, at log index `index`. */

@@ -123,6 +123,7 @@ function removeAddress(tables: AccountRows, user: UserId, address: SavedAddress)
 /** Deletes the account and its addresses, but leaves its orders untouched. */
 export function deleteAccount(tables: AccountRows, account: AccountRecord, index: LogIndex): void {
   for (const address of tables.addresses.addresses(account.id)) removeAddress(tables, account.id, address)
+  tables.eraseUser(account.id)
   tables.accounts.delete(account.id, index)
   updateDigest(tables, accountText(account), null)
 }

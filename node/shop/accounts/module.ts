@@ -41,7 +41,7 @@ export const accountsModule = defineModule({
   commands: accountCommands,
   digest: ({ accounts }) => accounts.digest(),
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
-  eraseUser: ({ revocations }, user) => revocations.erase(user),
+  eraseLocalUser: ({ revocations }, user) => revocations.erase(user),
   create: (core, { carts }) => ({
     users: new UserService(core, carts),
     addresses: new AddressBook(core),

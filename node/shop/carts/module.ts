@@ -25,7 +25,7 @@ export const cartsModule = defineModule({
   localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
   rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
   digest: null,
-  eraseUser: ({ carts }, user) => carts.delete(user),
+  eraseLocalUser: ({ carts }, user) => carts.delete(user),
   forgetMembers: ({ carts }) => carts.clearDelivered(),
   counters: {
     cart_changes_total: 'Cart changes that this node acknowledged as home server.',

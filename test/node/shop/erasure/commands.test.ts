@@ -1,10 +1,14 @@
 /** The effect of erasure commands on orders. */
 import { expect, test } from 'vitest'
+import { defineModule } from '../../../../node/core/module.ts'
 import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'
+import { application } from '../../../../node/shop/modules.ts'
 import type { OrderStep } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import {
+  TestStateMachine,
   createStateMachine,
+  memoryBackend,
   orderId,
   replace,
   tag,
@@ -102,4 +106,25 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   } while (shop.erasures.nextJob() !== null)
   expect(left()).toBe(1)
   expect(shop.erasures.since(0, 99).flatMap((erasure) => erasure.guests)).toEqual(guests)
+})
+
+test('erasing an account calls the eraseUser hook of a later module', () => {
+  const erased: UserId[] = []
+  const later = defineModule({
+    name: 'later',
+    tables: {},
+    meta: {},
+    digest: null,
+    eraseUser: (_rows, id) => void erased.push(id),
+    create: () => ({}),
+  })
+  const modules = [...application.modules, later] as never
+  const voter = new TestStateMachine(
+    memoryBackend().open({ application: { ...application, modules } }).shop,
+  ).begin()
+  voter.run({ kind: 'account.create', account })
+  voter.run({ kind: 'account.erase', user, previousHash: 'wrong' })
+  expect(erased).toEqual([])
+  voter.run({ kind: 'account.erase', user })
+  expect(erased).toEqual([user])
 })

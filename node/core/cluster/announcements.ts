@@ -13,13 +13,11 @@ const announceSoonDelayMs = 30
 /** The primary counts as unknown when its last announcement is older than this. */
 const hintTtlMs = 4_000
 
+type Announcement = MessageOf<typeof announcementTopic>
 /** An announcement, and the monotonic time of its arrival. */
-type LeaseHint = MessageOf<typeof announcementTopic> & { readonly receivedAtMs: number }
+type ReceivedAnnouncement = Announcement & { readonly receivedAtMs: number }
 
-/** The dependencies of `Announcer`. */
-export type AnnouncerOptions = Dependencies<
-  'clusterTime' | 'fields' | 'members' | 'raftDriver' | 'rpc' | 'shop'
->
+type AnnouncerOptions = Dependencies<'clusterTime' | 'fields' | 'members' | 'raftDriver' | 'rpc' | 'shop'>
 
 /**
  * Gossips the primary's announcements (term, voters, newest versions) and tracks the newest one received. A term learned by
@@ -27,11 +25,11 @@ export type AnnouncerOptions = Dependencies<
  */
 export class Announcer {
   /** Emitted when an announcement from another member is accepted. */
-  readonly received = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
+  readonly received = new Emitter<[message: Announcement]>()
   /** Emitted when this node announces itself as primary. */
-  readonly announced = new Emitter<[message: MessageOf<typeof announcementTopic>]>()
+  readonly announced = new Emitter<[message: Announcement]>()
   readonly #options: AnnouncerOptions
-  #hint: LeaseHint | null = null
+  #hint: ReceivedAnnouncement | null = null
   #isDue = false
 
   constructor(options: AnnouncerOptions) {
@@ -48,14 +46,14 @@ export class Announcer {
   }
 
   /** Returns the newest announcement, or null if it has expired. */
-  hint(): LeaseHint | null {
+  hint(): ReceivedAnnouncement | null {
     const hint = this.#hint
     if (hint === null || this.#options.clock.monotonicMs() - hint.receivedAtMs > hintTtlMs) return null
     return hint
   }
 
   /** Returns the newest announcement, however old. Its voter list stays valid until a newer one replaces it. */
-  lastReceived(): LeaseHint | null {
+  lastReceived(): ReceivedAnnouncement | null {
     return this.#hint
   }
 
@@ -79,7 +77,7 @@ export class Announcer {
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
     const { index, term, config } = shop.applied()
-    const message: Omit<MessageOf<typeof announcementTopic>, 'logTimeMs'> = {
+    const message: Omit<Announcement, 'logTimeMs'> = {
       term: raftDriver.raft.term,
       primary: selfId,
       catalogVersion: version,
@@ -99,7 +97,7 @@ export class Announcer {
     this.announced.emit(announcement)
   }
 
-  #receive(message: MessageOf<typeof announcementTopic>, from: MemberId): GossipVerdict {
+  #receive(message: Announcement, from: MemberId): GossipVerdict {
     const knownTerm = Math.max(this.#options.raftDriver.raft.term, this.#hint?.term ?? 0)
     if (message.primary !== from || isFarAhead(message.term, knownTerm)) return 'reject'
     if (this.#isStale(message)) return 'ignore'
@@ -109,12 +107,12 @@ export class Announcer {
   }
 
   /** Gossip takes several routes, so an older announcement can arrive after a newer one. */
-  #isStale({ term, configIndex }: MessageOf<typeof announcementTopic>): boolean {
+  #isStale({ term, configIndex }: Announcement): boolean {
     const hint = this.#hint
     return hint !== null && (term < hint.term || (term === hint.term && configIndex < hint.configIndex))
   }
 
-  #accept(message: MessageOf<typeof announcementTopic>): void {
+  #accept(message: Announcement): void {
     this.#hint = { ...message, receivedAtMs: this.#options.clock.monotonicMs() }
   }
 }

@@ -6,14 +6,10 @@ import { z } from 'zod'
 import { assert } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { ChangePuller, type ChangePage, type ChangePullerContext } from '../log/change-puller.ts'
-import type { RaftDriver } from '../log/driver.ts'
 import { rpc, type Rpc } from '../network/messages.ts'
-import type { RpcRouter } from '../network/rpc.ts'
-import type { Announcer } from './announcements.ts'
-import { fields, type Fields, type MessageFields } from './fields.ts'
-import type { ClusterStores } from './members-table.ts'
+import type { Dependencies } from './dependencies.ts'
+import { fields, type Fields } from './fields.ts'
 import { announcementSchema } from './messages.ts'
-import type { Replication } from './replication.ts'
 
 const index = z.int().min(0)
 
@@ -85,14 +81,8 @@ type Follower<Request, Page> = {
   store(page: Page): Promise<void>
 }
 
-type Options = ChangePullerContext & {
-  readonly stores: Pick<ClusterStores, 'shop'>
-  readonly rpc: RpcRouter
-  readonly fields: MessageFields
-  readonly raftDriver: Pick<RaftDriver, 'applied'>
-  readonly announcer: Pick<Announcer, 'received' | 'announceSoon'>
-  readonly replication: Pick<Replication, 'register'>
-}
+type Options = ChangePullerContext &
+  Dependencies<'announcer' | 'fields' | 'raftDriver' | 'replication' | 'rpc' | 'stores'>
 
 /** Announces, serves and pulls the modules' change streams, and reports their backlogs. */
 export class ChangeStreams {

@@ -4,7 +4,6 @@ import type { MemberId, NodeName, Term } from '../../util/ids.ts'
 import type { LogLevel } from '../../util/log-level.ts'
 import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CommandDefinition } from '../log/commands.ts'
-import type { RequestOf, ResponseOf } from '../network/messages.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
 import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
@@ -25,12 +24,7 @@ const failureDetectionMs = 4_000
 const logLevelTimeoutMs = 2_000
 
 /** The fields of a member that an operator can change. */
-export type MemberPatch = {
-  eligible?: boolean
-  draining?: boolean
-  capacity?: number
-  replaceable?: boolean
-}
+export type MemberPatch = { eligible?: boolean; draining?: boolean; capacity?: number; replaceable?: boolean }
 
 type ClusterControlOptions = Dependencies<
   | 'admission'
@@ -71,7 +65,7 @@ export class ClusterControlService {
     if (target !== null && !primaryTracker.voters().includes(target))
       throw new SoukError('conflict', `${to} is not a voter`)
     const deadlineMs = clock.monotonicMs() + transferTimeoutMs
-    const response = await this.#requestPrimary({ to: target }, deadlineMs)
+    const response = await this.#requestTransfer(target, deadlineMs)
     // A non-voter learns of the new primary slightly later. Wait, so that the operator's next command finds it.
     await this.#waitForPrimary(({ term }) => term >= response.term, clock.monotonicMs() + successorKnownMs)
     const node = members.get(response.primary)?.node
@@ -80,21 +74,19 @@ export class ClusterControlService {
   }
 
   /** Sends the request to the primary. Retries at its successor if the primary has just stepped down. */
-  async #requestPrimary(
-    request: RequestOf<typeof transferPrimaryRpc>,
+  async #requestTransfer(
+    to: MemberId | null,
     deadlineMs: number,
-  ): Promise<ResponseOf<typeof transferPrimaryRpc>> {
+  ): Promise<{ primary: MemberId; term: Term }> {
     const { clock, rpc } = this.#options
     let refusedBy: Primary | null = null
+    const isDifferent = ({ id, term }: Primary): boolean => id !== refusedBy?.id || term !== refusedBy.term
     for (;;) {
-      const before: Primary | null = refusedBy
-      const isDifferent = (primary: Primary): boolean =>
-        before === null || primary.id !== before.id || primary.term !== before.term
       const primary = await this.#waitForPrimary(isDifferent, deadlineMs)
       if (primary === null) throw noPrimary('there is no primary to transfer the role from')
       const timeoutMs = Math.max(1, deadlineMs - clock.monotonicMs())
       try {
-        return await rpc.request(primary.id, transferPrimaryRpc, request, { timeoutMs })
+        return await rpc.request(primary.id, transferPrimaryRpc, { to }, { timeoutMs })
       } catch (error) {
         if (!isSoukError(error) || error.data['notPrimary'] !== true) throw error
         refusedBy = primary
@@ -216,7 +208,7 @@ export class ClusterControlService {
     const absent = members
       .list()
       .flatMap(({ id, node, eligible }) => (eligible && !failureDetector.alive(id) ? [node] : []))
-    const how = absent.length === 0 ? 'ask again' : `start or remove ${absent.join(' and ')} first`
+    const how = absent.length === 0 ? 'try again' : `start or remove ${absent.join(' and ')} first`
     return noPrimary(`no other member has replaced it as a voter yet; ${how}`)
   }
 
@@ -231,12 +223,7 @@ export class ClusterControlService {
   async #handleTransfer(to: MemberId | null): Promise<{ primary: MemberId; term: Term }> {
     const { clock, selfId, metrics, raftDriver } = this.#options
     if (!raftDriver.isPrimary())
-      throw new SoukError(
-        'no-primary',
-        'this node is not the primary',
-        { notPrimary: true },
-        { retryAfterSeconds: 1 },
-      )
+      throw new SoukError('no-primary', 'not the primary', { notPrimary: true }, { retryAfterSeconds: 1 })
     if (to === selfId) return { primary: selfId, term: raftDriver.raft.term }
     if (raftDriver.config.voters.length < 2)
       throw new SoukError('conflict', 'there is no other voter to transfer the primary role to')

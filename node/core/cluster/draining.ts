@@ -36,7 +36,7 @@ export class DrainTracker {
   #isStopping = false
   #hasStorageFailed = false
   readonly #reasonChecks: (() => DrainReason | null)[] = []
-  #trouble: DrainReason | null = null
+  #reason: DrainReason | null = null
 
   constructor(options: DrainTrackerOptions) {
     this.#options = options
@@ -45,8 +45,8 @@ export class DrainTracker {
   }
 
   /** Registers a check that returns a reason for this node to drain, or null. */
-  addReason(trouble: () => DrainReason | null): void {
-    this.#reasonChecks.push(trouble)
+  addReason(check: () => DrainReason | null): void {
+    this.#reasonChecks.push(check)
   }
 
   isDraining(member: MemberId): boolean {
@@ -58,9 +58,9 @@ export class DrainTracker {
   /** Returns whether the member is alive and not draining, so that it can take over users. */
   acceptsUsers(member: MemberId): boolean {
     const { selfId, failureDetector } = this.#options
-    const isHeard =
+    const isKnownAlive =
       member === selfId || (failureDetector.alive(member) && failureDetector.get(member) !== null)
-    return isHeard && !this.isDraining(member)
+    return isKnownAlive && !this.isDraining(member)
   }
 
   /** Returns whether the member `draining` is draining and another of `members` can take over its users. */
@@ -103,16 +103,16 @@ export class DrainTracker {
   /** Returns why this node drains on its own initiative, or null. Logs and announces each change. */
   ownReason(): DrainReason | null {
     const { clock, logger, failureDetector, raftDriver } = this.#options
-    const trouble = this.#findReason()
-    if (trouble === this.#trouble) return trouble
-    const before = this.#trouble
-    this.#trouble = trouble
-    const reason = trouble === 'halted' ? raftDriver.halted : trouble && reasonTexts[trouble]
-    if (trouble === null) logger.info({ before }, 'this node accepts users again')
+    const reason = this.#findReason()
+    if (reason === this.#reason) return reason
+    const before = this.#reason
+    this.#reason = reason
+    const text = reason === 'halted' ? raftDriver.halted : reason && reasonTexts[reason]
+    if (reason === null) logger.info({ before }, 'this node accepts users again')
     else if (this.#hasBeenReady && !this.#isStopping)
-      logger.warn({ reason }, 'this node is draining its users and the primary role')
+      logger.warn({ reason: text }, 'this node is draining its users and the primary role')
     clock.defer(() => failureDetector.announce())
-    return trouble
+    return reason
   }
 
   #findReason(): DrainReason | null {
@@ -123,6 +123,6 @@ export class DrainTracker {
     if (raftDriver.halted !== null) return 'halted'
     this.#hasBeenReady ||= readiness.reason() === null
     if (!this.#hasBeenReady) return 'starting'
-    return this.#reasonChecks.map((trouble) => trouble()).find((trouble) => trouble !== null) ?? null
+    return this.#reasonChecks.map((check) => check()).find((reason) => reason !== null) ?? null
   }
 }

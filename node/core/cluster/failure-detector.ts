@@ -54,8 +54,7 @@ const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   catalogDigest: emptyDigest,
 }
 
-/** The dependencies of `FailureDetector`. */
-export type FailureDetectorOptions = Dependencies<
+type FailureDetectorOptions = Dependencies<
   'fields' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores' | 'transport'
 >
 
@@ -223,9 +222,7 @@ export class FailureDetector {
   }
 
   #entry(id: MemberId): PeerState {
-    const known = this.#peers.get(id)
-    if (known !== undefined) return known
-    const fresh: PeerState = {
+    return this.#peers.getOrInsertComputed(id, () => ({
       info: null,
       alive: false,
       receivedAtMs: Number.NEGATIVE_INFINITY,
@@ -233,9 +230,7 @@ export class FailureDetector {
       sequence: -1,
       stopping: false,
       isGone: false,
-    }
-    this.#peers.set(id, fresh)
-    return fresh
+    }))
   }
 
   #setAlive(id: MemberId, seen: PeerState, alive: boolean): void {

@@ -32,11 +32,7 @@ export type ClusterLocal = {
 }
 
 /** The three databases as the cluster module sees them. */
-export type ClusterStores = {
-  readonly log: LogStore
-  readonly shop: ClusterRows
-  readonly local: ClusterLocal
-}
+export type ClusterStores = Readonly<{ log: LogStore; shop: ClusterRows; local: ClusterLocal }>
 
 /** Stores the tables `members` and `removed_members`, and the placements. */
 export class MemberTable {

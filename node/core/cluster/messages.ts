@@ -21,6 +21,12 @@ const logTimeMs = z.int().min(0)
 /** Limit on the sibling nodes named in a heartbeat or in the status. */
 export const siblingNodesMax = 3
 
+const placedSchema = z.object({
+  id: memberIdSchema,
+  capacity: z.number().min(0),
+  zone: zoneSchema.optional(),
+})
+
 /** The member list as exchanged between nodes. Modules extend it with `fields`. */
 export const memberListSchema = z.object({
   clusterId: clusterIdSchema,
@@ -35,14 +41,7 @@ export const memberListSchema = z.object({
   logTimeMs,
   /** The placements, newest first. */
   placements: z
-    .array(
-      z.object({
-        since: index,
-        members: z
-          .array(z.object({ id: memberIdSchema, capacity: z.number().min(0), zone: zoneSchema.optional() }))
-          .max(1_000),
-      }),
-    )
+    .array(z.object({ since: index, members: z.array(placedSchema).max(1_000) }))
     .max(placementsMax),
 })
 /** The member list as exchanged between nodes. */
@@ -57,11 +56,7 @@ export const backlogsRpc = rpc('backlogs', {
 /** A join request. Modules extend it with `fields`, and may object to their values. */
 export const joinSchema = z.object({ member: memberJoinSchema })
 /** Requests membership. Any member forwards it to the primary. */
-export const joinRpc = rpc('join', {
-  request: joinSchema,
-  response: memberListSchema,
-  openTo: 'outsiders',
-})
+export const joinRpc = rpc('join', { request: joinSchema, response: memberListSchema, openTo: 'outsiders' })
 
 /** Returns the member list. Members and placements are omitted unless the list is newer than `knownVersion`. */
 export const membersRpc = rpc('members', {

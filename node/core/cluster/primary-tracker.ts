@@ -14,8 +14,7 @@ const snapshotRequestIntervalMs = 2_000
 const snapshotRequestTimeoutMs = 1_000
 const diskFullRetryDelayMs = 500
 
-/** The dependencies of `PrimaryTracker`. */
-export type PrimaryTrackerOptions = Dependencies<
+type PrimaryTrackerOptions = Dependencies<
   'announcer' | 'incarnations' | 'members' | 'raftDriver' | 'rpc' | 'stores'
 >
 
@@ -123,42 +122,31 @@ export class PrimaryTracker {
    */
   receive(from: MemberId, message: RaftMessage): void {
     if (!this.#isTrusted(from)) return
-    const raftDriver = this.#options.raftDriver
+    const { clock, incarnations, logger, raftDriver, stores } = this.#options
     // Until verified, this directory may be stale and have lost votes. The candidate will retry.
-    if ((message.kind === 'pre-vote' || message.kind === 'vote') && !this.#options.incarnations.isVerified)
-      return
-    if (message.kind !== 'append') {
-      raftDriver.receive(from, message)
-      return
-    }
-    this.#lastAppendMs = this.#options.clock.monotonicMs()
-    const { shop, log } = this.#options.stores
+    if ((message.kind === 'pre-vote' || message.kind === 'vote') && !incarnations.isVerified) return
+    if (message.kind !== 'append') return raftDriver.receive(from, message)
+    this.#lastAppendMs = clock.monotonicMs()
+    const { shop, log } = stores
     if (shop.replicationMode() === 'broadcast') {
       const canStartFromLog = shop.versions.current().version === 0 && log.lastIndex() === 0
-      if (!canStartFromLog) {
-        this.#requestSnapshot(from)
-        return
-      }
-      if (!ignoreDiskFull(this.#options.logger, 'cannot start following the log', () => shop.startFromLog()))
-        return
+      if (!canStartFromLog) return this.#requestSnapshot(from)
+      if (!ignoreDiskFull(logger, 'cannot start following the log', () => shop.startFromLog())) return
     }
     raftDriver.receive(from, message)
   }
 
   /** Requests a full snapshot from the primary, when this node can't catch up from the log. Throttled. */
   #requestSnapshot(primary: MemberId): void {
-    const nowMs = this.#options.clock.monotonicMs()
-    if (nowMs - this.#lastSnapshotRequestMs < snapshotRequestIntervalMs || primary === this.#options.selfId)
-      return
+    const { clock, logger, rpc, selfId } = this.#options
+    const nowMs = clock.monotonicMs()
+    if (nowMs - this.#lastSnapshotRequestMs < snapshotRequestIntervalMs || primary === selfId) return
     this.#lastSnapshotRequestMs = nowMs
-    this.#options.rpc
+    rpc
       .request(primary, snapshotRequestRpc, {}, { timeoutMs: snapshotRequestTimeoutMs })
-      .catch((error: unknown) => {
-        this.#options.logger.debug(
-          { primary, reason: String(error) },
-          'the snapshot request failed; retrying',
-        )
-      })
+      .catch((error: unknown) =>
+        logger.debug({ primary, reason: String(error) }, 'a snapshot request failed'),
+      )
   }
 
   /** Switches to the catalog broadcast when an announcement shows that this node is no longer a voter or learner. */
@@ -169,11 +157,8 @@ export class PrimaryTracker {
     if (hint.voters.includes(selfId) || hint.learners.includes(selfId)) return
     if (hint.configIndex <= raftDriver.appliedIndex && raftDriver.config.voters.includes(selfId)) return
     if (clock.monotonicMs() - this.#lastAppendMs < appendSilenceMs) return
-    if (
-      ignoreDiskFull(logger, 'cannot switch to the catalog broadcast', () =>
-        stores.shop.setReplicationMode('broadcast'),
-      )
-    )
+    const switchMode = (): void => stores.shop.setReplicationMode('broadcast')
+    if (ignoreDiskFull(logger, 'cannot switch to the catalog broadcast', switchMode))
       logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
   }
 

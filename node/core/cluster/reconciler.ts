@@ -117,12 +117,10 @@ export class Reconciler {
     const { shop, fields, log, logger } = this.#options
     if (this.#isCreatingCluster || shop.members.version() > 0) return
     this.#isCreatingCluster = true
+    const member = describeSelf(this.#options)
     const shared = fields.collect(createClusterSchema)
     log
-      .propose(createCluster, 'cluster.begin' as CommandId, {
-        ...shared,
-        member: describeSelf(this.#options),
-      })
+      .propose(createCluster, 'cluster.begin' as CommandId, { ...shared, member })
       .then(() => logger.info({ ...shared }, 'created the cluster'))
       .catch((error: unknown) =>
         logger.warn({ reason: String(error) }, 'could not create the cluster; retrying'),
@@ -158,19 +156,11 @@ export class Reconciler {
       quietForMs: this.#options.clock.monotonicMs() - this.#membersChangedAtMs,
       self: selfId,
     })
-    switch (decision.kind) {
-      case 'none':
-        return
-      case 'hand-over':
-        this.#change('hand-over', raftDriver.transfer(decision.to))
-        return
-      case 'change':
-        logger.info(
-          { voters: this.#names(decision.config.voters), learners: this.#names(decision.config.learners) },
-          'changing the voters',
-        )
-        this.#change('change', raftDriver.changeConfig(decision.config))
-    }
+    if (decision.kind === 'none') return
+    if (decision.kind === 'hand-over') return this.#change('hand-over', raftDriver.transfer(decision.to))
+    const { voters, learners } = decision.config
+    logger.info({ voters: this.#names(voters), learners: this.#names(learners) }, 'changing the voters')
+    this.#change('change', raftDriver.changeConfig(decision.config))
   }
 
   #names(ids: readonly MemberId[]): string[] {
@@ -181,13 +171,11 @@ export class Reconciler {
     const { members, failureDetector, clock, selfId } = this.#options
     const progress = raftDriver.raft.progress()
     const nowMs = clock.monotonicMs()
-    return members.list().map((member) => {
-      const alive = failureDetector.alive(member.id)
-      if (alive) this.#deadSinceMs.delete(member.id)
-      else if (!this.#deadSinceMs.has(member.id)) this.#deadSinceMs.set(member.id, nowMs)
-      const deadForMs = alive ? 0 : nowMs - (this.#deadSinceMs.get(member.id) ?? nowMs)
-      const caughtUp = member.id === selfId || (progress.get(member.id)?.caughtUp ?? false)
-      const { id, zone, eligible } = member
+    return members.list().map(({ id, zone, eligible }) => {
+      const alive = failureDetector.alive(id)
+      if (alive) this.#deadSinceMs.delete(id)
+      const deadForMs = alive ? 0 : nowMs - this.#deadSinceMs.getOrInsert(id, nowMs)
+      const caughtUp = id === selfId || (progress.get(id)?.caughtUp ?? false)
       return { id, zone, eligible, alive, caughtUp, deadForMs }
     })
   }

@@ -11,8 +11,7 @@ const waitMs = 5_000
 const pollIntervalMs = 250
 const requestTimeoutMs = 2_500
 
-/** The dependencies of `waitUntilDispensable`. */
-export type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
+type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
 
 /** Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member. */
 async function requestReport(

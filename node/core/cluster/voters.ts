@@ -192,7 +192,7 @@ function promote({ config }: View, member: MemberId): VoterDecision {
  * Removes the least useful voter other than the primary: unfit first, then dead, then from the largest zone. Above all it
  * prefers a removal that leaves a responsive majority, so with two of five dead, a dead voter goes before a live unfit one.
  */
-function removeWorst({ config, self, isUnfit, member, votersInZone: votersBeside }: View): VoterDecision {
+function removeWorst({ config, self, isUnfit, member, votersInZone }: View): VoterDecision {
   const canRespond = (id: MemberId): boolean => id === self || isResponsive(member(id))
   const leavesMajority = (id: MemberId): boolean => {
     const rest = config.voters.filter((other) => other !== id)
@@ -201,7 +201,7 @@ function removeWorst({ config, self, isUnfit, member, votersInZone: votersBeside
   /** The sort key: reasons to remove the voter, strongest first. */
   const reasons = (id: MemberId): number[] => {
     const { alive = false, caughtUp = false, deadForMs = 0 } = member(id) ?? {}
-    return [leavesMajority(id), isUnfit(id), !alive, deadForMs, votersBeside(id), !caughtUp].map(Number)
+    return [leavesMajority(id), isUnfit(id), !alive, deadForMs, votersInZone(id), !caughtUp].map(Number)
   }
   const [worst] = config.voters
     .filter((id) => id !== self)

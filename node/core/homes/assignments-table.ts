@@ -3,20 +3,12 @@ import type { Connection } from '../sqlite/connection.ts'
 import type { HomeAssignment } from './messages.ts'
 
 /** A user's home assignment and last activity, in cluster time. */
-export type AssignmentRow = {
-  user: UserId
-  record: HomeAssignment
-  lastActiveAtMs: number
-}
+export type AssignmentRow = { user: UserId; record: HomeAssignment; lastActiveAtMs: number }
 
-type Row = { user: string; epoch: number; home: string; last_active_at_ms: number }
+type Row = HomeAssignment & { user: UserId; last_active_at_ms: number }
 
-function toAssignmentRow(row: Row): AssignmentRow {
-  return {
-    user: row.user as UserId,
-    record: { epoch: row.epoch, home: row.home as MemberId },
-    lastActiveAtMs: row.last_active_at_ms,
-  }
+function toAssignmentRow({ user, epoch, home, last_active_at_ms }: Row): AssignmentRow {
+  return { user, record: { epoch, home }, lastActiveAtMs: last_active_at_ms }
 }
 
 /** Stores home assignments in the table `sessions`, whose name is historical. */

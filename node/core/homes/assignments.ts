@@ -70,16 +70,17 @@ export class AssignmentStore {
     const row: AssignmentRow = { user, record, lastActiveAtMs }
     // Overwrite an older row on disk too, or it would reappear after eviction.
     const hasOlder = before !== null && (before.isStored || before.writing > 0)
-    await this.#replace(user, row, persist || hasOlder, !isHome)
+    const entry = before ?? { row, writing: 0, isStored: false, activityWrittenAtMs: lastActiveAtMs }
+    entry.row = row
+    this.#cache.set(user, entry)
+    if (persist || hasOlder) await this.#write(user, entry, !isHome)
     return true
   }
 
   /** Records activity of the user, in memory only. */
   touch(user: UserId): void {
     const known = this.#entry(user)
-    if (known === null) return
-    const nowMs = this.#clusterTime.nowMs()
-    known.row = { ...known.row, lastActiveAtMs: nowMs }
+    if (known !== null) known.row = { ...known.row, lastActiveAtMs: this.#clusterTime.nowMs() }
   }
 
   /** Persists the activity time of each given user whose row on disk is too old. */
@@ -101,24 +102,6 @@ export class AssignmentStore {
 
   page(after: UserId | null, limit: number): AssignmentRow[] {
     return this.#local.records.page(after, limit).map((row) => this.#cache.peek(row.user)?.row ?? row)
-  }
-
-  async #replace(
-    user: UserId,
-    row: AssignmentRow,
-    persist: boolean,
-    toleratesDiskFull = false,
-  ): Promise<void> {
-    const before = this.#cache.get(user)
-    const entry: CacheEntry = {
-      row,
-      writing: before?.writing ?? 0,
-      isStored: before?.isStored ?? false,
-      activityWrittenAtMs: before?.activityWrittenAtMs ?? row.lastActiveAtMs,
-    }
-    if (before === undefined) this.#cache.set(user, entry)
-    else Object.assign(before, entry)
-    if (persist) await this.#write(user, before ?? entry, toleratesDiskFull)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { isSoukError } from '../../util/errors.ts'
-import type { LogIndex, MemberId } from '../../util/ids.ts'
+import type { LogIndex } from '../../util/ids.ts'
 import { completeHandOff } from '../cluster/commands.ts'
 import type { PlacementVersions } from '../cluster/failure-detector.ts'
 import type { AssignmentStore } from './assignments.ts'
@@ -48,22 +48,21 @@ export class HandOffTracker {
     if (!members.selfIsMember()) return
     const placedVersion = this.#reached(this.#own.placedVersion, this.#scanned)
     this.#own = { ...this.#own, placedVersion }
-    const clusterPlacedVersion = this.#minVersion(({ placedVersion: version }) => version)
+    const clusterPlacedVersion = this.#minVersion('placedVersion')
     if (clusterPlacedVersion > this.#placed.version) this.#placed = this.#now(clusterPlacedVersion)
     const before = this.#own.settledVersion
     this.#own = { ...this.#own, settledVersion: this.#reached(before, this.#placed) }
     // The primary is waiting for this, and in a large cluster the next heartbeat is seconds away.
     if (before < members.version() && this.#own.settledVersion === members.version())
       failureDetector.announce()
-    if (log.isPrimary()) this.#proposeSettled(this.#minVersion(({ settledVersion }) => settledVersion))
+    if (log.isPrimary()) this.#proposeSettled(this.#minVersion('settledVersion'))
   }
 
   /** Proposes to drop the placements that were superseded by member list `version` or earlier. */
   #proposeSettled(version: LogIndex): void {
     const { log, members, logger } = this.#context
-    const isDue = members
-      .placements()
-      .some(({ since }, index, all) => since <= version && index < all.length - 1)
+    const superseding = members.placements().slice(0, -1)
+    const isDue = superseding.some(({ since }) => since <= version)
     if (!isDue || this.#isProposing) return
     this.#isProposing = true
     log
@@ -86,11 +85,9 @@ export class HandOffTracker {
   }
 
   /** Returns the minimum over all members. A member without a heartbeat counts as 0. */
-  #minVersion(getVersion: (versions: PlacementVersions) => LogIndex): LogIndex {
+  #minVersion(phase: keyof PlacementVersions): LogIndex {
     const { members, failureDetector, selfId } = this.#context
-    const nothing = { placedVersion: 0, settledVersion: 0 }
-    const of = (id: MemberId): PlacementVersions =>
-      id === selfId ? this.#own : (failureDetector.get(id) ?? nothing)
-    return Math.min(...members.list().map(({ id }) => getVersion(of(id))))
+    const reports = members.list().map(({ id }) => (id === selfId ? this.#own : failureDetector.get(id)))
+    return Math.min(...reports.map((versions) => versions?.[phase] ?? 0))
   }
 }

@@ -5,7 +5,7 @@ import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
 import { LivenessProbe } from './liveness-probe.ts'
 import type { HomeRequest } from './messages.ts'
-import { classifyFailure } from './retry-policy.ts'
+import { classifyFailure, noHome } from './retry-policy.ts'
 
 /** The deadline of a client's request, including retries. A takeover takes at most a second. */
 const requestTimeoutMs = 8_000
@@ -40,7 +40,7 @@ export type HomeCaller<Request, Response> = (
 type RetryState = {
   readonly rpc: Rpc
   readonly request: HomeRequest & { key?: string | undefined }
-  change: RequestOptions['kind']
+  kind: RequestOptions['kind']
   readonly deadlineMs: number
   /** Since when no home server could be found. */
   unreachableSinceMs: number | null
@@ -76,7 +76,7 @@ export class HomeClient {
     const state: RetryState = {
       rpc,
       request: { ...(request as unknown as HomeRequest), catalogVersion, ...(trace && { trace }) },
-      change: kind,
+      kind,
       deadlineMs: this.#context.clock.monotonicMs() + requestTimeoutMs + workMs,
       unreachableSinceMs: null,
       failed: new Set(),
@@ -96,12 +96,7 @@ export class HomeClient {
         await this.#handleFailure(home, state, error)
       }
     }
-    const changing = new SoukError(
-      'no-home',
-      'the user’s home server is changing',
-      {},
-      { retryAfterSeconds: 1 },
-    )
+    const changing = noHome('the user’s home server is changing')
     throw this.#finalError(state, state.reason ?? changing)
   }
 
@@ -138,9 +133,9 @@ export class HomeClient {
       return await rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     metrics.add('requests_passed_on_total')
     // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
-    if (state.change === 'unkeyed') {
+    if (state.kind === 'unkeyed') {
       request.key = Buffer.from(random.bytes(16)).toString('base64url')
-      state.change = 'keyed'
+      state.kind = 'keyed'
     }
     const response = rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     return await this.#probe.whileResponsive(home, response)
@@ -152,8 +147,8 @@ export class HomeClient {
     if (failure === 'refused') throw this.#finalError(state, error)
     if (failure === 'unknown') {
       // A write without a key, which only ever runs locally, is not safe to retry.
-      if (state.change === 'unkeyed') throw error
-      state.isUnknown ||= state.change === 'keyed'
+      if (state.kind === 'unkeyed') throw error
+      state.isUnknown ||= state.kind === 'keyed'
       // A live home server deduplicates by the key, so retry there.
       const isSelf = home === this.#context.selfId
       if (isSelf || (!this.#probe.isUnresponsive(home) && (await this.#probe.ping(home))))
@@ -168,11 +163,7 @@ export class HomeClient {
   /** Returns `outcome-unknown` instead of `refusal` if an earlier attempt may have taken effect. */
   #finalError({ isUnknown }: RetryState, refusal: SoukError): SoukError {
     if (!isUnknown) return refusal
-    return new SoukError(
-      'outcome-unknown',
-      'the user’s home server died or did not respond',
-      {},
-      { cause: refusal },
-    )
+    const message = 'the user’s home server died or did not respond'
+    return new SoukError('outcome-unknown', message, {}, { cause: refusal })
   }
 }

@@ -1,5 +1,5 @@
 import { Emitter } from '../../util/emitter.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import { getTraceId } from '../../util/trace.ts'
@@ -7,7 +7,7 @@ import type { Rpc } from '../network/messages.ts'
 import type { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
 import type { HomeRequest } from './messages.ts'
-import { notHome } from './retry-policy.ts'
+import { notHome, retryableError } from './retry-policy.ts'
 import type { UserData } from './user-data.ts'
 
 /** Backpressure: about half a second of work for a busy node. */
@@ -68,12 +68,9 @@ export class HomeService {
       return await this.#run(handler, request, from)
     } finally {
       this.#forwarded -= 1
-      const { trace } = request
+      const trace = request.trace && getTraceId(request.trace)
       const durationMs = Math.round(clock.monotonicMs() - beganMs)
-      logger.debug(
-        { kind, from, durationMs, trace: trace && getTraceId(trace) },
-        'served a forwarded request',
-      )
+      logger.debug({ kind, from, durationMs, trace }, 'served a forwarded request')
     }
   }
 
@@ -113,8 +110,4 @@ export class HomeService {
     if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.#homes.data.deactivateAll()
     this.#lastTickAtMs = nowMs
   }
-}
-
-function retryableError(code: 'overloaded' | 'behind', why: string): SoukError {
-  return new SoukError(code, why, {}, { retryAfterSeconds: 1 })
 }

@@ -4,6 +4,7 @@ import type { MemberId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { every } from '../../util/timing.ts'
 import { effectiveCapacity } from '../cluster/capacity/overload.ts'
+import type { Heartbeat } from '../cluster/failure-detector.ts'
 import type { NodeAddress } from '../cluster/member.ts'
 import type { Placement } from '../cluster/members-table.ts'
 import type { RequestOf, ResponseOf, Rpc } from '../network/messages.ts'
@@ -33,6 +34,7 @@ const roundsMax = 4
 const handOffIntervalMs = 1_000
 /** Size of the server set cache. */
 const cachedUsersMax = 20_000
+
 /** The addresses of a user's home server and server set, and the assignment's epoch. */
 export type HomeLocation = { home: NodeAddress; epoch: number; serverSet: NodeAddress[] }
 
@@ -44,6 +46,8 @@ type FindOptions = {
   /** Requires a remote home server to confirm, for callers that can't retry elsewhere. */
   readonly mustConfirm?: boolean
 }
+
+type ServerSets = { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] }
 
 const toSetKey = (set: readonly MemberId[]): string => set.toSorted().join()
 
@@ -61,14 +65,12 @@ export class Homes {
   readonly #client: HomeClient
   data = noUserData
   /** Caches each user's current server set, and the earlier sets that may still hold changes. */
-  #sets = new LruMap<UserId, { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] }>(
-    cachedUsersMax,
-  )
+  readonly #sets = new LruMap<UserId, ServerSets>(cachedUsersMax)
   #placements: readonly Placement[] = []
   /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
   readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
-  /** Users assigned to each member since its last heartbeat, so that a burst does not all go to one member. */
-  readonly #recentlyAssigned = new Map<MemberId, { receivedAtMs: number; count: number }>()
+  /** Users assigned to a member since each of its heartbeats, so that a burst does not all go to one member. */
+  readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
 
   constructor(context: HomeContext) {
     this.#context = context
@@ -133,7 +135,7 @@ export class Homes {
     return this.#getSets(user).earlier
   }
 
-  #getSets(user: UserId): { readonly present: MemberId[]; readonly earlier: readonly MemberId[][] } {
+  #getSets(user: UserId): ServerSets {
     const { members, nodeConfig } = this.#context
     if (members.placements() !== this.#placements) this.#sets.clear()
     this.#placements = members.placements()
@@ -187,13 +189,13 @@ export class Homes {
     // Never store anything about an erased user.
     if (stores.local.isErased(user)) return false
     const wasHome = this.record(user)?.home === selfId
-    const taken = this.assignments.adopt(user, record, {
+    const adopted = this.assignments.adopt(user, record, {
       persist: this.isInSet(user),
       isHome: record.home === selfId,
     })
     // Even if this node stays the home server: another member may have served the user in between.
     if (wasHome) this.data.deactivate(user)
-    return await taken
+    return await adopted
   }
 
   /** Returns a member's load from its last heartbeat, plus the users assigned to it since. */
@@ -201,9 +203,7 @@ export class Homes {
     const info = this.#context.failureDetector.get(member)
     const known = this.#context.members.get(member)
     const capacity = known === null ? 0 : effectiveCapacity(known)
-    const given = this.#recentlyAssigned.get(member)
-    const extra =
-      given !== undefined && info !== null && given.receivedAtMs === info.receivedAtMs ? given.count : 0
+    const extra = info === null ? 0 : (this.#recentlyAssigned.get(info) ?? 0)
     return { users: (info?.users ?? 0) + extra, loadPercent: info?.loadPercent ?? 0, capacity }
   }
 
@@ -212,12 +212,7 @@ export class Homes {
     const info = this.#context.failureDetector.get(member)
     // This node's own count is always current.
     if (info === null || member === this.#context.selfId) return
-    const given = this.#recentlyAssigned.get(member)
-    const isSame = given?.receivedAtMs === info.receivedAtMs
-    this.#recentlyAssigned.set(member, {
-      receivedAtMs: info.receivedAtMs,
-      count: isSame ? given.count + 1 : 1,
-    })
+    this.#recentlyAssigned.set(info, (this.#recentlyAssigned.get(info) ?? 0) + 1)
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */
@@ -246,7 +241,9 @@ export class Homes {
    * @throws `no-home` if no member of the server set can serve.
    */
   async find(user: UserId, options: FindOptions = {}): Promise<HomeAssignment> {
-    this.#assertAccepted()
+    // A rejected node can't replicate, so the next home server would miss the changes that it accepted.
+    const refusal = this.#context.members.refusal()
+    if (refusal !== null) throw noHome(refusal)
     const cached = this.#findLocally(user, options)
     if (cached !== null) return cached
     const running = this.#searches.get(user)
@@ -283,7 +280,7 @@ export class Homes {
         isSelfDraining: this.isDraining(),
         // Read again: a node that has just started may have received the member list only now.
         set: this.serverSet(user),
-        answers: responses,
+        responses,
         record: this.record(user),
         excluded,
         getLoad: (member) => this.getLoad(member),
@@ -301,12 +298,6 @@ export class Homes {
     throw noHome('no member of this user’s server set became home server in time')
   }
 
-  /** A rejected node can't replicate, so the next home server would miss the changes that it accepted. */
-  #assertAccepted(): void {
-    const refusal = this.#context.members.refusal()
-    if (refusal !== null) throw noHome(refusal)
-  }
-
   /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
   async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
     const { selfId, metrics } = this.#context
@@ -318,30 +309,19 @@ export class Homes {
     }
     const response = await this.lookup.assume(user, record, isNew)
     if (response === null) return null
-    if (!response.serving || response.record.home !== record.home) {
-      await this.adopt(user, response.record)
-      return null
-    }
-    this.countAssigned(record.home)
+    const isServing = response.serving && response.record.home === record.home
+    if (isServing) this.countAssigned(record.home)
     await this.adopt(user, response.record)
-    return response.record
+    return isServing ? response.record : null
   }
 
   async #handleLookup(user: UserId): Promise<ResponseOf<typeof homeLookupRpc>> {
     const { loadPercent } = this.getLoad(this.#context.selfId)
-    return {
-      record: this.record(user),
-      serving: this.isHome(user),
-      draining: this.isDraining(),
-      loadPercent,
-    }
+    return { record: this.record(user), serving: this.isHome(user), draining: this.isDraining(), loadPercent }
   }
 
-  async #handleAssume({
-    user,
-    record,
-    isNew = false,
-  }: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
+  async #handleAssume(request: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
+    const { user, record, isNew = false } = request
     const { selfId, members, metrics } = this.#context
     if (record.home !== selfId)
       throw new SoukError('invalid-request', 'the assignment names another home server')
@@ -353,15 +333,14 @@ export class Homes {
     const own = this.record(user)
     if (own !== null && !isHigher(record, own)) return { record: own, serving: this.isHome(user) }
     if (this.#context.draining.shouldYield(selfId, this.serverSet(user))) {
-      if (own === null) throw new SoukError('no-home', 'this node is draining', {}, { retryAfterSeconds: 1 })
+      if (own === null) throw noHome('this node is draining')
       return { record: own, serving: this.isHome(user) }
     }
     if (own !== null && own.home !== selfId && record.epoch > 1) metrics.add('takeovers_total')
     await this.adopt(user, record)
     if (isNew) this.data.activateNew(user)
     else this.#prefetch(user)
-    const taken = this.record(user) ?? record
-    return { record: taken, serving: this.isHome(user) }
+    return { record: this.record(user) ?? record, serving: this.isHome(user) }
   }
 
   /** Prefetches the data while the user's request is still in flight. */

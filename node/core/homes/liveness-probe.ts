@@ -1,4 +1,3 @@
-import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
@@ -16,7 +15,6 @@ type ProbeState = {
   /** Each function aborts one pending request to this member. */
   readonly waiting: Set<() => void>
   isUnresponsive: boolean
-  cancel: CancelTimer
 }
 
 /**
@@ -24,10 +22,10 @@ type ProbeState = {
  * heartbeats detect it too slowly.
  */
 export class LivenessProbe {
-  readonly #context: Pick<HomeContext, 'clock' | 'rpc' | 'failureDetector'>
+  readonly #context: HomeContext
   readonly #watched = new Map<MemberId, ProbeState>()
 
-  constructor(context: Pick<HomeContext, 'clock' | 'rpc' | 'failureDetector'>) {
+  constructor(context: HomeContext) {
     this.#context = context
   }
 
@@ -50,14 +48,14 @@ export class LivenessProbe {
   }
 
   #watch(member: MemberId): ProbeState {
-    const watched: ProbeState = { waiting: new Set(), isUnresponsive: false, cancel: () => undefined }
+    const watched: ProbeState = { waiting: new Set(), isUnresponsive: false }
     this.#watched.set(member, watched)
     this.#schedulePing(member, watched)
     return watched
   }
 
   #schedulePing(member: MemberId, watched: ProbeState): void {
-    watched.cancel = this.#context.clock.timer(pingIntervalMs, () => void this.#probe(member, watched))
+    this.#context.clock.timer(pingIntervalMs, () => void this.#probe(member, watched))
   }
 
   async #probe(member: MemberId, watched: ProbeState): Promise<void> {

@@ -1,6 +1,6 @@
 import { isSoukError, type SoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
-import type { ResponseOf } from '../network/messages.ts'
+import type { ResponseOf, Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
 import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
 import { isHigher, type LookupResponse } from './selection.ts'
@@ -65,7 +65,7 @@ export class HomeLookup {
       let waitingFor = members.length
       if (waitingFor === 0) resolve(responses)
       for (const member of members) {
-        this.#queryOne(user, member).then((response) => {
+        this.#request(member, homeLookupRpc, { user }, lookupTimeoutMs).then((response) => {
           if (response !== null) responses.set(member, response)
           const isOwnHome = own !== null && own.home === member && response !== null
           const isConfirmed =
@@ -77,41 +77,39 @@ export class HomeLookup {
     })
   }
 
-  async #queryOne(user: UserId, member: MemberId): Promise<LookupResponse | null> {
-    try {
-      const request = { user }
-      return await this.#context.rpc.request(member, homeLookupRpc, request, { timeoutMs: lookupTimeoutMs })
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      this.recordFailure('home-ask', member, error)
-      return null
-    }
-  }
-
   /** Asks `record.home` to become the user's home server. Returns null if the RPC fails. */
-  async assume(
+  assume(
     user: UserId,
     record: HomeAssignment,
     isNew = false,
   ): Promise<ResponseOf<typeof homeAssumeRpc> | null> {
-    const request = { user, record, ...(isNew ? { isNew } : {}) }
+    return this.#request(
+      record.home,
+      homeAssumeRpc,
+      { user, record, ...(isNew && { isNew }) },
+      assumeTimeoutMs,
+    )
+  }
+
+  async #request<Request, Response>(
+    to: MemberId,
+    rpc: Rpc<Request, Response>,
+    request: Request,
+    timeoutMs: number,
+  ) {
     try {
-      return await this.#context.rpc.request(record.home, homeAssumeRpc, request, {
-        timeoutMs: assumeTimeoutMs,
-      })
+      return await this.#context.rpc.request(to, rpc, request, { timeoutMs })
     } catch (error) {
       if (!isSoukError(error)) throw error
-      this.recordFailure('home-assume', record.home, error)
+      this.recordFailure(rpc.kind, to, error)
       return null
     }
   }
 
   /** Counts and logs a failed RPC. */
   recordFailure(kind: string, member: MemberId, error: SoukError): void {
-    this.#context.metrics.add('peer_requests_failed_total')
-    this.#context.logger.debug(
-      { kind, member, code: error.code, reason: error.message },
-      'a peer did not respond',
-    )
+    const { metrics, logger } = this.#context
+    metrics.add('peer_requests_failed_total')
+    logger.debug({ kind, member, code: error.code, reason: error.message }, 'a peer did not respond')
   }
 }

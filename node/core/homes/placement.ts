@@ -83,24 +83,20 @@ const migrationEndUsers = 2
 /** The CPU difference, in percentage points, at which idle users move. Wide, so that they don't move back and forth. */
 const migrationLoadPercent = 50
 
-/** Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to `to`. */
-export function shouldStartRebalancing(from: Load, to: Load): boolean {
-  if (to.capacity <= 0) return false
-  const difference = usersPerCapacity(from) - usersPerCapacity(to)
-  return (
-    usersPerCapacity(from) > migrationRatio * usersPerCapacity(to) &&
-    difference > migrationUsersMin / Math.max(from.capacity, to.capacity)
-  )
+/** Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference. */
+function exceeds(from: Load, to: Load, ratio: number, difference: number): boolean {
+  const [more, fewer] = [usersPerCapacity(from), usersPerCapacity(to)]
+  return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
 }
 
-/** Returns whether rebalancing should go on. The threshold is far below the one that starts it (hysteresis). */
+/** Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to `to`. */
+export function shouldStartRebalancing(from: Load, to: Load): boolean {
+  return exceeds(from, to, migrationRatio, migrationUsersMin / Math.max(from.capacity, to.capacity))
+}
+
+/** Returns whether rebalancing should continue. The threshold is far below the one that starts it (hysteresis). */
 export function shouldContinueRebalancing(from: Load, to: Load): boolean {
-  if (to.capacity <= 0) return false
-  const difference = usersPerCapacity(from) - usersPerCapacity(to)
-  return (
-    usersPerCapacity(from) > migrationEndRatio * usersPerCapacity(to) &&
-    difference > migrationEndUsers / Math.min(from.capacity, to.capacity)
-  )
+  return exceeds(from, to, migrationEndRatio, migrationEndUsers / Math.min(from.capacity, to.capacity))
 }
 
 /** Returns whether the CPU load of `from` exceeds that of `to` by 50 points or more. */

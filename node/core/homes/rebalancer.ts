@@ -39,16 +39,13 @@ export class Rebalancer {
   constructor(context: HomeContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
-    homes.service.visited.on((user) => this.#onVisit(user))
+    homes.service.visited.on((user) => {
+      if (this.#visitors.size < visitorsMax) this.#visitors.add(user)
+    })
   }
 
   start(): void {
-    const failureMessage = 'rebalancing failed; retrying'
-    repeatingTask(this.#context, rebalanceIntervalMs, () => this.#tick(), failureMessage)
-  }
-
-  #onVisit(user: UserId): void {
-    if (this.#visitors.size < visitorsMax) this.#visitors.add(user)
+    repeatingTask(this.#context, rebalanceIntervalMs, () => this.#tick(), 'rebalancing failed; retrying')
   }
 
   async #tick(): Promise<void> {
@@ -111,8 +108,8 @@ export class Rebalancer {
   #shuffled(rows: readonly AssignmentRow[]): AssignmentRow[] {
     const { random } = this.#context
     return rows
-      .map((row) => ({ row, place: random.next() }))
-      .sort((one, other) => one.place - other.place)
+      .map((row) => ({ row, rank: random.next() }))
+      .sort((one, other) => one.rank - other.rank)
       .map(({ row }) => row)
   }
 

@@ -1,4 +1,4 @@
-import { SoukError } from '../../util/errors.ts'
+import { SoukError, type ErrorCode } from '../../util/errors.ts'
 import type { HomeAssignment } from './messages.ts'
 
 /**
@@ -7,21 +7,21 @@ import type { HomeAssignment } from './messages.ts'
  * - `not-done`: it had no effect, and may be retried at another home server.
  * - `unknown`: it may have taken effect, so only a retry with the same idempotency key is safe.
  */
-export type FailureKind = 'refused' | 'not-done' | 'unknown'
+type FailureKind = 'refused' | 'not-done' | 'unknown'
+
+/** Creates an error that tells the client to retry in a second. */
+export function retryableError(code: ErrorCode, message: string, data: SoukError['data'] = {}): SoukError {
+  return new SoukError(code, message, data, { retryAfterSeconds: 1 })
+}
 
 /** Returns the `no-home` error of a member that is not the home server. It carries the assignment that the member knows. */
 export function notHome(record: HomeAssignment | null): SoukError {
-  return new SoukError(
-    'no-home',
-    'another member is the user’s home server',
-    { record },
-    { retryAfterSeconds: 1 },
-  )
+  return retryableError('no-home', 'another member is the user’s home server', { record })
 }
 
 /** Returns a `no-home` error without an assignment, which the client may retry in a second. */
 export function noHome(why: string): SoukError {
-  return new SoukError('no-home', why, {}, { retryAfterSeconds: 1 })
+  return retryableError('no-home', why)
 }
 
 /** Classifies an error from a home server for the retry logic. */

@@ -14,9 +14,7 @@ export function maxAssignment(
   one: HomeAssignment | null,
   other: HomeAssignment | null,
 ): HomeAssignment | null {
-  if (one === null) return other
-  if (other === null) return one
-  return compareAssignments(one, other) >= 0 ? one : other
+  return isHigher(other, one) ? other : one
 }
 
 /** Returns whether `one` is strictly higher. Null is lower than any assignment. */
@@ -42,7 +40,7 @@ export type SelectionInput = {
   /** This node's own assignment for the user. */
   readonly record: HomeAssignment | null
   /** The responses of the members that could be reached. */
-  readonly answers: ReadonlyMap<MemberId, LookupResponse>
+  readonly responses: ReadonlyMap<MemberId, LookupResponse>
   /** Members that have just refused or failed to serve this user. */
   readonly excluded: ReadonlySet<MemberId>
   readonly getLoad: (member: MemberId) => Load
@@ -56,19 +54,12 @@ type HomeSelection =
   /** No member of the server set is reachable. */
   | { readonly kind: 'unreachable' }
 
-/** Returns the highest assignment known to this node or any responder. */
-function highestAssignment(input: Pick<SelectionInput, 'record' | 'answers'>): HomeAssignment | null {
-  let best = input.record
-  for (const response of input.answers.values()) best = maxAssignment(best, response.record)
-  return best
-}
-
 /**
  * Keeps the home server if it has confirmed the highest known assignment and need not drain. Otherwise picks a new one at
  * the next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
-  const best = highestAssignment(input)
+  const best = [...input.responses.values()].map(({ record }) => record).reduce(maxAssignment, input.record)
   const next = bestHome(input, best?.home ?? null)
   if (best !== null && isServing(input, best) && (next === best.home || !isDraining(input, best.home)))
     return { kind: 'home', record: best }
@@ -76,13 +67,10 @@ export function selectHome(input: SelectionInput): HomeSelection {
   return { kind: 'assume', record: { epoch: (best?.epoch ?? 0) + 1, home: next } }
 }
 
-function isServing(
-  { self, set, answers, excluded: unwilling }: SelectionInput,
-  record: HomeAssignment,
-): boolean {
-  if (!set.includes(record.home) || unwilling.has(record.home)) return false
+function isServing({ self, set, responses, excluded }: SelectionInput, record: HomeAssignment): boolean {
+  if (!set.includes(record.home) || excluded.has(record.home)) return false
   if (record.home === self) return true
-  const response = answers.get(record.home)
+  const response = responses.get(record.home)
   return (
     response?.serving === true &&
     response.record !== null &&
@@ -90,17 +78,17 @@ function isServing(
   )
 }
 
-function isDraining({ self, isSelfDraining, answers }: SelectionInput, member: MemberId): boolean {
-  return member === self ? isSelfDraining : (answers.get(member)?.draining ?? false)
+function isDraining({ self, isSelfDraining, responses }: SelectionInput, member: MemberId): boolean {
+  return member === self ? isSelfDraining : (responses.get(member)?.draining ?? false)
 }
 
 /** Returns the least loaded live member of the set. If all are draining, prefers the assigned home server. */
-function bestHome(input: SelectionInput, recorded: MemberId | null): MemberId | null {
-  const { self, set, answers, excluded: unwilling } = input
-  const live = set.filter((member) => (member === self || answers.has(member)) && !unwilling.has(member))
+function bestHome(input: SelectionInput, assigned: MemberId | null): MemberId | null {
+  const { self, set, responses, excluded } = input
+  const live = set.filter((member) => (member === self || responses.has(member)) && !excluded.has(member))
   const staying = live.filter((member) => !isDraining(input, member))
   if (staying.length > 0) return leastLoaded(staying, input.getLoad)
-  return live.find((member) => member === recorded) ?? leastLoaded(live, input.getLoad)
+  return live.find((member) => member === assigned) ?? leastLoaded(live, input.getLoad)
 }
 
 /** Returns the read quorum S − W + 1, which overlaps every write quorum of W = `acks` members. */

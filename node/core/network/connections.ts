@@ -105,11 +105,9 @@ export class ConnectionTracker {
 
   /** Removes an unauthenticated peer from libp2p's peer store, which would otherwise keep it for hours. */
   #deleteFromPeerStore(peer: MemberId): void {
+    const { logger } = this.#options.table
     this.#node?.peerStore.delete(toPeerId(peer)).catch((error: unknown) => {
-      this.#options.table.logger.debug(
-        { peer: peer, reason: String(error) },
-        'could not delete an unauthenticated peer from the peer store',
-      )
+      logger.debug({ peer, reason: String(error) }, 'could not delete a peer from the peer store')
     })
   }
 
@@ -154,10 +152,8 @@ export class ConnectionTracker {
     connection.newStream(toProtocolId(lane)).then(
       (stream) => this.#attach(stream, connection, entry, lane),
       (error: unknown) => {
-        this.#options.table.logger.debug(
-          { peer: entry.peer, lane, reason: String(error) },
-          'a lane could not be opened',
-        )
+        const data = { peer: entry.peer, lane, reason: String(error) }
+        this.#options.table.logger.debug(data, 'a lane could not be opened')
         this.#abort(connection, 'a lane could not be opened')
       },
     )

@@ -1,5 +1,5 @@
-import { z } from 'zod'
 /** Wire framing between nodes: a 4-byte big-endian length followed by that many bytes of JSON. */
+import { z } from 'zod'
 import { SoukError, errorCodes, isSoukError } from '../../util/errors.ts'
 import { compiled, memberIdSchema, text } from '../../util/id-schemas.ts'
 import { tryParseJson } from '../../util/json.ts'
@@ -10,10 +10,12 @@ import { raftMessageSchema } from './raft-messages.ts'
 /** Maximum frame size: a full append batch or snapshot chunk plus its envelope. */
 export const frameSizeBytesMax = 8 * 1024 * 1024
 
+const errorMessageLengthMax = 2_000
+
 /** The wire form of a `SoukError`. */
 export const wireErrorSchema = z.object({
   code: z.enum(errorCodes),
-  message: text().max(2_000),
+  message: text().max(errorMessageLengthMax),
   data: z.record(text(), z.unknown()),
   retryAfterSeconds: z.number().optional(),
 })
@@ -79,8 +81,6 @@ export const lengthSizeBytes = 4
 const handshakeFrameSizeBytesMax = 16 * 1024
 /** Maximum length of a validation message that is logged or sent to a peer. */
 const reasonLengthMax = 300
-/** Must match the limit in `wireErrorSchema`. */
-const errorMessageLengthMax = 2_000
 
 /** Formats zod issues as `path: message`, without echoing the input. */
 export function formatIssues({ issues }: z.ZodError): string {
@@ -109,26 +109,21 @@ export function parseFrameValue(raw: unknown): ParsedFrame {
 
 /** Serializes an error for a peer. Anything but a `SoukError` becomes `internal`, without details. */
 export function errorToWire(error: unknown): WireError {
-  const fault = isSoukError(error)
-    ? error
-    : new SoukError('internal', 'internal error in the peer; see its log')
-  return {
-    code: fault.code,
-    // The message may quote invalid input, and `slice` may split a surrogate pair.
-    message: fault.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed(),
-    data: fault.data as Record<string, unknown>,
-    ...(fault.retryAfterSeconds === undefined ? {} : { retryAfterSeconds: fault.retryAfterSeconds }),
-  }
+  if (!isSoukError(error))
+    return { code: 'internal', message: 'internal error in the peer; see its log', data: {} }
+  const { code, data, retryAfterSeconds } = error
+  // The message may quote invalid input, and `slice` may split a surrogate pair.
+  const message = error.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed()
+  return { code, message, data, ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }) }
 }
 
 /** Deserializes an error received from a peer. */
-export function errorFromWire(fault: WireError): SoukError {
-  const { code, message, data, retryAfterSeconds } = fault
+export function errorFromWire({ code, message, data, retryAfterSeconds }: WireError): SoukError {
   return new SoukError(code, message, data, retryAfterSeconds === undefined ? {} : { retryAfterSeconds })
 }
 
 /** Lets a broadcast be encoded once. Safe because messages are immutable. */
-const encodingCache = new WeakMap<object, Buffer>()
+const encodingCache = new WeakMap<object, Buffer | null>()
 
 function getCacheKey(frame: Frame): object | null {
   if (frame.kind === 'gossip') return frame
@@ -138,12 +133,9 @@ function getCacheKey(frame: Frame): object | null {
 /** Encodes a frame with its length prefix. Returns null if it exceeds `frameSizeBytesMax`. */
 export function encodeFrame(frame: Frame): Buffer | null {
   const cacheKey = getCacheKey(frame)
-  if (cacheKey === null) return toBytes(frame)
-  const cached = encodingCache.get(cacheKey)
-  if (cached !== undefined) return cached
-  const bytes = toBytes(frame)
-  if (bytes !== null) encodingCache.set(cacheKey, bytes)
-  return bytes
+  return cacheKey === null
+    ? toBytes(frame)
+    : encodingCache.getOrInsertComputed(cacheKey, () => toBytes(frame))
 }
 
 function toBytes(frame: Frame): Buffer | null {
@@ -173,10 +165,7 @@ export class FrameReader {
     if (this.#bufferedBytes < lengthSizeBytes) return null
     const sizeBytes = this.#peek(lengthSizeBytes).readUInt32BE(0)
     if (sizeBytes > this.sizeBytesMax)
-      throw new SoukError(
-        'too-large',
-        `a frame of ${sizeBytes} bytes exceeds the limit of ${this.sizeBytesMax}`,
-      )
+      throw new SoukError('too-large', `a frame has ${sizeBytes} bytes; the limit is ${this.sizeBytesMax}`)
     if (this.#bufferedBytes < lengthSizeBytes + sizeBytes) return null
     const frame = this.#peek(lengthSizeBytes + sizeBytes)
     const text = frame.toString('utf8', lengthSizeBytes, lengthSizeBytes + sizeBytes)

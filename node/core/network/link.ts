@@ -1,14 +1,6 @@
-import type { z } from 'zod'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
-import {
-  errorFromWire,
-  errorToWire,
-  type Frame,
-  type ParsedFrame,
-  type WireError,
-  type RawRequest,
-} from './frames.ts'
+import { errorToWire, type Frame, type ParsedFrame, type WireError, type RawRequest } from './frames.ts'
 import type { Hello, Proof } from './handshake.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import type { PeerTable } from './peer-table.ts'
@@ -39,9 +31,9 @@ export class Link {
   readonly connection: PeerConnection
   readonly peer: MemberId
   readonly lane: Lane
+  readonly requests: PendingRequests
   readonly #pipe: Pipe
   readonly #host: PeerTable
-  readonly #pending: PendingRequests
   /** The peer's latest accepted proof. */
   #proof: Proof | null = null
   #peerHello: Hello | null = null
@@ -57,7 +49,7 @@ export class Link {
     this.lane = lane
     this.#pipe = pipe
     this.#host = host
-    this.#pending = new PendingRequests(host, pipe)
+    this.requests = new PendingRequests(host, pipe)
   }
 
   /** Whether the peer has proved the cluster secret and the link is still usable. */
@@ -117,7 +109,7 @@ export class Link {
   onClosed(): void {
     if (this.#closed) return
     this.#closed = true
-    this.#pending.closeAll()
+    this.requests.closeAll()
   }
 
   /** Sends a frame on a best-effort basis. Callers retry or time out. */
@@ -130,10 +122,6 @@ export class Link {
     if (!this.#closed) this.#pipe.flush()
   }
 
-  request(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
-    return this.#pending.request(request, responseSchema, timeoutMs)
-  }
-
   receive(parsed: ParsedFrame): void {
     if (this.#closed) return
     if (parsed.ok) this.#handle(parsed.frame)
@@ -143,11 +131,8 @@ export class Link {
   #onMalformed({ reason, requestId }: Extract<ParsedFrame, { ok: false }>): void {
     if (this.#peerHello === null)
       return this.#reject(new SoukError('invalid-request', `neither a proof nor a hello: ${reason}`))
-    this.#host.throttled.log(
-      'warn',
-      { peer: this.peer, lane: this.lane, reason },
-      'a peer sent a malformed frame; it is dropped',
-    )
+    const data = { peer: this.peer, lane: this.lane, reason }
+    this.#host.throttled.log('warn', data, 'a peer sent a malformed frame; it is dropped')
     if (requestId !== null) this.#respondWithError(requestId, new SoukError('invalid-request', reason))
   }
 
@@ -179,9 +164,9 @@ export class Link {
       case 'request':
         return this.#serve(frame.id, frame.request)
       case 'answer':
-        return this.#pending.onResponse(frame.id, frame.value)
+        return this.requests.onResponse(frame.id, frame.value)
       case 'fault':
-        return this.#pending.onError(frame.id, frame.fault)
+        return this.requests.onError(frame.id, frame.fault)
     }
   }
 
@@ -214,18 +199,17 @@ export class Link {
     this.#host.linkReady(this)
   }
 
-  #reject(fault: SoukError): void {
+  #reject(error: SoukError): void {
     if (this.#refused) return
     this.#refused = true
     this.#peerHello = null
-    this.#pipe.send({ kind: 'refused', fault: errorToWire(fault) })
-    this.#host.linkRefused(this, fault)
-    this.#host.clock.timer(rejectionGraceMs, () => this.#pipe.close(fault.message))
+    this.#pipe.send({ kind: 'refused', fault: errorToWire(error) })
+    this.#host.linkRefused(this, error)
+    this.#host.clock.timer(rejectionGraceMs, () => this.#pipe.close(error.message))
   }
 
-  #onRejected(wire: WireError): void {
-    const fault = errorFromWire(wire)
-    this.#host.linkRefused(this, new SoukError(fault.code, `the peer refused this node: ${fault.message}`))
+  #onRejected({ code, message }: WireError): void {
+    this.#host.linkRefused(this, new SoukError(code, `the peer refused this node: ${message}`))
     this.#pipe.close('refused by the peer')
   }
 
@@ -243,11 +227,8 @@ export class Link {
       },
       (error: unknown) => {
         this.#inProgress -= 1
-        if (!isSoukError(error))
-          this.#host.logger.error(
-            { peer: this.peer, request: request.kind, err: error },
-            'the handler of a peer’s request failed',
-          )
+        const data = { peer: this.peer, request: request.kind, err: error }
+        if (!isSoukError(error)) this.#host.logger.error(data, 'the handler of a peer’s request failed')
         this.#respondWithError(id, error)
       },
     )
@@ -258,12 +239,8 @@ export class Link {
     const result = this.#pipe.send({ kind: 'answer', id, value })
     if (result === 'queued') return
     // The request has run, so `overloaded` would wrongly imply no effect. The peer sees an unknown outcome instead.
-    this.#host.throttled.log(
-      'warn',
-      { peer: this.peer, request: kind, result },
-      'a response to a peer was dropped',
-      `${result} ${this.peer}`,
-    )
+    const data = { peer: this.peer, request: kind, result }
+    this.#host.throttled.log('warn', data, 'a response to a peer was dropped', `${result} ${this.peer}`)
     if (result === 'too-large')
       this.#respondWithError(id, new SoukError('outcome-unknown', 'the response does not fit into a frame'))
   }

@@ -55,7 +55,7 @@ export class PeerTable {
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
   /** Records outbound connections only, so that unauthenticated peers can't grow the map. */
-  readonly #rejections = new Map<MemberId, { fault: SoukError; atMs: number }>()
+  readonly #rejections = new Map<MemberId, { error: SoukError; atMs: number }>()
   #removed = new Set<MemberId>()
   #handlers: TransportHandlers | null = null
   #localHello: Omit<Hello, 'knows'> | null = null
@@ -127,16 +127,11 @@ export class PeerTable {
   refusals(): ReadonlyMap<MemberId, SoukError> {
     const sinceMs = this.clock.monotonicMs() - rejectionTtlMs
     const recent = [...this.#rejections].filter(([, { atMs }]) => atMs > sinceMs)
-    return new Map(recent.map(([peer, { fault }]) => [peer, fault]))
+    return new Map(recent.map(([peer, { error }]) => [peer, error]))
   }
 
   directConnections(peer: MemberId): readonly PeerConnection[] {
     return this.connections(peer).filter(({ relay }) => relay === null)
-  }
-
-  /** Returns whether the peer is connected and authenticated as a node of this cluster. */
-  isMemberOfCluster(peer: MemberId): boolean {
-    return this.#connected.has(peer)
   }
 
   connections(peer: MemberId): readonly PeerConnection[] {
@@ -263,22 +258,22 @@ export class PeerTable {
   }
 
   /** Called when either side rejects the handshake. */
-  linkRefused(link: Link, fault: SoukError): void {
+  linkRefused(link: Link, error: SoukError): void {
     const { connection } = link
-    connection.rejection ??= fault
+    connection.rejection ??= error
     // An open connection can be rejected after key rotation. Stop sending on it.
     connection.open = false
     const isDialed = connection.address !== null
     // Transient rejections, such as from a peer that is shutting down, are not recorded.
-    if (isDialed && permanentRejectionCodes.has(fault.code))
-      this.#rejections.set(link.peer, { fault, atMs: this.clock.monotonicMs() })
+    if (isDialed && permanentRejectionCodes.has(error.code))
+      this.#rejections.set(link.peer, { error, atMs: this.clock.monotonicMs() })
     // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
     const isKnown = isDialed || connection.isAuthenticated
     this.throttled.log(
       'warn',
-      { peer: link.peer, reason: fault.message },
+      { peer: link.peer, reason: error.message },
       'a connection to a peer was refused',
-      `${isKnown ? link.peer : 'unauthenticated'} ${fault.code}`,
+      `${isKnown ? link.peer : 'unauthenticated'} ${error.code}`,
     )
   }
 
@@ -338,11 +333,7 @@ export class PeerTable {
     if (result === 'too-large')
       this.logger.error({ peer: to, kind: message.kind }, 'a Raft message does not fit into a frame')
     if (result === 'full')
-      this.throttled.log(
-        'info',
-        { peer: to },
-        'the send queue to a slow peer is full; dropping Raft messages',
-      )
+      this.throttled.log('info', { peer: to }, 'a slow peer’s send queue is full; dropping Raft messages')
   }
 
   /** Writes the peer's queued main-lane frames now instead of at the end of the current tick. */
@@ -360,6 +351,6 @@ export class PeerTable {
           ?.links.get('main') ?? null
     if (link === null || schemas === undefined)
       return Promise.reject(notSentError('internal', 'the peer is not connected'))
-    return link.request(request, schemas.response, options.timeoutMs)
+    return link.requests.send(request, schemas.response, options.timeoutMs)
   }
 }

@@ -20,7 +20,7 @@ type ReconnectorOptions = {
   random: Random
   logger: Logger
   /** Resolves once connected, possibly before the handshake completes. Rejects if the dial fails. */
-  dial: (peer: Peer) => Promise<void>
+  dial: (peer: Peer) => Promise<unknown>
   /** Returns whether a direct connection to the peer exists, even if it is still in the handshake. */
   hasConnection: (peer: MemberId) => boolean
 }
@@ -79,9 +79,7 @@ export class Reconnector {
 
   /** Peers whose last dial failed or whose connection closed. Excludes new peers until their first dial ends. */
   get disconnected(): MemberId[] {
-    return [...this.#targets.values()]
-      .filter(({ isDisconnected: isMissed }) => isMissed)
-      .map(({ peer }) => peer.id)
+    return [...this.#targets].filter(([, target]) => target.isDisconnected).map(([id]) => id)
   }
 
   /** Resets the peer's backoff after a successful handshake. */

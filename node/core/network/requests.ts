@@ -1,9 +1,10 @@
 import type { z } from 'zod'
-import type { CancelTimer, Clock, Logger } from '../../util/clock.ts'
+import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import { errorFromWire, formatIssues, type WireError, type RawRequest } from './frames.ts'
 import type { Pipe } from './link.ts'
+import type { PeerTable } from './peer-table.ts'
 
 /** Maximum outstanding requests per link, about one second of peak load. Further requests fail with `overloaded`. */
 const pendingRequestsMax = 4_096
@@ -12,36 +13,30 @@ type PendingRequest = {
   kind: string
   responseSchema: z.ZodType
   resolve: (value: unknown) => void
-  reject: (fault: SoukError) => void
+  reject: (error: SoukError) => void
   cancelTimer: CancelTimer
 }
 
 /** Creates an error for a request that was never sent, so that the caller can safely retry elsewhere. */
 export function notSentError(code: 'internal' | 'overloaded' | 'too-large', message: string): SoukError {
-  return new SoukError(
-    code,
-    message,
-    { notSent: true },
-    code === 'overloaded' ? { retryAfterSeconds: 1 } : {},
-  )
+  const options = code === 'overloaded' ? { retryAfterSeconds: 1 } : {}
+  return new SoukError(code, message, { notSent: true }, options)
 }
 
 /** Matches responses to the outstanding requests of one link and enforces their timeouts. */
 export class PendingRequests {
-  readonly #clock: Clock
-  readonly #logger: Logger
+  readonly #table: PeerTable
   readonly #pipe: Pipe
   readonly #pending = new Map<number, PendingRequest>()
   #nextId = 1
 
-  constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }, pipe: Pipe) {
-    this.#clock = clock
-    this.#logger = logger
+  constructor(table: PeerTable, pipe: Pipe) {
+    this.#table = table
     this.#pipe = pipe
   }
 
   /** Sends a request. @throws The peer's error, a `notSentError`, or `outcome-unknown` on a timeout. */
-  request(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
+  send(request: RawRequest, responseSchema: z.ZodType, timeoutMs: number): Promise<unknown> {
     if (this.#pending.size >= pendingRequestsMax)
       return Promise.reject(notSentError('overloaded', 'too many outstanding requests to this peer'))
     const id = this.#nextId++
@@ -52,7 +47,7 @@ export class PendingRequests {
     if (result === 'too-large')
       return Promise.reject(notSentError(result, `${kind} does not fit into a frame`))
     return new Promise((resolve, reject) => {
-      const cancelTimer = this.#clock.timer(timeoutMs, () => {
+      const cancelTimer = this.#table.clock.timer(timeoutMs, () => {
         this.#pending.delete(id)
         reject(new SoukError('outcome-unknown', `no response to ${kind} within ${timeoutMs} ms`))
       })
@@ -68,14 +63,14 @@ export class PendingRequests {
     if (parsed.success) return pending.resolve(parsed.data)
     const reason = formatIssues(parsed.error)
     // Logged because every member may respond the same way, in which case the caller's retries never succeed.
-    this.#logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
+    this.#table.logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
     pending.reject(
       new SoukError('outcome-unknown', `the response to ${pending.kind} is malformed: ${reason}`),
     )
   }
 
-  onError(id: number, fault: WireError): void {
-    this.#take(id)?.reject(errorFromWire(fault))
+  onError(id: number, error: WireError): void {
+    this.#take(id)?.reject(errorFromWire(error))
   }
 
   /** Fails all outstanding requests with `outcome-unknown` after the link broke. */

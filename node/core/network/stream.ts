@@ -64,11 +64,6 @@ export class StreamPipe implements Pipe {
     this.#stream.addEventListener('remoteCloseWrite', () => this.#end('the peer closed the stream'))
   }
 
-  /** Bytes buffered here and in libp2p. */
-  get queuedBytes(): number {
-    return this.#queuedBytes + this.#stream.writeBufferLength
-  }
-
   /** Starts delivering incoming frames to the link. */
   readInto(link: Link): void {
     this.#stream.addEventListener('message', (event: StreamMessageEvent) => {
@@ -82,10 +77,11 @@ export class StreamPipe implements Pipe {
   }
 
   send(frame: Frame): PipeResult {
-    if (this.#closing || this.queuedBytes > queuedFramesMax[frame.kind] * frameSizeBytesMax) return 'full'
+    const bufferedBytes = this.#queuedBytes + this.#stream.writeBufferLength
+    if (this.#closing || bufferedBytes > queuedFramesMax[frame.kind] * frameSizeBytesMax) return 'full'
     const bytes = encodeFrame(frame)
     if (bytes === null) return 'too-large'
-    if (frame.kind === 'gossip') this.#options.traffic.sent(bytes.length - lengthSizeBytes)
+    if (frame.kind === 'gossip') this.#options.traffic.sentBytes += bytes.length - lengthSizeBytes
     this.#queue.push(bytes)
     this.#queuedBytes += bytes.length
     this.#scheduleFlush()
@@ -97,10 +93,8 @@ export class StreamPipe implements Pipe {
     try {
       while (this.#queue.length > 0 && !this.#stream.writableNeedsDrain) this.#stream.send(this.#nextBatch())
     } catch (error) {
-      this.#options.table.logger.debug(
-        { peer: this.#options.peer, reason: String(error) },
-        'a write to a peer failed',
-      )
+      const { peer, table } = this.#options
+      table.logger.debug({ peer, reason: String(error) }, 'a write to a peer failed')
       this.#end('a write failed')
     }
   }
@@ -117,17 +111,18 @@ export class StreamPipe implements Pipe {
       for (let text = this.#reader.next(); text !== null; text = this.#reader.next()) {
         const parsed = parseFrame(text)
         if (parsed.ok && parsed.frame.kind === 'gossip')
-          this.#options.traffic.received(Buffer.byteLength(text))
+          this.#options.traffic.receivedBytes += Buffer.byteLength(text)
         link.receive(parsed)
       }
     } catch (error) {
       const { peer, lane, table } = this.#options
       // Unauthenticated peers share one throttle key, because they can invent any number of ids.
+      const key = link.isAuthenticated ? peer : 'unauthenticated'
       table.throttled.log(
         'warn',
         { peer, lane, reason: String(error) },
         'closing a peer’s unreadable stream',
-        link.isAuthenticated ? peer : 'unauthenticated',
+        key,
       )
       this.#end('unreadable')
     }

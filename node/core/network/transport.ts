@@ -2,6 +2,7 @@ import type { Connection } from '@libp2p/interface'
 import type { CancelTimer, Clock, Logger, Random } from '../../util/clock.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { MemberId } from '../../util/ids.ts'
+import { withTimeout } from '../../util/timing.ts'
 import type { RaftMessage } from '../raft/types.ts'
 import {
   DnsResolver,
@@ -127,9 +128,7 @@ class Libp2pTransport implements Transport {
       clock,
       random,
       logger,
-      dial: async (peer) => {
-        await this.#connect(peer.p2p, peer.id, dialTimeoutMs)
-      },
+      dial: (peer) => this.#connect(peer.p2p, peer.id, dialTimeoutMs),
       hasConnection: (peer) => this.#table.directConnections(peer).length > 0,
     })
   }
@@ -141,19 +140,16 @@ class Libp2pTransport implements Transport {
       throw new SoukError('internal', message, {}, { cause: error })
     }
     const { host, port } = parseAddress(listen)
-    const bound = (await findListenHosts(host, this.#resolver).catch(fail)).map((one) =>
-      formatAddress(one, port),
-    )
+    const hosts = await findListenHosts(host, this.#resolver).catch(fail)
+    const bound = hosts.map((one) => formatAddress(one, port))
     this.#table.start(handlers)
     const cluster = this.#table.localHello?.clusterId ?? null
+    const topics = Object.keys(handlers.protocol.topics)
     const node = await createLibp2pNode({
       privateKey: decodePrivateKey(identity),
       listen: bound,
       announce,
-      topics:
-        cluster === null
-          ? null
-          : Object.keys(handlers.protocol.topics).map((topic) => topicName(cluster, topic)),
+      topics: cluster === null ? null : topics.map((topic) => topicName(cluster, topic)),
       rejections: this.#rejections,
       traffic: this.#traffic,
       isRemoved: (peer) => this.#table.isRemoved(peer),
@@ -222,7 +218,7 @@ class Libp2pTransport implements Transport {
   }
 
   gossipTraffic(): GossipTraffic {
-    return this.#traffic.read()
+    return { sentBytes: this.#traffic.sentBytes, receivedBytes: this.#traffic.receivedBytes }
   }
 
   probe(p2p: string): Promise<ProbeResult> {
@@ -237,11 +233,9 @@ class Libp2pTransport implements Transport {
     const known = this.#table.findReadyPeer(p2p)
     if (known !== null) return known
     const connection = await this.#connect(p2p, null, timeoutMs)
-    const late = Promise.withResolvers<never>()
-    const cancel = this.#options.clock.timer(timeoutMs, () =>
-      late.reject(notSentError('internal', `the handshake with ${p2p} timed out`)),
+    return withTimeout(this.#options.clock, connection.handshake.promise, timeoutMs, () =>
+      notSentError('internal', `the handshake with ${p2p} timed out`),
     )
-    return Promise.race([connection.handshake.promise, late.promise]).finally(cancel)
   }
 
   /** Dials, reusing an in-flight dial: a joining node dials an address from `--join` and then again as a member's. */

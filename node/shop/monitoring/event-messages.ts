@@ -1,6 +1,6 @@
+/** Builds the messages of cluster events. */
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import type { MemberRecord } from '../../core/cluster/member.ts'
-/** Builds the messages of cluster events. */
 import { formatDuration } from '../../util/format-duration.ts'
 import type { SelfReport } from './event.ts'
 
@@ -88,24 +88,16 @@ const issueTexts: { readonly [trouble: string]: (node: string) => readonly [stri
 /** Returns the events between two consecutive self-reports of a member. */
 export function describeReportChanges(node: string, before: SelfReport, after: SelfReport): EventMessage[] {
   const events: EventMessage[] = []
+  const add = (kind: EventKind, sentence: string): void => void events.push({ kind, node, sentence })
   const began = after.trouble === before.trouble ? undefined : issueTexts[after.trouble ?? '']
   const ended = after.trouble === null ? issueTexts[before.trouble ?? ''] : undefined
-  if (began !== undefined) events.push({ kind: 'trouble', node, sentence: began(node)[0] })
-  if (ended !== undefined) events.push({ kind: 'trouble-over', node, sentence: ended(node)[1] })
-  if (after.standstills > before.standstills)
-    events.push({ kind: 'stood-still', node, sentence: `${describeStall(node, after)}.` })
+  if (began !== undefined) add('trouble', began(node)[0])
+  if (ended !== undefined) add('trouble-over', ended(node)[1])
+  if (after.standstills > before.standstills) add('stood-still', `${describeStall(node, after)}.`)
   if (after.repairs > before.repairs)
-    events.push({
-      kind: 'catalog-repaired',
-      node,
-      sentence: `${node} replaced its catalog, which was damaged.`,
-    })
+    add('catalog-repaired', `${node} replaced its catalog, which was damaged.`)
   if (after.failedBackups > before.failedBackups)
-    events.push({
-      kind: 'backup-failed',
-      node,
-      sentence: `${node} could not take a backup; its log says why.`,
-    })
+    add('backup-failed', `${node} could not take a backup; its log says why.`)
   return events
 }
 
@@ -135,20 +127,16 @@ const transferReasons: { readonly [trouble: string]: string } = {
 
 /** Returns why the primary changed. Returns null if the reason may still arrive, unless `isFinal` demands a best guess. */
 export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): string | null {
-  const { node, term, absence, report, hasStalled: stoodStill, isDraining, isEligible } = former
+  const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']
   const handedOverTerm = report?.handedOverTerm ?? 0
   // A primary with a full disk loses its lease without an acknowledged transfer.
   if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
-    const cause = isDraining
-      ? 'it is draining'
-      : isEligible
-        ? 'an operator asked for it'
-        : 'it is no longer eligible to vote'
-    return `${node} handed over, because ${trouble ?? cause}`
+    const cause = isEligible ? 'an operator asked for it' : 'it is no longer eligible to vote'
+    return `${node} handed over, because ${trouble ?? (isDraining ? 'it is draining' : cause)}`
   }
   if (absence === 'dead' || absence === 'stopped') return `${node} ${departures[absence]}`
-  if (stoodStill && report !== null) return describeStall(node, report)
+  if (hasStalled && report !== null) return describeStall(node, report)
   if (!isFinal) return null
-  return absence === null ? `${node} did not answer in time` : `${node} ${departures.silent}`
+  return absence === null ? `${node} did not respond in time` : `${node} ${departures.silent}`
 }

@@ -24,24 +24,17 @@ const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
 const backfillAttemptsMax = 10
 
-type EventMonitorOptions = Core & {
-  readonly clusterEvents: ClusterEvents
-  readonly statsHistory: StatsHistory
-}
+type EventMonitorOptions = Core & { clusterEvents: ClusterEvents; statsHistory: StatsHistory }
 
 /** Records what happens to members as cluster events, with causes. Runs on every node and needs no primary. */
 export class EventMonitor {
   readonly #options: EventMonitorOptions
-  readonly #awaySinceMs = new Map<MemberId, number>()
+  readonly #downSinceMs = new Map<MemberId, number>()
   readonly #reports = new Map<MemberId, SelfReport>()
   readonly #stalledAtMs = new Map<MemberId, number>()
   #primary: Primary | null = null
   /** A change of primary whose cause is not known yet. */
-  #pendingChange: {
-    readonly primary: Primary
-    readonly former: Primary
-    readonly sinceMs: number
-  } | null = null
+  #pendingChange: { primary: Primary; former: Primary; sinceMs: number } | null = null
   #backfillsLeft = backfillAttemptsMax
 
   constructor(options: EventMonitorOptions) {
@@ -129,16 +122,16 @@ export class EventMonitor {
     const { clock, clusterEvents, members, failureDetector } = this.#options
     const node = members.get(member)?.node
     if (node === undefined) return
-    this.#awaySinceMs.set(member, clock.monotonicMs())
+    this.#downSinceMs.set(member, clock.monotonicMs())
     clusterEvents.record(describeDeparture(node, failureDetector.absence(member) ?? 'silent'))
     this.#flushPendingChange()
   }
 
   #onMemberUp(member: MemberId): void {
     const { clock, clusterEvents, members } = this.#options
-    const sinceMs = this.#awaySinceMs.get(member)
+    const sinceMs = this.#downSinceMs.get(member)
     const node = members.get(member)?.node
-    this.#awaySinceMs.delete(member)
+    this.#downSinceMs.delete(member)
     if (sinceMs !== undefined && node !== undefined)
       clusterEvents.record(describeReturn(node, clock.monotonicMs() - sinceMs))
   }
@@ -148,8 +141,8 @@ export class EventMonitor {
     const { clock, members, failureDetector } = this.#options
     if (!failureDetector.isWarmedUp()) return
     for (const { id } of members.list())
-      if (!failureDetector.alive(id) && !this.#awaySinceMs.has(id))
-        this.#awaySinceMs.set(id, clock.monotonicMs())
+      if (!failureDetector.alive(id) && !this.#downSinceMs.has(id))
+        this.#downSinceMs.set(id, clock.monotonicMs())
   }
 
   #checkReport(member: MemberId): void {

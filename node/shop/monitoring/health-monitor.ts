@@ -11,10 +11,7 @@ const stallThresholdMs = 4 * pollIntervalMs
 /** An incident is logged only after this long, which exceeds any election, restart or failure detection. */
 const incidentAfterMs = 10_000
 
-type HealthMonitorOptions = Environment & {
-  readonly clusterEvents: ClusterEvents
-  readonly status: StatusReporter
-}
+type HealthMonitorOptions = Environment & { clusterEvents: ClusterEvents; status: StatusReporter }
 
 /** Returns a key that stays the same as long as the remedy does. */
 function toIncidentKey({ state, troubles: [worst] }: Health): string {
@@ -40,18 +37,17 @@ export class HealthMonitor {
 
   /** Logs each incident once after it has lasted, and its end immediately. */
   #poll(): void {
-    const condition = this.#options.status.health()
+    const health = this.#options.status.health()
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#polledAtMs > stallThresholdMs
     this.#polledAtMs = nowMs
     // `Discovery` logs why a node is in no cluster.
-    const isOutside = condition.troubles[0]?.kind === 'not-a-member'
-    const incident = isOutside ? 'well' : toIncidentKey(condition)
+    const isOutside = health.troubles[0]?.kind === 'not-a-member'
+    const incident = isOutside ? 'well' : toIncidentKey(health)
     if (incident !== this.#incident) this.#onIncidentChanged(incident, nowMs)
     if (incident === this.#logged) return
     if (hasStalled) this.#sinceMs = nowMs
-    if (incident === 'well' || nowMs - this.#sinceMs >= incidentAfterMs)
-      this.#logIncident(incident, condition)
+    if (incident === 'well' || nowMs - this.#sinceMs >= incidentAfterMs) this.#logIncident(incident, health)
   }
 
   #onIncidentChanged(incident: string, nowMs: number): void {
@@ -59,7 +55,7 @@ export class HealthMonitor {
     if (this.#logged === 'waiting') {
       const sentence = `Orders resumed after ${formatDuration(nowMs - this.#sinceMs)}.`
       clusterEvents.record({ kind: 'orders-taken', node: null, sentence })
-      this.#logged = 'taken'
+      this.#logged = 'resumed'
     }
     this.#incident = incident
     this.#sinceMs = nowMs

@@ -2,7 +2,7 @@ import type { BacklogReport } from '../../core/cluster/backlog.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
-import { findLagIssue, findReplicationIssues } from './replication-issues.ts'
+import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
 const blockingKinds = ['not-a-member', 'no-majority', 'faulty-voter', 'electing'] as const
@@ -168,9 +168,7 @@ type MemberIssueInput = Pick<HealthInput, 'members' | 'primary' | 'voters'>
 type MemberIssueKind = (typeof memberIssueKinds)[number]
 
 /** The message and remedy for each kind. `names` lists the affected nodes, and `are` is "is" or "are". */
-const issueTexts: {
-  readonly [Kind in MemberIssueKind]: (names: string, are: string) => readonly [string, string]
-} = {
+const issueTexts: Record<MemberIssueKind, (names: string, are: string) => readonly [string, string]> = {
   'storage-failed': (names) => [
     `The files of ${names} were deleted, replaced or damaged`,
     `The log of ${names} names the file and says what to do.`,
@@ -229,11 +227,8 @@ function hasIssue(
 
 /** Returns the issues of one member, without their effect on orders. */
 export function findMemberIssues(member: MemberState): HealthIssue[] {
-  const replicating = findLagIssue(collectReports([member]))
-  return [
-    ...groupMemberIssues({ members: [member], primary: null, voters: [] }),
-    ...(replicating === null ? [] : [replicating]),
-  ]
+  const issues = groupMemberIssues({ members: [member], primary: null, voters: [] })
+  return [...issues, ...findLagIssues(collectReports([member]))]
 }
 
 /** Returns the backlogs of all live members. */

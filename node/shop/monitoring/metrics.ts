@@ -15,11 +15,8 @@ export function statusCollector(status: StatusReporter): Collector {
     gauge('halted', '1 while this node has stopped applying the log.', Number(view.halted !== null))
     gauge('catalog_version', 'The version of this node’s catalog replica.', view.catalog.version)
     gauge('members', 'Members of the cluster.', members.length)
-    gauge(
-      'members_alive',
-      'Members that this node considers alive.',
-      members.filter(({ alive }) => alive).length,
-    )
+    const aliveCount = members.filter(({ alive }) => alive).length
+    gauge('members_alive', 'Members that this node considers alive.', aliveCount)
     const hasSibling = condition.troubles.some(({ kind }) => kind === 'second-shop')
     gauge('second_shop', '1 while another shop with the same origin is running.', Number(hasSibling))
     const cutLinks = condition.troubles.filter(

@@ -36,9 +36,7 @@ export const monitoringModule = defineModule({
   tables: {},
   meta: {},
   digest: null,
-  counters: {
-    terms_won_total: 'Times that this node became primary.',
-  },
+  counters: { terms_won_total: 'Times that this node became primary.' },
   create: (core) => {
     provideSelfReport(core)
     const status = new StatusReporter(core)

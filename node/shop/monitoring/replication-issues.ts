@@ -15,16 +15,13 @@ type ReplicationIssue = {
   remedy: string
 }
 
-/** Returns the health issue for members that are behind, or null if none is. */
-export function findLagIssue(reports: readonly BacklogReport[]): ReplicationIssue | null {
+/** Returns one health issue for all members that are behind, or none if no member is. */
+export function findLagIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
   const behind = findBehind(reports)
-  if (behind.length === 0) return null
-  return {
-    kind: 'replicating',
-    nodes: behind.map(({ node }) => node),
-    sentence: `Data is still being copied: ${formatReports(behind)}.`,
-    remedy: 'Stop no node until this is done; souk status --wait waits for it.',
-  }
+  if (behind.length === 0) return []
+  const sentence = `Data is still being copied: ${formatReports(behind)}.`
+  const remedy = 'Stop no node until this is done; souk status --wait waits for it.'
+  return [{ kind: 'replicating', nodes: behind.map(({ node }) => node), sentence, remedy }]
 }
 
 /** Returns the replication issues of the whole cluster, most severe first. */
@@ -35,10 +32,11 @@ export function findReplicationIssues(reports: readonly BacklogReport[]): Replic
     const excess = (backlog.unavailable ?? 0) - (everywhere.get(backlog.label) ?? 0)
     return excess > 0 ? { ...backlog, pending: backlog.pending + excess, isBehind: true } : backlog
   }
-  const replicating = findLagIssue(
+  const replicating = findLagIssues(
     reports.map(({ node, backlogs }) => ({ node, backlogs: backlogs?.map(adjust) ?? null })),
   )
   const missing = formatUnavailable(reports)
+  if (missing === null) return replicating
   const unavailable: ReplicationIssue = {
     kind: 'unavailable',
     nodes: [],
@@ -46,5 +44,5 @@ export function findReplicationIssues(reports: readonly BacklogReport[]): Replic
     remedy:
       'Start the members that are down. If none is, upload the images again or take them out of their products; the log of each node names the products.',
   }
-  return [...(missing === null ? [] : [unavailable]), ...(replicating === null ? [] : [replicating])]
+  return [unavailable, ...replicating]
 }

@@ -7,7 +7,6 @@ import {
   measures,
   sampleIntervalMs,
   samplesMax,
-  type Measure,
   type Series,
   type MemberStats,
   type StatsSeries,
@@ -15,40 +14,31 @@ import {
 
 const latencyPercentile = 95
 
-/** A ring buffer of the newest samples of one metric, four bytes each. */
-class RingBuffer {
-  readonly #values = new Float32Array(samplesMax).fill(Number.NaN)
-  #next = 0
-
-  add(value: number | null): void {
-    this.#values[this.#next] = value ?? Number.NaN
-    this.#next = (this.#next + 1) % samplesMax
-  }
-
-  /** Returns the samples, oldest first, rounded to one decimal to keep messages small. */
-  read(): Series {
-    const inOrder = [...this.#values.subarray(this.#next), ...this.#values.subarray(0, this.#next)]
-    return inOrder.map((value) => (Number.isNaN(value) ? null : Math.round(value * 10) / 10))
-  }
-
-  /** Fills the gaps with another node's samples. */
-  fill(series: Series): void {
-    const own = this.read()
-    const missing = samplesMax - series.length
-    for (const [index, value] of own.entries()) this.add(value ?? series[index - missing] ?? null)
-  }
+function emptySeries(): Series {
+  return Array.from({ length: samplesMax }, () => null)
 }
 
-type Rings = { readonly [Name in Measure]: RingBuffer }
+/** Adds a sample and drops the oldest. Rounds to one decimal to keep messages small. */
+function append(series: Series, value: number | null): void {
+  series.push(value === null ? null : Math.round(value * 10) / 10)
+  series.shift()
+}
+
+/** Fills the gaps in `own` with another node's samples, aligned at the newest. */
+function fillGaps(own: Series, other: Series): void {
+  for (const [index, value] of other.entries()) own[samplesMax - other.length + index] ??= value
+}
+
+type MemberSeries = StatsSeries['members'][number]
 
 type StatsHistoryOptions = Core<{ readonly orders: OrderTable }>
 
 /** The last hour of all members' stats, sampled from their heartbeats, so it survives a member's death. */
 export class StatsHistory {
   readonly #options: StatsHistoryOptions
-  readonly #orders = new RingBuffer()
+  readonly #orders = emptySeries()
   /** Keyed by name, because to an operator a wiped node is the same node. */
-  readonly #members = new Map<string, Rings>()
+  readonly #members = new Map<string, MemberSeries>()
   /** Each member's last failure count, for computing deltas. */
   readonly #failures = new Map<string, number>()
   #ordersCount: number | null = null
@@ -81,24 +71,18 @@ export class StatsHistory {
   }
 
   read(): StatsSeries {
-    const members = [...this.#members]
-      .toSorted(([one], [other]) => one.localeCompare(other, 'en', { numeric: true }))
-      .map(([node, rings]) => ({
-        node,
-        slowMs: rings.slowMs.read(),
-        failures: rings.failures.read(),
-        loadPercent: rings.loadPercent.read(),
-        diskPercent: rings.diskPercent.read(),
-      }))
-    return { intervalMs: sampleIntervalMs, orders: this.#orders.read(), members }
+    const members = [...this.#members.values()].sort((one, other) =>
+      one.node.localeCompare(other.node, 'en', { numeric: true }),
+    )
+    return structuredClone({ intervalMs: sampleIntervalMs, orders: this.#orders, members })
   }
 
   /** Fills in the samples that another member took before this node started. */
   backfill({ intervalMs, orders, members }: StatsSeries): void {
     if (intervalMs !== sampleIntervalMs) return
-    this.#orders.fill(orders)
+    fillGaps(this.#orders, orders)
     for (const { node, ...series } of members)
-      for (const measure of measures) this.#getRings(node)[measure].fill(series[measure])
+      for (const measure of measures) fillGaps(this.#getSeries(node)[measure], series[measure])
   }
 
   #measureSelf(): MemberStats {
@@ -124,19 +108,22 @@ export class StatsHistory {
     })
     const counts = heartbeats.flatMap(({ vitals }) => vitals?.orders ?? [])
     const count = counts.length === 0 ? null : Math.max(...counts)
-    this.#orders.add(
-      count === null || this.#ordersCount === null ? null : Math.max(0, count - this.#ordersCount),
-    )
-    this.#ordersCount = count ?? this.#ordersCount
+    const before = this.#ordersCount
+    // The first count is only a baseline, so the orders of a new cluster's first interval are not shown.
+    append(this.#orders, count === null || before === null ? null : Math.max(0, count - before))
+    this.#ordersCount = count ?? before
     for (const { node, info, vitals } of heartbeats) {
-      const rings = this.#getRings(node)
-      rings.loadPercent.add(info?.loadPercent ?? null)
-      rings.slowMs.add(vitals?.slowMs ?? null)
-      rings.diskPercent.add(vitals?.diskPercent ?? null)
-      rings.failures.add(vitals === null ? null : this.#failuresSince(node, vitals.failures))
+      const series = this.#getSeries(node)
+      append(series.loadPercent, info?.loadPercent ?? null)
+      append(series.slowMs, vitals?.slowMs ?? null)
+      append(series.diskPercent, vitals?.diskPercent ?? null)
+      append(series.failures, vitals === null ? null : this.#failuresSince(node, vitals.failures))
     }
-    for (const node of this.#members.keys())
-      if (!list.some((member) => member.node === node)) this.#forget(node)
+    for (const node of this.#members.keys()) {
+      if (list.some((member) => member.node === node)) continue
+      this.#members.delete(node)
+      this.#failures.delete(node)
+    }
   }
 
   /** Returns the failures since the last sample. The counter resets when a node restarts. */
@@ -146,21 +133,13 @@ export class StatsHistory {
     return count < before ? count : count - before
   }
 
-  #getRings(node: string): Rings {
-    const known = this.#members.get(node)
-    if (known !== undefined) return known
-    const rings = {
-      slowMs: new RingBuffer(),
-      failures: new RingBuffer(),
-      loadPercent: new RingBuffer(),
-      diskPercent: new RingBuffer(),
-    }
-    this.#members.set(node, rings)
-    return rings
-  }
-
-  #forget(node: string): void {
-    this.#members.delete(node)
-    this.#failures.delete(node)
+  #getSeries(node: string): MemberSeries {
+    return this.#members.getOrInsertComputed(node, () => ({
+      node,
+      slowMs: emptySeries(),
+      failures: emptySeries(),
+      loadPercent: emptySeries(),
+      diskPercent: emptySeries(),
+    }))
   }
 }

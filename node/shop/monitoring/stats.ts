@@ -30,22 +30,20 @@ export const measures = ['slowMs', 'failures', 'loadPercent', 'diskPercent'] as 
 /** The name of a metric that is recorded per member. */
 export type Measure = (typeof measures)[number]
 
+const memberSeriesSchema = z.object({
+  node: text().max(100),
+  slowMs: seriesSchema,
+  failures: seriesSchema,
+  loadPercent: seriesSchema,
+  diskPercent: seriesSchema,
+})
+
 /** The last hour of stats of the whole cluster. */
 export const historySchema = z.object({
   intervalMs: z.int().min(1),
   /** New orders per interval, for the whole shop. */
   orders: seriesSchema,
-  members: z
-    .array(
-      z.object({
-        node: text().max(100),
-        slowMs: seriesSchema,
-        failures: seriesSchema,
-        loadPercent: seriesSchema,
-        diskPercent: seriesSchema,
-      }),
-    )
-    .max(1_000),
+  members: z.array(memberSeriesSchema).max(1_000),
 })
 /** The last hour of stats of the whole cluster. */
 export type StatsSeries = z.infer<typeof historySchema>

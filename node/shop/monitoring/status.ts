@@ -6,14 +6,7 @@ import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
-import {
-  collectReports,
-  computeHealth,
-  findMemberIssues,
-  type Health,
-  type MemberState,
-  type Voter,
-} from './health.ts'
+import { collectReports, computeHealth, findMemberIssues, type Health, type MemberState } from './health.ts'
 import { readSelfReport } from './self-report.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
@@ -38,7 +31,7 @@ export class StatusReporter {
   view() {
     const { nodeConfig, selfId, members, metrics, primaryTracker, raftDriver } = this.#options
     const { shop } = this.#options.stores
-    const voters = primaryTracker.voters()
+    const reports = collectReports(members.list().map((member) => this.#toMemberState(member)))
     const { count, digest } = shop.orders.state()
     return {
       node: nodeConfig.node,
@@ -49,11 +42,9 @@ export class StatusReporter {
       commitIndex: raftDriver.raft.commitIndex,
       appliedIndex: raftDriver.appliedIndex,
       catalog: shop.versions.current(),
-      orders: voters.includes(selfId) ? { count, digest } : null,
+      orders: primaryTracker.voters().includes(selfId) ? { count, digest } : null,
       settled: this.#options.replication.isSettled(),
-      fetching: findPulling(collectReports(members.list().map((member) => this.#toMemberState(member)))).map(
-        ({ node }) => node,
-      ),
+      fetching: findPulling(reports).map(({ node }) => node),
       homes: {
         takeovers: metrics.value('takeovers_total'),
         migrations: metrics.value('migrations_total'),
@@ -111,7 +102,7 @@ export class StatusReporter {
   /** Returns the cluster's health, including whether orders can be committed. */
   health(): Health {
     const { members, failureDetector, nodeConfig, selfId, primaryTracker, raftDriver } = this.#options
-    const toVoter = (id: MemberId): Voter => ({
+    const toVoter = (id: MemberId) => ({
       node: members.get(id)?.node ?? null,
       alive: failureDetector.alive(id),
     })

@@ -180,7 +180,7 @@ export class SimTransport implements Transport {
 
   #gossipFrom(from: MemberId, topic: string, text: string, messageId: string, author: MemberId): void {
     this.#gossipReceivedBytes += text.length
-    if (!this.table.isMemberOfCluster(from) || this.#seen.has(messageId)) return
+    if (!this.table.connected().some(({ id }) => id === from) || this.#seen.has(messageId)) return
     this.#remember(messageId)
     this.#network.note(from, this.id, topic, text.length)
     if (validateGossip(topic, tryParseJson(text), author, this.table) !== 'accept') return

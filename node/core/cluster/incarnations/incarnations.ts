@@ -81,11 +81,11 @@ export class IncarnationTracker {
     const known = this.#knownIncarnation(id)
     if (known !== null && isRolledBack(known, hello))
       throw new SoukError('forbidden', `this node’s data went back in time (a restored copy?); ${remedy}`)
-    const { log } = this.#options.stores
+    const { log, shop } = this.#options.stores
     if (hello.knows === null || log.hasIncarnation(hello.knows)) return
-    const reason = `this directory is an old copy: its node went on after the copy was made, as ${hello.node} remembers; ${remedy}`
+    const reason = `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ${remedy}`
     // Only trust a member: a non-member could forge the claim.
-    if (this.#isMember(id)) {
+    if (shop.members.all().some((member) => member.id === id)) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
     }
@@ -96,11 +96,8 @@ export class IncarnationTracker {
   connected({ id, hello }: PeerInfo): void {
     this.#checkAllConnected()
     const known = this.#knownIncarnation(id)
-    const current = this.#connected.get(id)
-    if (current?.life !== hello.life) {
-      const before = known?.id === hello.life ? null : known
-      this.#connected.set(id, { life: hello.life, before })
-    }
+    if (this.#connected.get(id)?.life === hello.life) return
+    this.#connected.set(id, { life: hello.life, before: known?.id === hello.life ? null : known })
   }
 
   /**
@@ -140,10 +137,6 @@ export class IncarnationTracker {
     if (isOlder || this.#unsaved.size > 0) this.#save(isOlder)
   }
 
-  #isMember(peer: MemberId): boolean {
-    return this.#options.stores.shop.members.all().some(({ id }) => id === peer)
-  }
-
   #checkAllConnected(): void {
     if (this.#isVerified) return
     const { stores, transport } = this.#options
@@ -165,12 +158,9 @@ export class IncarnationTracker {
   #save(isOlder: boolean): void {
     const { stores, logger } = this.#options
     const before = this.#countRows()
-    const incarnations = [...this.#unsaved].flatMap((peer) => {
-      const life = this.#known.get(peer)
-      return life === undefined ? [] : [[peer, life] as const]
-    })
+    const incarnations = new Map([...this.#unsaved].map((peer) => [peer, this.#knownIncarnation(peer)]))
     const isSaved = ignoreDiskFull(logger, 'cannot store the incarnations of peers', () =>
-      stores.log.saveIncarnations(isOlder, new Map(incarnations)),
+      stores.log.saveIncarnations(isOlder, incarnations),
     )
     if (!isSaved) {
       this.#retryAtMs = this.#options.clock.monotonicMs() + diskFullRetryDelayMs

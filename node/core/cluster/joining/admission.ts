@@ -54,10 +54,9 @@ export class Admission {
     if (correction === null) return
     this.#isReconciling = true
     correction
-      .catch((error: unknown) => {
-        const data = { reason: String(error) }
-        logger.debug(data, 'could not update this node’s member record; retrying')
-      })
+      .catch((error: unknown) =>
+        logger.debug({ reason: String(error) }, 'could not update the member record'),
+      )
       .finally(() => {
         this.#isReconciling = false
       })

@@ -61,8 +61,7 @@ export class Bootstrap {
   }
 
   next(): BootstrapStep {
-    const results = [...this.#dialResults.values()]
-    const through = unique(results.flatMap((answer) => (answer.kind === 'member' ? [answer.id] : [])))
+    const through = this.#findPeers('member')
     if (through.length > 0) return { kind: 'join', through }
     const reason = this.#waitReason()
     if (reason !== null) return { kind: 'wait', reason }
@@ -77,20 +76,23 @@ export class Bootstrap {
     const silent = [...this.#dialResults]
       .filter(([, { kind }]) => kind === 'silent')
       .map(([address]) => address)
-    const noAnswer = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`
-    if (expect === null) return `waiting for a cluster member at a --join address${noAnswer}`
+    const noResponse = silent.length === 0 ? '' : `; no response from ${silent.join(', ')}`
+    if (expect === null) return `waiting for a cluster member at a --join address${noResponse}`
     const count = this.#emptyNodes().length
     if (silent.length > 0 || count < expect)
-      return `waiting for a cluster member, or for ${expect} nodes without data: ${count} met${noAnswer}`
+      return `waiting for a cluster member, or for ${expect} nodes without data: ${count} met${noResponse}`
     return eligible ? null : 'waiting for an eligible node to bootstrap the cluster'
   }
 
   /** Returns the sorted ids of all empty nodes, including this node. */
   #emptyNodes(): MemberId[] {
-    const others = [...this.#dialResults.values()].flatMap((answer) =>
-      answer.kind === 'empty' ? [answer.id] : [],
-    )
-    return unique([this.#options.self, ...others]).sort()
+    return [...new Set([this.#options.self, ...this.#findPeers('empty')])].sort()
+  }
+
+  /** Returns the ids of the peers with this dial result. Several addresses may lead to one peer. */
+  #findPeers(kind: 'empty' | 'member'): MemberId[] {
+    const results = [...this.#dialResults.values()]
+    return [...new Set(results.flatMap((result) => (result.kind === kind ? [result.id] : [])))]
   }
 
   /** Starts an attempt and returns its token. Returns null if one is in progress or this node is in a cluster. */
@@ -110,7 +112,8 @@ export class Bootstrap {
   }
 
   /**
-   * Handles the proposal of a peer that has met `nodes`. `objection` is a module's reason against it. Returns the reason for refusing, or null to consent, which abandons this node's own attempt.
+   * Handles the proposal of a peer that has met `nodes`. `objection` is a module's reason against it. Returns the reason for
+   * refusing, or null to consent, which abandons this node's own attempt.
    */
   refusal(from: MemberId, nodes: readonly MemberId[], objection: string | null = null): string | null {
     const { self } = this.#options
@@ -124,8 +127,4 @@ export class Bootstrap {
     this.#attempt = null
     return null
   }
-}
-
-function unique(ids: readonly MemberId[]): MemberId[] {
-  return [...new Set(ids)]
 }

@@ -69,8 +69,8 @@ export class Discovery {
     if (!members.selfIsMember()) return this.#hasData ? 'not a member yet' : this.#reason
     const refusal = members.refusal()
     if (refusal !== null) return refusal
-    const hasHeard = members.list().length === 1 || members.hasReceivedList() || announcer.hint() !== null
-    return hasHeard || upMs >= cutOffAfterMs ? null : 'no contact with another member yet'
+    const hasContact = members.list().length === 1 || members.hasReceivedList() || announcer.hint() !== null
+    return hasContact || upMs >= cutOffAfterMs ? null : 'no contact with another member yet'
   }
 
   start(): void {
@@ -154,16 +154,9 @@ export class Discovery {
     if (this.#hasData) return
     this.#bootstrap.observe(this.#dialResults)
     const step = this.#bootstrap.next()
-    switch (step.kind) {
-      case 'join':
-        this.#joinThrough(step.through)
-        return
-      case 'ask':
-        this.#requestConsent(step.others, step.nodes)
-        return
-      case 'wait':
-        this.#reportWaiting(step.reason)
-    }
+    if (step.kind === 'join') this.#joinThrough(step.through)
+    else if (step.kind === 'ask') this.#requestConsent(step.others, step.nodes)
+    else this.#reportWaiting(step.reason)
   }
 
   /** Reports the reason at /readyz, and logs it if the wait lasts. */
@@ -186,14 +179,12 @@ export class Discovery {
     })
     Promise.all(consents).then(
       () => {
-        if (this.#options.clock.isStopped || !this.#bootstrap.isCurrent(attempt)) return
-        this.#createCluster(attempt)
+        if (!this.#options.clock.isStopped && this.#bootstrap.isCurrent(attempt)) this.#createCluster(attempt)
       },
       (error: unknown) => {
         this.#bootstrap.abandon(attempt)
-        this.#reportWaiting(
-          `waiting to bootstrap a cluster: ${error instanceof Error ? error.message : String(error)}`,
-        )
+        const reason = error instanceof Error ? error.message : String(error)
+        this.#reportWaiting(`waiting to bootstrap a cluster: ${reason}`)
       },
     )
   }
@@ -216,8 +207,7 @@ export class Discovery {
       this.clusterKnown.emit()
       done()
     })
-    if (isDone) return
-    clock.timer(diskFullRetryDelayMs, () => this.#complete(done))
+    if (!isDone) clock.timer(diskFullRetryDelayMs, () => this.#complete(done))
   }
 
   #joinThrough(members: readonly MemberId[]): void {

@@ -37,7 +37,7 @@ export class RejectionMonitor {
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs
     if (nowMs - this.#acceptedAtMs < gracePeriodMs) return null
     const refusals = transport.refusals()
-    const first = others.map(({ id }) => refusals.get(id)).find((fault) => fault !== undefined)
+    const first = others.map(({ id }) => refusals.get(id)).find((error) => error !== undefined)
     return first === undefined ? null : `no member accepts this node: ${first.message}`
   }
 

@@ -5,7 +5,6 @@ import {
   type GossipSub,
   type GossipSubComponents,
   type Message,
-  type TopicValidatorFn,
 } from '@chainsafe/libp2p-gossipsub'
 import type { PeerId } from '@libp2p/interface'
 import type { Clock } from '../../../util/clock.ts'
@@ -129,8 +128,7 @@ type GossipOptions = { table: PeerTable; pubsub: GossipSub; rejections: Rejectio
 export class Gossip {
   readonly #options: GossipOptions
   readonly #cluster: ClusterId
-  #publishing = 0
-  #flushWaiters: (() => void)[] = []
+  readonly #publishing = new Set<Promise<unknown>>()
 
   /** Subscribes to the cluster's topics. */
   constructor(options: GossipOptions, cluster: ClusterId, topics: readonly string[]) {
@@ -139,7 +137,7 @@ export class Gossip {
     const { pubsub } = options
     for (const topic of topics) {
       const name = topicName(cluster, topic)
-      pubsub.topicValidators.set(name, this.#validator(topic))
+      pubsub.topicValidators.set(name, (forwarder, message) => this.#validate(topic, forwarder, message))
       pubsub.subscribe(name)
     }
   }
@@ -155,39 +153,29 @@ export class Gossip {
       )
       return
     }
-    this.#publishing += 1
     const publisher = pubsub as unknown as Publisher
-    publisher
+    const published = publisher
       // Heartbeats repeat, so they can use the mesh. Other topics are flooded so that they need not wait for one.
       .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'presence' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),
       )
-      .finally(() => {
-        this.#publishing -= 1
-        if (this.#publishing === 0) for (const done of this.#flushWaiters.splice(0)) done()
-      })
+      .finally(() => this.#publishing.delete(published))
+    this.#publishing.add(published)
   }
 
   /** Resolves when all pending publishes have been handed to libp2p. */
   async flushed(): Promise<void> {
-    if (this.#publishing > 0) await new Promise<void>((resolve) => this.#flushWaiters.push(resolve))
+    await Promise.all(this.#publishing)
   }
 
-  #validator(topic: string): TopicValidatorFn {
-    return (forwarder: PeerId, message: Message) => {
-      // The author is the peer that signed the message, not the one that forwards it.
-      const verdict: GossipVerdict =
-        message.type === 'signed'
-          ? validateGossip(
-              topic,
-              tryParseJson(Buffer.from(message.data).toString('utf8')),
-              toMemberId(message.from),
-              this.#options.table,
-            )
-          : 'reject'
-      if (verdict === 'reject') this.#options.rejections.add(forwarder)
-      return results[verdict]
-    }
+  #validate(topic: string, forwarder: PeerId, message: Message): TopicValidatorResult {
+    const { table, rejections } = this.#options
+    const json = tryParseJson(Buffer.from(message.data).toString('utf8'))
+    // The author is the peer that signed the message, not the one that forwards it.
+    const verdict =
+      message.type === 'signed' ? validateGossip(topic, json, toMemberId(message.from), table) : 'reject'
+    if (verdict === 'reject') rejections.add(forwarder)
+    return results[verdict]
   }
 }

@@ -8,8 +8,8 @@ const laneGossipSizeBytesMax = 4 * 1024
 /**
  * Sends a small gossip message directly on the open main lanes, to `to` or to all peers. This avoids gossipsub's signing,
  * verification and duplicates.
- * Returns false and sends nothing if gossipsub is needed: for `isGossipsubOnly` topics, large messages, recipients without an open
- * lane (`unconnected`), or peers on an older protocol.
+ * Returns false and sends nothing if gossipsub is needed: for `isGossipsubOnly` topics, large messages, or recipients
+ * without an open lane (`unconnected`).
  */
 export function publishOnLanes(
   table: PeerTable,
@@ -20,7 +20,6 @@ export function publishOnLanes(
 ): boolean {
   if (table.handlers?.protocol.topics[topic]?.isGossipsubOnly === true) return false
   const peers = to === undefined ? [...unconnected, ...table.connected().map(({ id }) => id)] : [to]
-  if (!peers.every((peer) => table.isMemberOfCluster(peer))) return false
   const links = [...new Set(peers)].map((peer) => table.openLink(peer, 'main'))
   if (links.includes(null)) return false
   const frame = { kind: 'gossip', topic, message } as const

@@ -28,11 +28,7 @@ export function validateGossip(
   const schema = known === undefined ? z.never() : compiled(known.message)
   const parsed = schema.safeParse(message)
   if (parsed.success) return handler.gossip(topic, parsed.data, from)
-  table.throttled.log(
-    'warn',
-    { peer: from, topic, reason: formatIssues(parsed.error) },
-    'malformed gossip; it is rejected',
-    `${topic} ${from}`,
-  )
+  const data = { peer: from, topic, reason: formatIssues(parsed.error) }
+  table.throttled.log('warn', data, 'malformed gossip; it is rejected', `${topic} ${from}`)
   return 'reject'
 }

@@ -1,5 +1,4 @@
 import type { gossipsub } from '@chainsafe/libp2p-gossipsub'
-import type { GossipTraffic } from '../port.ts'
 
 type Register = NonNullable<NonNullable<Parameters<typeof gossipsub>[0]>['metricsRegister']>
 
@@ -15,26 +14,14 @@ const noopMetric = {
 
 /** Counts gossip bytes before encryption, both on lanes and in gossipsub. */
 export class GossipTrafficCounter {
-  #sentBytes = 0
-  #receivedBytes = 0
-
-  sent(sizeBytes: number): void {
-    this.#sentBytes += sizeBytes
-  }
-
-  received(sizeBytes: number): void {
-    this.#receivedBytes += sizeBytes
-  }
-
-  read(): GossipTraffic {
-    return { sentBytes: this.#sentBytes, receivedBytes: this.#receivedBytes }
-  }
+  sentBytes = 0
+  receivedBytes = 0
 
   /** Returns a `metricsRegister` for gossipsub that records its two byte counters and discards all other metrics. */
   register(): Register {
     const counting: { readonly [name: string]: (bytes: number) => void } = {
-      gossipsub_rpc_sent_bytes_total: (bytes) => this.sent(bytes),
-      gossipsub_rpc_recv_bytes_total: (bytes) => this.received(bytes),
+      gossipsub_rpc_sent_bytes_total: (bytes) => (this.sentBytes += bytes),
+      gossipsub_rpc_recv_bytes_total: (bytes) => (this.receivedBytes += bytes),
     }
     return {
       gauge: ({ name }) => {

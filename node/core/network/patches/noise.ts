@@ -3,7 +3,7 @@
  * - It throws an exception per chunk to detect an incomplete message (`LengthPrefixedDecoder.decode`).
  * - It writes the length prefix and the payload separately, which wakes the peer twice.
  */
-import type { ConnectionEncrypter, MessageStream } from '@libp2p/interface'
+import type { ConnectionEncrypter, SecuredConnection } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 
 /** Noise's length prefix: two bytes, big-endian. */
@@ -26,11 +26,13 @@ function decodeLength(data: Bytes): number {
 }
 
 /** Patches an encrypted stream. Does nothing if the library's internals have changed. */
-function patchStream(stream: MessageStream): void {
+function patchStream(secured: SecuredConnection): SecuredConnection {
+  const stream = secured.connection
   const internals = stream as unknown as NoiseInternals
   if (typeof internals.decoder?.lengthDecoder === 'function') internals.decoder.lengthDecoder = decodeLength
   const encrypt = internals.encrypt?.bind(stream)
   if (encrypt !== undefined) internals.encrypt = (message) => encrypt(message).subarray()
+  return secured
 }
 
 type NoiseComponents = Parameters<ReturnType<typeof noise>>[0]
@@ -42,16 +44,8 @@ export function patchedNoise(): (components: NoiseComponents) => ConnectionEncry
     const inner = create(components)
     return {
       protocol: inner.protocol,
-      secureInbound: async (connection, options) => {
-        const secured = await inner.secureInbound(connection, options)
-        patchStream(secured.connection)
-        return secured
-      },
-      secureOutbound: async (connection, options) => {
-        const secured = await inner.secureOutbound(connection, options)
-        patchStream(secured.connection)
-        return secured
-      },
+      secureInbound: (connection, options) => inner.secureInbound(connection, options).then(patchStream),
+      secureOutbound: (connection, options) => inner.secureOutbound(connection, options).then(patchStream),
     }
   }
 }

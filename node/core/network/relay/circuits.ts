@@ -47,11 +47,8 @@ export class Circuits {
   open(peer: MemberId, relay: MemberId): void {
     const { selfId, table } = this.#options
     this.#openedCount += 1
-    this.#add(peer, {
-      id: `${selfId} ${table.localHello?.life} ${this.#openedCount}`,
-      relay,
-      isOutbound: true,
-    })
+    const id = `${selfId} ${table.localHello?.life} ${this.#openedCount}`
+    this.#add(peer, { id, relay, isOutbound: true })
   }
 
   /** Handles a relay frame that arrived on a direct connection. */
@@ -69,15 +66,12 @@ export class Circuits {
   /** Forwards a frame. Returns false if there is no direct link to the destination. */
   #forward(lane: Lane, frame: RelayFrame): boolean {
     const { table } = this.#options
-    const result = table.relayLink(frame.to, lane)?.send(frame)
-    if (result !== undefined && result !== 'queued')
-      table.throttled.log(
-        'warn',
-        { from: frame.from, to: frame.to, result },
-        'a relayed frame was dropped',
-        frame.to,
-      )
-    return result !== undefined
+    const { from, to } = frame
+    const result = table.relayLink(to, lane)?.send(frame)
+    if (result === undefined) return false
+    if (result !== 'queued')
+      table.throttled.log('warn', { from, to, result }, 'a relayed frame was dropped', to)
+    return true
   }
 
   /** Delivers a frame to its circuit. Returns false if there is no such circuit. */

@@ -47,9 +47,7 @@ export class Router {
       table,
       isMember: (peer) => this.#routes.has(peer),
       isLinkUp: (peer) =>
-        table
-          .directConnections(peer)
-          .some(({ open, idleTicks: silentTicks }) => open && silentTicks < failAfterTicks),
+        table.directConnections(peer).some(({ open, idleTicks }) => open && idleTicks < failAfterTicks),
     })
   }
 

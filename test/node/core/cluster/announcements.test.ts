@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
-import { Announcer, type AnnouncerOptions } from '../../../../node/core/cluster/announcements.ts'
+import { Announcer } from '../../../../node/core/cluster/announcements.ts'
 import { MessageFields } from '../../../../node/core/cluster/fields.ts'
-import { PrimaryTracker, type PrimaryTrackerOptions } from '../../../../node/core/cluster/primary-tracker.ts'
+import { PrimaryTracker } from '../../../../node/core/cluster/primary-tracker.ts'
 import { Emitter } from '../../../../node/util/emitter.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
@@ -16,7 +16,7 @@ function listener(scheduler: Scheduler) {
     members: { changed: new Emitter() },
     raftDriver: { changed: new Emitter(), raft: { term: 0 } },
     rpc: { subscribe: (_topic: string, handler: Validator) => (judge = handler) },
-  } as unknown as AnnouncerOptions)
+  } as unknown as ConstructorParameters<typeof Announcer>[0])
   const receive = (term: number, configIndex: number, voters: string[]): string =>
     judge({ term, primary: 'a', voters, learners: [], configIndex }, 'a')
   return { announcer, receive }
@@ -38,7 +38,7 @@ test('a primary whose lease starts just after its election is announced at once'
     clusterTime: { advance: () => 1 },
     raftDriver: { changed: new Emitter(), isPrimary: () => isPrimary, raft: { term: 2 } },
     rpc: { subscribe: () => undefined, publish: ({ name }: { name: string }) => published.push(name) },
-  } as unknown as AnnouncerOptions)
+  } as unknown as ConstructorParameters<typeof Announcer>[0])
   announcer.announceSoon()
   await scheduler.runFor(5)
   isPrimary = true
@@ -56,7 +56,7 @@ test('the announced primary expires, but the announced voters stay until replace
     raftDriver: { raft: { primary: null, term: 0 }, stateWanted: new Emitter(), changed: new Emitter() },
     announcer,
     clock: new SimClock(scheduler),
-  } as unknown as PrimaryTrackerOptions)
+  } as unknown as ConstructorParameters<typeof PrimaryTracker>[0])
   expect([primaryTracker.primary(), primaryTracker.voters()]).toEqual([{ id: 'a', term: 3 }, ['a', 'b', 'c']])
   await scheduler.runFor(60_000)
   expect([primaryTracker.primary(), primaryTracker.voters(), primaryTracker.newestTerm()]).toEqual([

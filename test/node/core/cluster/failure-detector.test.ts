@@ -1,9 +1,5 @@
 import { expect, test } from 'vitest'
-import {
-  FailureDetector,
-  type PlacementVersions,
-  type FailureDetectorOptions,
-} from '../../../../node/core/cluster/failure-detector.ts'
+import { FailureDetector, type PlacementVersions } from '../../../../node/core/cluster/failure-detector.ts'
 import { MessageFields } from '../../../../node/core/cluster/fields.ts'
 import type { heartbeatTopic } from '../../../../node/core/cluster/messages.ts'
 import type { MessageOf } from '../../../../node/core/network/messages.ts'
@@ -59,7 +55,7 @@ class View {
         subscribe: (_topic: string, handler: typeof this.judge) => (this.judge = handler),
       },
       raftDriver: { input: ({ member }: { member: string }) => this.gone.push(member) },
-    } as unknown as FailureDetectorOptions)
+    } as unknown as ConstructorParameters<typeof FailureDetector>[0])
     this.failureDetector.changed.on((_, alive) => this.changes.push(alive))
     this.failureDetector.start()
   }

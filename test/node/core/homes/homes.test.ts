@@ -21,7 +21,7 @@ function createInput(more: Partial<SelectionInput>): SelectionInput {
     isSelfDraining: false,
     set: [a, b, c],
     record: null,
-    answers: new Map(),
+    responses: new Map(),
     excluded: new Set(),
     getLoad: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
     ...more,
@@ -52,8 +52,8 @@ describe('selectHome', () => {
   })
 
   test('requires a remote home server to confirm its assignment', () => {
-    const answers = new Map([[a, response(record(3, a), true)]])
-    expect(selectHome(createInput({ record: record(3, a), answers }))).toEqual({
+    const responses = new Map([[a, response(record(3, a), true)]])
+    expect(selectHome(createInput({ record: record(3, a), responses }))).toEqual({
       kind: 'home',
       record: record(3, a),
     })
@@ -64,15 +64,15 @@ describe('selectHome', () => {
   })
 
   test('does not trust a home server that is unaware of a higher assignment', () => {
-    const answers = new Map([
+    const responses = new Map([
       [a, response(record(3, a), true)],
       [c, response(record(5, b), false)],
     ])
-    expect(selectHome(createInput({ answers }))).toEqual({ kind: 'assume', record: record(6, a) })
+    expect(selectHome(createInput({ responses }))).toEqual({ kind: 'assume', record: record(6, a) })
   })
 
   test('appoints the least loaded live member that is not draining, at the next epoch', () => {
-    const answers = new Map([
+    const responses = new Map([
       [a, response(null, false)],
       [b, response(null, false, true)],
       [c, response(null, false)],
@@ -82,35 +82,39 @@ describe('selectHome', () => {
       loadPercent: 0,
       capacity: 1,
     })
-    expect(selectHome(createInput({ answers, getLoad }))).toEqual({ kind: 'assume', record: record(1, c) })
+    expect(selectHome(createInput({ responses, getLoad }))).toEqual({ kind: 'assume', record: record(1, c) })
     const onlyB = new Map([[b, response(null, false, true)]])
-    expect(selectHome(createInput({ answers: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
+    expect(selectHome(createInput({ responses: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
     const unwilling = new Set([b])
-    expect(selectHome(createInput({ answers: onlyB, excluded: unwilling }))).toEqual({ kind: 'unreachable' })
+    expect(selectHome(createInput({ responses: onlyB, excluded: unwilling }))).toEqual({
+      kind: 'unreachable',
+    })
   })
 
   test('replaces a home server that refused to serve, even this node', () => {
-    const answers = new Map([
+    const responses = new Map([
       [a, response(record(3, a), true)],
       [b, response(record(3, a), false)],
     ])
     const unwilling = new Set([a])
-    expect(selectHome(createInput({ answers, excluded: unwilling }))).toEqual({
+    expect(selectHome(createInput({ responses, excluded: unwilling }))).toEqual({
       kind: 'assume',
       record: record(4, b),
     })
-    expect(selectHome(createInput({ self: a, record: record(3, a), answers, excluded: unwilling }))).toEqual({
+    expect(
+      selectHome(createInput({ self: a, record: record(3, a), responses, excluded: unwilling })),
+    ).toEqual({
       kind: 'assume',
       record: record(4, b),
     })
   })
 
   test('replaces a home server that left the server set', () => {
-    const answers = new Map([
+    const responses = new Map([
       [d, response(record(3, d), false)],
       [a, response(null, false)],
     ])
-    expect(selectHome(createInput({ self: b, answers }))).toMatchObject({
+    expect(selectHome(createInput({ self: b, responses }))).toMatchObject({
       kind: 'assume',
       record: { epoch: 4 },
     })

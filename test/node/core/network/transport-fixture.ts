@@ -1,9 +1,9 @@
+/** The fixture interface for the `Transport` contract tests. */
 import type { Hello } from '../../../../node/core/network/handshake.ts'
 import type { GossipVerdict, MessageOf, PeerRequest } from '../../../../node/core/network/messages.ts'
 import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'
 import type { RaftMessage } from '../../../../node/core/raft/types.ts'
 import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
-/** The fixture interface for the `Transport` contract tests. */
 import { application } from '../../../../node/shop/modules.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

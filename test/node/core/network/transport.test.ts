@@ -18,19 +18,18 @@ import {
 const heartbeat = { kind: 'heartbeat', term: 3, commitIndex: 7, round: 1 } as const
 const joinRequest = {
   kind: 'join',
-  member: {
-    node: 'n9',
-    url: 'http://127.0.0.1:1',
-    p2p: '127.0.0.1:1',
-    eligible: true,
-    capacity: 1,
-  },
+  member: { node: 'n9', url: 'http://127.0.0.1:1', p2p: '127.0.0.1:1', eligible: true, capacity: 1 },
+}
+
+/** Sends the simplest RPC. */
+function readIndex(from: TestNode, to: TestNode, timeoutMs = 5_000): Promise<unknown> {
+  return from.transport.request(to.id, { kind: 'read-index' }, { timeoutMs })
 }
 
 async function catchError(fixture: TransportFixture, promise: Promise<unknown>): Promise<SoukError> {
   const error: unknown = await fixture.settle(
     promise.then(
-      () => new Error('it was answered'),
+      () => new Error('the request succeeded'),
       (reason: unknown) => reason,
     ),
   )
@@ -108,8 +107,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const [one, other] = await pair()
     other.handlers.answer = async (_from, request) => ({ index: request.kind === 'read-index' ? 42 : 0 })
     one.handlers.answer = async () => ({ bytes: 'AAAA' })
-    const asked = one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await fixture.settle(asked)).toEqual({ index: 42 })
+    const pending = readIndex(one, other)
+    expect(await fixture.settle(pending)).toEqual({ index: 42 })
     const chunk = { kind: 'snapshot-read', snapshot: 's', offset: 0, sizeBytesMax: 10 } as const
     const read = other.transport.request(one.id, chunk, { timeoutMs: 5_000, lane: 'bulk' })
     expect(await fixture.settle(read)).toEqual({ bytes: 'AAAA' })
@@ -121,15 +120,15 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     other.handlers.answer = async (_from, request) => ({
       bytes: request.kind === 'snapshot-read' ? request.snapshot : '',
     })
-    const asked = Array.from({ length: 500 }, (_, number) =>
+    const pending = Array.from({ length: 500 }, (_, number) =>
       one.transport.request(
         other.id,
         { kind: 'snapshot-read', snapshot: `${number}`, offset: 0, sizeBytesMax: 1 },
         { timeoutMs: 10_000 },
       ),
     )
-    const answers = await fixture.settle(Promise.all(asked))
-    expect(answers).toEqual(asked.map((_, number) => ({ bytes: `${number}` })))
+    const responses = await fixture.settle(Promise.all(pending))
+    expect(responses).toEqual(pending.map((_, number) => ({ bytes: `${number}` })))
   })
 
   test('a SoukError reaches the requester intact; other errors become internal', async () => {
@@ -137,11 +136,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     other.handlers.answer = async () => {
       throw new SoukError('no-primary', 'ask n3', { primary: 'n3' }, { retryAfterSeconds: 2 })
     }
-    const fault = await catchError(
-      fixture,
-      one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
-    )
-    expect(fault).toMatchObject({
+    const error = await catchError(fixture, readIndex(one, other))
+    expect(error).toMatchObject({
       code: 'no-primary',
       message: 'ask n3',
       data: { primary: 'n3' },
@@ -150,10 +146,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     other.handlers.answer = () => {
       throw new TypeError('secret insides')
     }
-    const bug = await catchError(
-      fixture,
-      one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
-    )
+    const bug = await catchError(fixture, readIndex(one, other))
     expect(bug.code).toBe('internal')
     expect(bug.message).not.toContain('secret insides')
     expect(other.log.some((line) => line.level === 'error')).toBe(true)
@@ -162,49 +155,42 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
   test('a timeout or a malformed response gives outcome-unknown', async () => {
     const [one, other] = await pair()
     other.handlers.answer = () => new Promise(() => undefined)
-    const ask = (): Promise<unknown> =>
-      one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 50 })
-    expect(await catchErrorCode(fixture, ask())).toBe('outcome-unknown')
+    const send = (): Promise<unknown> => readIndex(one, other, 50)
+    expect(await catchErrorCode(fixture, send())).toBe('outcome-unknown')
     other.handlers.answer = async () => ({ index: 'many' })
-    expect(await catchErrorCode(fixture, ask())).toBe('outcome-unknown')
+    expect(await catchErrorCode(fixture, send())).toBe('outcome-unknown')
   })
 
   test('an invalid request is rejected, and unknown fields are stripped', async () => {
     const [one, other] = await pair()
     other.handlers.answer = async () => ({ index: 1 })
-    const ask = (request: object): Promise<unknown> =>
+    const send = (request: object): Promise<unknown> =>
       one.transport.request(other.id, request as never, { timeoutMs: 5_000 })
-    const unknown = await catchError(fixture, ask({ kind: 'constructor' }))
+    const unknown = await catchError(fixture, send({ kind: 'constructor' }))
     expect([unknown.code, unknown.message]).toEqual(['invalid-request', expect.stringContaining('know')])
-    const wrong = await catchError(fixture, ask({ kind: 'snapshot-read', snapshot: 's', offset: 'x' }))
+    const wrong = await catchError(fixture, send({ kind: 'snapshot-read', snapshot: 's', offset: 'x' }))
     expect([wrong.code, wrong.message]).toEqual(['invalid-request', expect.stringContaining('offset')])
     expect(other.handlers.asked).toEqual([])
-    await fixture.settle(ask({ kind: 'read-index', extra: 1 }))
+    await fixture.settle(send({ kind: 'read-index', extra: 1 }))
     expect(other.handlers.asked).toEqual([{ from: one.id, request: { kind: 'read-index' } }])
   })
 
   test('a request to a disconnected peer fails as not sent', async () => {
     const [one] = await pair()
-    const stranger = await fixture.node()
-    const fault = await catchError(
-      fixture,
-      one.transport.request(stranger.id, { kind: 'read-index' }, { timeoutMs: 5_000 }),
-    )
-    expect(fault).toMatchObject({ code: 'internal', data: { notSent: true } })
+    const unconnected = await fixture.node()
+    const error = await catchError(fixture, readIndex(one, unconnected))
+    expect(error).toMatchObject({ code: 'internal', data: { notSent: true } })
   })
 
   test('a killed peer is reported, its pending requests fail, and its port refuses', async () => {
     const [one, other] = await pair()
     other.handlers.answer = () => new Promise(() => undefined)
-    const asked = catchErrorCode(
-      fixture,
-      one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 50_000 }),
-    )
+    const pending = catchErrorCode(fixture, readIndex(one, other, 50_000))
     await fixture.until(() => other.handlers.asked.length === 1, 'the request arrived')
     expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('open')
     expect(await fixture.settle(one.transport.resolve(other.p2p))).toEqual([other.p2p])
     await fixture.kill(other)
-    expect(await asked).toBe('outcome-unknown')
+    expect(await pending).toBe('outcome-unknown')
     await fixture.until(() => one.handlers.disconnectedFrom.length === 1, 'the end was noticed')
     expect(one.transport.connected()).toEqual([])
     expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('refused')
@@ -219,8 +205,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     await fixture.until(() => one.handlers.connectedTo.length === 2, 'connected again')
     expect(one.handlers.connectedTo[1]).toMatchObject({ id: other.id, hello: { starts: 2 } })
     again.handlers.answer = async () => ({ index: 1 })
-    const asked = one.transport.request(again.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await fixture.settle(asked)).toEqual({ index: 1 })
+    const pending = readIndex(one, again)
+    expect(await fixture.settle(pending)).toEqual({ index: 1 })
   })
 
   test('gossip reaches all members and names its author', async () => {
@@ -272,8 +258,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const one = await fixture.node()
     const other = await fixture.node()
     one.handlers.refuse = () => new SoukError('forbidden', 'went back in time')
-    const fault = await catchError(fixture, other.transport.dial(one.p2p, 5_000))
-    expect(fault.message).toContain('went back in time')
+    const error = await catchError(fixture, other.transport.dial(one.p2p, 5_000))
+    expect(error.message).toContain('went back in time')
     expect(one.handlers.connectedTo).toEqual([])
     // The dialer remembers the rejection until a handshake succeeds.
     expect(other.transport.refusals().get(one.id)?.message).toContain('went back in time')
@@ -308,7 +294,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(
       (await catchError(fixture, joiner.transport.request(member.id, join, { timeoutMs: 5_000 }))).message,
     ).toBe('heard you')
-    const other = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
+    const other = readIndex(joiner, member)
     expect(await catchErrorCode(fixture, other)).toBe('internal')
     joiner.transport.setHello(buildHello(joiner.name))
     await fixture.until(
@@ -316,8 +302,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
       'both are peers',
     )
     expect(member.handlers.connectedTo[0]).toMatchObject({ id: joiner.id, hello: { clusterId: clusterA } })
-    const asked = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-    expect(await fixture.settle(asked)).toEqual({ index: 1 })
+    const pending = readIndex(joiner, member)
+    expect(await fixture.settle(pending)).toEqual({ index: 1 })
     expect(await fixture.settle(joiner.transport.dial(member.p2p, 5_000))).toMatchObject({ id: member.id })
   })
 
@@ -327,13 +313,13 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const other = await fixture.node({ cluster: null })
     other.handlers.answer = async () => ({ refusal: 'not yet' })
     await fixture.settle(one.transport.dial(other.p2p, 5_000))
-    const question = { kind: 'may-begin', nodes: [one.id, other.id], currency: 'USD' } as const
-    const asked = one.transport.request(
+    const proposal = { kind: 'may-begin', nodes: [one.id, other.id], currency: 'USD' } as const
+    const pending = one.transport.request(
       other.id,
-      { ...question, nodes: [...question.nodes] },
+      { ...proposal, nodes: [...proposal.nodes] },
       { timeoutMs: 5_000 },
     )
-    expect(await fixture.settle(asked)).toEqual({ refusal: 'not yet' })
+    expect(await fixture.settle(pending)).toEqual({ refusal: 'not yet' })
     expect((await catchError(fixture, one.transport.dial(one.p2p, 5_000))).data['self']).toBe(true)
   })
 
@@ -347,21 +333,18 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const isCutOff = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
     await fixture.until(() => isCutOff(one) && isCutOff(other), 'cut off')
     await fixture.settle(other.transport.dial(one.p2p, 3_000))
-    const question = { kind: 'read-index' } as const
     await fixture.until(() => other.transport.connected().length === 1, 'it has come back')
     other.transport.send(one.id, heartbeat)
     other.transport.publish('revocations', { tokens: [] })
-    expect(await fixture.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))).toEqual({
-      index: 1,
-    })
+    expect(await fixture.settle(readIndex(other, one, 3_000))).toEqual({ index: 1 })
     expect([one.handlers.raftMessages, one.handlers.gossiped]).toEqual([[], []])
     expect(one.transport.connected()).toEqual([])
     expect(one.handlers.connectedTo).toHaveLength(1)
-    const asked = one.transport.request(other.id, question, { timeoutMs: 3_000 })
-    expect(await catchErrorCode(fixture, asked)).toBe('internal')
+    const pending = readIndex(one, other, 3_000)
+    expect(await catchErrorCode(fixture, pending)).toBe('internal')
     // Removing another member does not interrupt this one's requests.
     one.transport.setRemoved([other.id, 'somebody else' as MemberId])
-    await fixture.settle(other.transport.request(one.id, question, { timeoutMs: 3_000 }))
+    await fixture.settle(readIndex(other, one, 3_000))
     expect(other.handlers.disconnectedFrom).toHaveLength(1)
   })
 
@@ -373,8 +356,8 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
       fixture.changeKeys(node, keys)
       const peer = node === one ? other : one
       for (const lane of ['main', 'bulk'] as const) {
-        const asked = node.transport.request(peer.id, { kind: 'read-index' }, { timeoutMs: 5_000, lane })
-        expect(await fixture.settle(asked)).toEqual({ index: 1 })
+        const pending = node.transport.request(peer.id, { kind: 'read-index' }, { timeoutMs: 5_000, lane })
+        expect(await fixture.settle(pending)).toEqual({ index: 1 })
       }
     }
     await change(one, ['next', 'first'])
@@ -383,7 +366,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     await change(other, ['next'])
     expect([one.handlers.disconnectedFrom, other.handlers.disconnectedFrom]).toEqual([[], []])
     fixture.changeKeys(one, ['first'])
-    const late = one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
+    const late = readIndex(one, other)
     expect(await catchErrorCode(fixture, late)).toBe('internal')
     const hasParted = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
     await fixture.until(() => hasParted(one) && hasParted(other), 'they part')
@@ -399,12 +382,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(one.handlers.disconnectedFrom).toEqual([])
     one.transport.send(other.id, heartbeat)
     one.transport.publish('revocations', { tokens: [] })
-    expect(
-      await catchErrorCode(
-        fixture,
-        one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 100 }),
-      ),
-    ).toBe('internal')
+    expect(await catchErrorCode(fixture, readIndex(one, other, 100))).toBe('internal')
     expect(other.handlers.raftMessages).toEqual([])
   })
 })

@@ -1,4 +1,5 @@
 /** Shared by all benchmarks: their definition, load generation, clusters, and the CPU time and memory of nodes. */
+
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

@@ -2,6 +2,7 @@
  * `npm run bench` runs all benchmarks in sequence, writes a table, a JSON file and a chart, and updates the headline rows
  * in docs/measurements.md. Exits with 1 if a benchmark fails or misses a target.
  */
+
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,6 +1,7 @@
+/** All benchmarks in the order in which they run, shortest first. */
+
 import { cartMemory } from './cart-memory.ts'
 import { carts } from './carts.ts'
-/** All benchmarks in the order in which they run, shortest first. */
 import { broadcast } from './catalog/broadcast.ts'
 import { importing } from './catalog/import.ts'
 import { catalog } from './catalog/reads.ts'

@@ -1,4 +1,5 @@
 /** Streams downloads to disk or stdout in constant memory. */
+
 import { rename, rm, writeFile } from 'node:fs/promises'
 import { pipeline } from 'node:stream/promises'
 import { isNetworkError } from './client.ts'

@@ -1,4 +1,5 @@
 /** Entry point of the `souk` CLI: runs a command and prints its result or error. */
+
 import { readFileSync } from 'node:fs'
 import { parseCommandLine, UsageError } from '../node/process/command-line.ts'
 import type { CliCommand } from './command.ts'

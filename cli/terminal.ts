@@ -1,4 +1,5 @@
 /** Terminal output. Results go to stdout, progress to stderr. */
+
 import type { Writable } from 'node:stream'
 
 let hasErrorHandler = false

@@ -2,6 +2,7 @@
  * The cart CRDT is deterministic: callers supply all randomness. Pass a fresh random 32-bit `clientId` each time a document
  * is opened, and a random `lineage` to create or compact one.
  */
+
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
 import type { OrderId, Tag, UserId } from '../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Translates edits and order outcomes into CRDT operations. */
+
 import { SoukError, assert } from '../node/util/errors.ts'
 import { parseSku, type OrderId, type Tag } from '../node/util/ids.ts'
 import { hashEdit } from './hash.ts'

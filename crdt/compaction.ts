@@ -1,4 +1,5 @@
 /** Compaction of a cart document, and merging across lineages. */
+
 import { SoukError } from '../node/util/errors.ts'
 import type { Tag } from '../node/util/ids.ts'
 import { isKeyedTag, splitDot } from './names.ts'

@@ -1,4 +1,5 @@
 /** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
+
 import { isCleanText, parseOrderId, parseSku, parseUserId, type OrderId, type Tag } from '../node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'

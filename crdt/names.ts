@@ -1,4 +1,5 @@
 /** The syntax of ids in a cart document. None contains a space or a slash, which serve as separators. */
+
 import { keyHashLength, editHashLength, writerLength } from './hash.ts'
 
 const letter = '[A-Za-z0-9_-]'

@@ -1,4 +1,5 @@
 /** Every Yjs struct of a cart sets one key of a root map, so an update can be validated before Yjs applies it. */
+
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
 import { sha256 } from './hash.ts'

@@ -5,6 +5,7 @@
  *
  * It polls the event feed and stores its cursor in a file, so it misses no events while it is stopped.
  */
+
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createTransport, type NodemailerError } from 'nodemailer'

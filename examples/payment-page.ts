@@ -6,6 +6,7 @@
  *
  * Start the nodes with `--payment-url http://localhost:4242`.
  */
+
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'

@@ -1,4 +1,5 @@
 /** The entry point of a node process: wires the node to the real disk, network and clock, and handles signals. */
+
 import { readFileSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'

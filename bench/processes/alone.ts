@@ -1,4 +1,5 @@
 /** `alone.ts NAME OPTIONS` runs one benchmark in its own process, and sends the report to its parent. */
+
 import type { Options } from '../harness.ts'
 import { plan } from '../plan.ts'
 import { Report } from '../report.ts'

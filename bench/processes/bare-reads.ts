@@ -2,6 +2,7 @@
  * The read baseline: `node:http` and one indexed better-sqlite3 query, returning the same bytes as Souk without validation
  * or versioning. It serves an indexed copy of the database named by its argument.
  */
+
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import Database from 'better-sqlite3'

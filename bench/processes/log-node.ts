@@ -2,6 +2,7 @@
  * One of the three processes of the log benchmark: only the production Raft driver, stores and transport. It sends its id,
  * receives the members, reports when it is primary, and replies to each `Workload` with a `WorkloadResult`.
  */
+
 import { once } from 'node:events'
 import { commandVersion } from '../../node/core/log/commands.ts'
 import { RaftDriver } from '../../node/core/log/driver.ts'

@@ -1,4 +1,5 @@
 /** Components shared by admin pages. */
+
 import { html, raw } from 'hono/html'
 import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'

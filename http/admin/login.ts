@@ -1,4 +1,5 @@
 /** Authentication for the admin UI. Staff log in with an API key, which is then stored in a cookie. */
+
 import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'

@@ -1,4 +1,5 @@
 /** Declares each API endpoint once, for both request validation and the OpenAPI document. */
+
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ErrorCode } from '../../node/util/errors.ts'

@@ -1,4 +1,5 @@
 /** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
+
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'

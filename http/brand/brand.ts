@@ -1,4 +1,5 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
+
 import { z } from '@hono/zod-openapi'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'

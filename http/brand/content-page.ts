@@ -1,4 +1,5 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
+
 import { z } from '@hono/zod-openapi'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { isCleanText } from '../../node/util/ids.ts'

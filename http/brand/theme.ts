@@ -1,4 +1,5 @@
 /** Loads the `--theme` directory (theme.json, texts.json and a logo) and publishes it to the cluster. */
+
 import { readFileSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

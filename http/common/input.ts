@@ -1,4 +1,5 @@
 /** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
+
 import { createHash } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'

@@ -1,4 +1,5 @@
 /** The schemas of request queries, headers and bodies. They also generate the OpenAPI document. */
+
 import { z } from '@hono/zod-openapi'
 import { contactSchema, orderDetailsSchema } from '../../crdt/order-details.ts'
 import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'

@@ -1,4 +1,5 @@
 /** Monotonic reads (Souk-Catalog-Version) and optimistic concurrency control (If-Match). */
+
 import type { Context } from 'hono'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'

@@ -1,4 +1,5 @@
 /** Validates a merchant's overrides of the built-in messages. */
+
 import { IntlMessageFormat } from 'intl-messageformat'
 import en from './en.json' with { type: 'json' }
 import type { MessageKey } from './messages.ts'

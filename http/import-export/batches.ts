@@ -1,4 +1,5 @@
 /** Splits the product changes of an import into batches and commits each batch as one log entry. */
+
 import { createHash } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
 import {

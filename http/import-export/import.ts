@@ -1,4 +1,5 @@
 /** Runs one import: spools the upload, validates all of it, then commits the changes. */
+
 import { createHash, randomUUID } from 'node:crypto'
 import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'

@@ -1,3 +1,5 @@
+/** Converts product input from the admin API and forms to catalog changes. */
+
 import {
   type Product,
   productDefaults,
@@ -11,7 +13,6 @@ import { omitUndefined } from '../../node/util/id-schemas.ts'
 import type { Handle } from '../../node/util/ids.ts'
 import { invalidField } from '../common/input.ts'
 import type { ProductBody, ProductPatchBody } from '../common/request-schemas.ts'
-/** Converts product input from the admin API and forms to catalog changes. */
 import type { AppContext } from '../context.ts'
 
 /** Returns this node's copy of a product, or null if there is none. */

@@ -1,4 +1,5 @@
 /** Phase 1 of an import: validates the file and spools its changes to disk, before the catalog is touched. */
+
 import { setImmediate } from 'node:timers/promises'
 import type { z } from 'zod'
 import { productChangeSchema } from '../../node/shop/catalog/product.ts'

@@ -1,4 +1,5 @@
 /** Temporary files and streaming text decoding for imports that do not fit in memory. */
+
 import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 /** The rate limits for clients without an API key. docs/http.md lists the same numbers. */
+
 import type { Rate } from './token-buckets.ts'
 
 /** Budgets in milliseconds of event loop time. They are separate, so that a flood of searches does not block a checkout. */

@@ -1,4 +1,5 @@
 /** Charges requests to the budgets of their clients. */
+
 import type { Context } from 'hono'
 import { textLength } from '../common/compression.ts'
 import { getIncoming } from '../common/input.ts'

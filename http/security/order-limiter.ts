@@ -1,4 +1,5 @@
 /** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
+
 import type { NodeApi } from '../../node/api.ts'
 import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/order.ts'
 import { isSoukError } from '../../node/util/errors.ts'

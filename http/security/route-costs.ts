@@ -1,4 +1,5 @@
 /** The cost of every route that needs no API key. rate-limits.test.ts fails for a route that is missing here. */
+
 import type { CountBudget, TimeBudget } from './budgets.ts'
 
 /** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */

@@ -1,4 +1,5 @@
 /** Spreads expensive synchronous work over event loop ticks, so that heartbeats and other requests run in between. */
+
 import { SoukError } from '../../node/util/errors.ts'
 
 /** A tick takes at most this long plus one job, far below the election timeout. */

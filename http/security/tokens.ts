@@ -1,4 +1,5 @@
 /** Signed tokens for sessions, payment references and password resets. Any node verifies them locally. */
+
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { Emitter } from '../../node/util/emitter.ts'

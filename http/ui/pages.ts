@@ -1,4 +1,5 @@
 /** Defines and serves HTML pages. Every page and form works without JavaScript. */
+
 import { setTimeout } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'

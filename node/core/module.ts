@@ -1,5 +1,6 @@
-import type { LogIndex, UserId } from '../util/ids.ts'
 /** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
+
+import type { LogIndex, UserId } from '../util/ids.ts'
 import type { CounterHelp } from '../util/metrics.ts'
 import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'

@@ -1,4 +1,5 @@
 /** Builds the core of a node, from the bottom layer to the top. Listeners run in the order of construction. */
+
 import type { Environment } from '../util/environment.ts'
 import { CatalogHooks } from './catalog-hooks.ts'
 import { Announcer } from './cluster/announcements.ts'

@@ -1,4 +1,5 @@
 /** Declarative command-line parsing. One flag table drives the parser, the help text and shell completion. */
+
 import { parseArgs } from 'node:util'
 import type { z } from 'zod'
 

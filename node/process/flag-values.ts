@@ -1,4 +1,5 @@
 /** Schemas for flag values. Their error messages are printed after `--flag: `. */
+
 import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
 import { isReachable } from './reachable.ts'

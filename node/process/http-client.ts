@@ -1,4 +1,5 @@
 /** The HTTP client for webhooks, with SSRF protection: private addresses are blocked unless the operator allows them. */
+
 import { lookup as systemLookup, Resolver } from 'node:dns/promises'
 import {
   Agent as HttpAgent,

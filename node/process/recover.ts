@@ -1,4 +1,5 @@
 /** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
+
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
 import type { AppliedState } from '../core/log/rows.ts'

@@ -1,4 +1,5 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
+
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'

@@ -7,6 +7,7 @@
  * - The integrity check finds corruption on an indispensable node: keep serving, and report it in `souk status`.
  * - I/O error: exit.
  */
+
 import { basename } from 'node:path'
 import { OpenFile } from '../core/sqlite/files.ts'
 import type { OpenedStores } from '../core/state/databases.ts'

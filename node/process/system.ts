@@ -1,4 +1,5 @@
 /** Production implementations of the clock, randomness, password hashing and logging. */
+
 import { randomBytes, randomInt, scrypt, timingSafeEqual } from 'node:crypto'
 import { statfsSync } from 'node:fs'
 import { promisify } from 'node:util'

@@ -3,6 +3,7 @@
  * Bellare and Micciancio, 1997). An attacker who chooses rows can find collisions at this width. That is acceptable,
  * because all writers are trusted and the digest only detects bugs and corruption.
  */
+
 import { hash } from 'node:crypto'
 import type { Digest } from './ids.ts'
 

@@ -1,4 +1,5 @@
 /** Branded identifiers. Each is parsed once at the boundary, and the brand proves it ("parse, don't validate"). */
+
 import { SoukError } from './errors.ts'
 
 /** A member's libp2p peer id in base58. It is permanently bound to the member's `log.db`. */

@@ -1,4 +1,5 @@
 /** The launcher's commands for an existing cluster. Each throws CliError on failure. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, rmSync } from 'node:fs'

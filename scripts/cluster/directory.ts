@@ -1,4 +1,5 @@
 /** The data directory of a local cluster (`--data`): its layout, its cluster.json and its secrets. */
+
 import { randomBytes } from 'node:crypto'
 import {
   chmodSync,

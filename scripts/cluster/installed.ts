@@ -2,6 +2,7 @@
  * Exits with 0 if node_modules matches package-lock.json, otherwise 1. It compares npm's hidden lockfile, so a manual
  * install counts too. It runs before dependencies are installed, so it imports only Node.js built-ins.
  */
+
 import { readFileSync } from 'node:fs'
 
 type Package = { version?: string; integrity?: string; optional?: boolean; devOptional?: boolean }

@@ -1,4 +1,5 @@
 /** Entry point of launch-cluster.sh after installation: runs one command, then prints the cluster's status. */
+
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'

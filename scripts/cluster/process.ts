@@ -1,4 +1,5 @@
 /** Inspects and signals node processes. A pid may have been reused, so every lookup verifies the process's arguments. */
+
 import { execFileSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { getErrorCode, CliError } from '../../cli/errors.ts'

@@ -1,4 +1,5 @@
 /** Tests the benchmark table, the chart and the trend fitting. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -1,5 +1,6 @@
-import type { BrowserContextOptions, Page } from 'playwright-core'
 /** A merchant's daily tasks in a real browser, and an import with errors. */
+
+import type { BrowserContextOptions, Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, shirt, stock } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'

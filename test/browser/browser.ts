@@ -1,4 +1,5 @@
 /** Launches a real browser for tests. npm installs none. Set `SOUK_CHROMIUM` for one that is not on `PATH`. */
+
 import { existsSync } from 'node:fs'
 import { chromium as launcher, type Browser, type BrowserContextOptions, type Page } from 'playwright-core'
 import { findProgram, installCommand, type Requirement } from '../harness/requirements.ts'

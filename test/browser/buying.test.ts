@@ -1,5 +1,6 @@
-import type { Page } from 'playwright-core'
 /** End-to-end purchases in a real browser against a fake cluster: by keyboard, on a phone, and without JavaScript. */
+
+import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'

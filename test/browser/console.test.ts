@@ -1,4 +1,5 @@
 /** The console in a real browser at one node's own URL, while that node fails. */
+
 import { expect, test } from 'vitest'
 import { withCluster } from '../fixtures/real-cluster.ts'
 import { needs } from '../harness/requirements.ts'

@@ -1,7 +1,8 @@
+/** Image upload and display in a real browser. SOUK_SHOTS=DIR saves a screenshot of each page. */
+
 import { join } from 'node:path'
 import type { Page } from 'playwright-core'
 import sharp from 'sharp'
-/** Image upload and display in a real browser. SOUK_SHOTS=DIR saves a screenshot of each page. */
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'

@@ -1,8 +1,9 @@
-import type { Browser, Page } from 'playwright-core'
 /**
  * The connection repeatedly breaks after the shop has processed a request. Chromium retries once on a reused connection,
  * and the service worker does the rest.
  */
+
+import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { prepareCluster, until } from '../fixtures/real-cluster.ts'
 import { ada } from '../fixtures/shopper.ts'

@@ -1,9 +1,10 @@
-import { join } from 'node:path'
-import type { Page } from 'playwright-core'
 /**
  * Every kind of page in a real browser against a fake cluster: no script errors, no CSP violations, and no overflow on a
  * phone. SOUK_SHOTS=DIR saves a screenshot of each page.
  */
+
+import { join } from 'node:path'
+import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'

@@ -1,5 +1,6 @@
-import { createServer, type Server } from 'node:http'
 /** A whole purchase in a real browser, from the shop to the payment page of `examples/` and back. */
+
+import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'

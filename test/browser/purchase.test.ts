@@ -1,8 +1,9 @@
-import type { Browser, Page } from 'playwright-core'
 /**
  * A purchase in a real browser at the cluster's shared port, with a node killed at each step: no error page, no lost input,
  * exactly one order. SOUK_KILLS sets the number of kills (20 for the long run).
  */
+
+import type { Browser, Page } from 'playwright-core'
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { ada } from '../fixtures/shopper.ts'

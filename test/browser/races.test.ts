@@ -1,4 +1,5 @@
 /** The last choice wins, whenever the responses arrive. Each test holds requests back, so none depends on timing. */
+
 import type { Page, Route } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'

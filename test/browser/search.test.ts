@@ -1,4 +1,5 @@
 /** Search suggestions and variant options in a real browser: by keyboard, on a phone, and without JavaScript. */
+
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'

@@ -1,4 +1,5 @@
 /** Smoke test: one purchase in a real browser against a real node, as after the README's first command. */
+
 import { expect, onTestFinished, test } from 'vitest'
 import { withCluster } from '../fixtures/real-cluster.ts'
 import { ada } from '../fixtures/shopper.ts'

@@ -1,4 +1,5 @@
 /** Extracts the storefront from docs/storefront.md, compiles it, and uses it in a browser from another origin. */
+
 import { execFile } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -2,6 +2,7 @@
  * A short chaos run with real processes. Clients work while nodes are killed, paused, partitioned and wiped, and the
  * history is checked against guarantees P1 to P12.
  */
+
 import { rmSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { runChaos } from './run.ts'

@@ -1,4 +1,5 @@
 /** Waits for the healed cluster to converge, and records the final state of each node. */
+
 import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'

@@ -1,8 +1,9 @@
-import { once } from 'node:events'
 /**
  * The history of a run as JSON Lines, as in Jepsen: every request with its call and return time, the faults, the nodes'
  * states and the final state. It is the checkers' only input.
  */
+
+import { once } from 'node:events'
 import { createWriteStream, type WriteStream } from 'node:fs'
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
 

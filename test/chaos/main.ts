@@ -2,6 +2,7 @@
  * `npm run chaos -- --nodes 5 --minutes 10 --seed S` runs real processes under faults and checks the guarantees. Exits with
  * 1 on a violation or if the run tested too little, and then keeps the history, logs and summary.
  */
+
 import { readFileSync, rmSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { formatMissing } from '../harness/requirements.ts'

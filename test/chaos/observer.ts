@@ -1,4 +1,5 @@
 /** Polls every node's status twice a second, and records CPU starvation, which can explain slow responses. */
+
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ChaosCluster } from './harness/cluster.ts'

@@ -1,4 +1,5 @@
 /** One chaos run: starts a cluster, runs the workload and the nemesis, and checks the history. */
+
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

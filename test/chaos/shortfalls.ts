@@ -1,4 +1,5 @@
 /** The checkers find nothing wrong in an empty history, so a run must also show that it tested something. */
+
 import { cartChangeKinds, type History, type Kind } from './history.ts'
 
 /** A shorter run on a busy machine may have no order and no catalog read by chance. */

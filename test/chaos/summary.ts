@@ -1,4 +1,5 @@
 /** Summarizes a run and its effect on shoppers, as Markdown and JSON. */
+
 import { cartChanges, lateOrders } from './checkers/availability.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'

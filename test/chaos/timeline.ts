@@ -1,4 +1,5 @@
 /** Reconstructs from the history which nodes were available and connected at each moment. */
+
 import type { History, NodeCondition } from './history.ts'
 
 type Change<T> = { readonly atMs: number; readonly value: T }

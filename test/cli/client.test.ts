@@ -1,6 +1,7 @@
+/** Failover, retries and confirmations in the CLI's client, against stub servers. */
+
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-/** Failover, retries and confirmations in the CLI's client, against stub servers. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'

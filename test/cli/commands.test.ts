@@ -1,4 +1,5 @@
 /** CLI commands against nodes with the real HTTP app. */
+
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'

@@ -1,4 +1,5 @@
 /** Help, argument parsing and shell completion, all derived from the command definitions. */
+
 import { spawnSync } from 'node:child_process'
 import { describe, expect, test } from 'vitest'
 import { listVariableWarnings, loadCommand, loadCommands } from '../../cli/commands.ts'

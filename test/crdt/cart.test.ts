@@ -1,4 +1,5 @@
 /** Example-based tests of the cart document. */
+
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import { CartDocument, requestKey, writerId, type CartEdit, type OrderIntent } from '../../crdt/cart.ts'

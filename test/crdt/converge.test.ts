@@ -1,4 +1,5 @@
 /** Property tests of convergence against the reference model (guarantees P4 and P6). */
+
 import fc from 'fast-check'
 import { test } from 'vitest'
 import { cases } from '../harness/settings.ts'

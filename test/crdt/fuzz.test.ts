@@ -1,4 +1,5 @@
 /** Malformed updates change nothing and never crash (guarantee P9). */
+
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import * as Y from 'yjs'

@@ -1,4 +1,5 @@
 /** Seeded generator of malformed, hostile and foreign cart updates, derived from a valid cart. */
+
 import { strict as assert } from 'node:assert'
 import * as Y from 'yjs'
 import {

@@ -2,6 +2,7 @@
  * The reference model of a cart: a plain set of operations, merged by union and never compacted. The real document must
  * show the same contents after every step. Shares no code with it.
  */
+
 import type { OrderId, Sku, Tag } from '../../node/util/ids.ts'
 
 /** An operation of the reference model. */

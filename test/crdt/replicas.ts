@@ -2,6 +2,7 @@
  * Simulates replicas of an account's cart and a guest's cart, an order log, and a network that retains every message, so
  * that random delivery covers loss, duplication and reordering. Each step is checked against the model.
  */
+
 import { strict as assert } from 'node:assert'
 import {
   CartDocument,

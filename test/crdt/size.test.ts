@@ -1,4 +1,5 @@
 /** Compaction keeps the document of a busy cart small. */
+
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import { CartDocument, cartEntriesMax, requestKey, writerId, type CartEdit } from '../../crdt/cart.ts'

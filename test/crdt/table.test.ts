@@ -2,6 +2,7 @@
  * Concurrent changes of one cart on two home servers. Each case runs with both orders of the Yjs client ids, and with
  * neither, either or both replicas compacted before the merge.
  */
+
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import {

@@ -1,4 +1,5 @@
 /** Each alert in deploy/alerts.yaml fires on its intended failure, and none fires on a healthy shop. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

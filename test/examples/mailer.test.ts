@@ -1,4 +1,5 @@
 /** The example mailer as a real process, between a shop and an SMTP server. */
+
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

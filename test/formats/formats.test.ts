@@ -2,6 +2,7 @@
  * Golden tests of the wire, log and disk formats. A rename must never change these files. After an intended change, run
  * `npm run vitest -- test/formats --update`, and check in the diff that the previous release can still read the result.
  */
+
 import { hash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'

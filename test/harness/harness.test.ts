@@ -1,4 +1,5 @@
 /** Tests the harness: every test file belongs to a tier, and skipped or killed tests are reported. */
+
 import { describe, expect, test } from 'vitest'
 import { repositoryFiles } from '../repository/sources.ts'
 import { selectProjects } from './projects.ts'

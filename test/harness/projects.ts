@@ -1,4 +1,5 @@
 /** Assigns every test file to one Vitest project, and selects the projects and files of each tier. */
+
 import { globSync, readFileSync } from 'node:fs'
 import { join, matchesGlob } from 'node:path'
 import type { Tier } from './settings.ts'

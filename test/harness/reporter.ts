@@ -1,4 +1,5 @@
 /** The output of a test run: failures in full, one line per project, how to replay a failure, and what was skipped. */
+
 import {
   DefaultReporter,
   type SerializedError,

@@ -2,6 +2,7 @@
  * What tests need beyond `npm ci`. A missing program fails the test in CI. Elsewhere the test is skipped, and the
  * reporter ends the run with a line that names the program and how to install it.
  */
+
 import { existsSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 

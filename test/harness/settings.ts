@@ -2,6 +2,7 @@
  * The tier and the seed of this test run, from `SOUK_TEST_TIER` and `SOUK_TEST_SEED`. A test file that imports this
  * module or fast-check counts as randomized (projects.ts).
  */
+
 import { z } from 'zod'
 
 const environment = z

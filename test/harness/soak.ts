@@ -2,6 +2,7 @@
  * `npm run test:soak`: the randomized tests, 2,000 simulations and ten minutes of chaos, all from a new seed, or from
  * `SOUK_TEST_SEED`. Every step runs even if an earlier one failed. Exits with 1 if any step failed.
  */
+
 import { spawnSync } from 'node:child_process'
 import { randomInt } from 'node:crypto'
 

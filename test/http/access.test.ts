@@ -1,4 +1,5 @@
 /** Cross-cutting HTTP behavior: errors, methods, bodies, cluster endpoints, metrics, OpenAPI and sockets. */
+
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test, vi } from 'vitest'

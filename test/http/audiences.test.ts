@@ -1,4 +1,5 @@
 /** With a separate port for operators (--admin-http), the public port does not serve their routes. */
+
 import { expect, test } from 'vitest'
 import { asAdmin, stockedShop } from '../fixtures/shop.ts'
 

@@ -1,4 +1,5 @@
 /** Regression tests for deviations from the API's documentation that a black-box review found. */
+
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test } from 'vitest'

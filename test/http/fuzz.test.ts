@@ -1,4 +1,5 @@
 /** Fuzzes every route with seeded input: no response is a 500, and the node keeps serving. */
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../fixtures/shop.ts'

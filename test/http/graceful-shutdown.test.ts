@@ -1,4 +1,5 @@
 /** Graceful shutdown, as clients on keep-alive connections see it. */
+
 import { once } from 'node:events'
 import { Agent, createServer, request, type IncomingMessage, type ServerResponse } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'

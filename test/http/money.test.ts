@@ -1,4 +1,5 @@
 /** Amounts in a currency for which ISO 4217 has two digits, and the runtime's `Intl` has none. */
+
 import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, startShop } from '../fixtures/shop.ts'
 

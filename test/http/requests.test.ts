@@ -1,4 +1,5 @@
 /** The log line and the metrics of each request. */
+
 import { expect, test, vi } from 'vitest'
 import { Payments } from '../../http/security/payment-links.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'

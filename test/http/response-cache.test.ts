@@ -1,4 +1,5 @@
 /** The response cache must match the router's responses and never serve stale data. */
+
 import { request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { HttpServer } from '../../http/server.ts'

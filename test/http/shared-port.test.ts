@@ -1,5 +1,6 @@
-import { once } from 'node:events'
 /** The port that the nodes of one machine share: which nodes serve it, and what a client sees when one stops. */
+
+import { once } from 'node:events'
 import { createServer, request, type IncomingMessage } from 'node:http'
 import { createServer as createNetServer, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** An HTTP client for real nodes that checks the API's general guarantees on every response. */
+
 import assert, { AssertionError } from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,4 +1,5 @@
 /** The HTTP API of a real three-node cluster behaves the same at every node. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { prepareCluster, until, type ClusterInfo } from '../fixtures/real-cluster.ts'

@@ -2,6 +2,7 @@
  * A shopper who changes a cart through random nodes or a load balancer, and compares each response with a model. Every
  * acknowledged change must survive node failures (guarantee P5).
  */
+
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -2,6 +2,7 @@
  * A node whose disk fails logs the error and exits at once, without losing acknowledged writes. The failure is real:
  * `ulimit -f` makes writes fail, which SQLite reports as an I/O error.
  */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 /** An erased e-mail disappears from every file of every member, even in an idle shop and on a member that was down. */
+
 import { copyFileSync, globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

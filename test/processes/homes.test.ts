@@ -1,4 +1,5 @@
 /** Home servers are killed, drained and rebalanced while shoppers keep shopping (guarantee P5). */
+
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

@@ -2,6 +2,7 @@
  * Kills the primary during an import, and then the node that reads the file. The import continues or is retried at another
  * node, and every node ends up with each product exactly once.
  */
+
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { waitForPrimary, waitForConvergence, fetchStatus } from './cluster-state.ts'

@@ -1,4 +1,5 @@
 /** Seeds a large catalog directly into a stopped node's databases, because importing 100,000 products takes a minute. */
+
 import { randomBytes } from 'node:crypto'
 import { commandVersion, type Command } from '../../node/core/log/commands.ts'
 import { applyEntry } from '../../node/core/state/apply.ts'

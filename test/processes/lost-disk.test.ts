@@ -1,4 +1,5 @@
 /** A node that lost its disk must not bootstrap a second cluster while the others are down. An operator readmits it. */
+
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

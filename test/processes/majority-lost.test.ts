@@ -1,4 +1,5 @@
 /** After two of three nodes are killed, the survivor reports the lost quorum once, with the remedy. */
+
 import { expect, test } from 'vitest'
 import { until, withCluster } from '../fixtures/real-cluster.ts'
 import { ApiClient, outcome } from './api-client.ts'

@@ -2,6 +2,7 @@
  * Repeatedly kills the home server and the primary together while orders are placed (guarantees P2, P3, P4). Every accepted
  * order must exist exactly once on every voter, and every added item must be sold or still in its cart.
  */
+
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'

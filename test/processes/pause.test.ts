@@ -2,6 +2,7 @@
  * A primary is paused with SIGSTOP while requests are in flight. After it resumes, it must not serve any of them from stale
  * state (guarantees P1, P4).
  */
+
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { until, withCluster } from '../fixtures/real-cluster.ts'

@@ -1,4 +1,5 @@
 /** Restoring an old copy of a data directory is an operator error, but must lose no acknowledged order. */
+
 import { randomUUID } from 'node:crypto'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 /** A row that was corrupted while its node was down is detected, reported and repaired. */
+
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'

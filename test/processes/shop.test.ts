@@ -1,4 +1,5 @@
 /** End to end: shops through different nodes while the home server and the primary are killed. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

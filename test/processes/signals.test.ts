@@ -1,4 +1,5 @@
 /** How a node handles signals, a closed terminal and an unwritable log. */
+
 import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 /** New and wiped nodes install snapshots under write load, and the primary keeps its lease. */
+
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** A rolling upgrade from the previous release, a rollback and a second upgrade, all while shoppers keep shopping. */
+
 import assert from 'node:assert/strict'
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

@@ -1,4 +1,5 @@
 /** ARCHITECTURE.md names files that exist, every module, and a test for each guarantee. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

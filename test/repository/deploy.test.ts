@@ -1,4 +1,5 @@
 /** Tests that the Dockerfile, Compose file, Kubernetes manifests and systemd unit match the program. */
+
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,5 @@
 /** Tests that the documents name only files, flags and problem codes that exist, and omit none. */
+
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Tests the rules for the source tree: layering, determinism, and no machine-specific paths. */
+
 import { readFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 /** The layering rules: which module may import which, and which files may use clocks and randomness. */
+
 import type { Module } from '../../node/core/module.ts'
 import { application } from '../../node/shop/modules.ts'
 import type { SourceInfo, Import } from './sources.ts'

@@ -1,4 +1,5 @@
 /** Tests that the operator's guide covers every command and option of the launcher and of `souk`. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

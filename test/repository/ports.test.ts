@@ -1,4 +1,5 @@
 /** Tests that the contract suites mention every method of each port. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -2,6 +2,7 @@
  * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This checks each statement
  * whose text is constant. Order lists, whose text depends on the filters, have `test/node/shop/orders/order-pages.test.ts`.
  */
+
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** No request body of the OpenAPI document allows unknown fields. */
+
 import { expect, test } from 'vitest'
 import { fetchFrom, startShop } from '../fixtures/shop.ts'
 

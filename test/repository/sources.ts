@@ -1,4 +1,5 @@
 /** Lists the repository's files, and extracts the imports and global names of a source file from its syntax tree. */
+
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'

@@ -1,4 +1,5 @@
 /** Tests the text of the product: the core never mentions the shop, and every export is documented. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Unit tests of the local cluster launcher that start no node processes. */
+
 import {
   existsSync,
   mkdirSync,

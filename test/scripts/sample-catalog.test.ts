@@ -1,5 +1,6 @@
-import { readFileSync } from 'node:fs'
 /** The sample catalog that a new cluster starts with. */
+
+import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
 

@@ -1,4 +1,5 @@
 /** A worker process that runs each seed its parent sends, and replies with the report. */
+
 import { runSeed } from './run-seed.ts'
 
 process.on('message', (seed: number) => {

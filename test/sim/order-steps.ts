@@ -5,6 +5,7 @@
  * The order must then exist at most once (P2, P4) and be decided (P3), with its cart entries sold or released. The program
  * also fails if some step was never hit. `--way W --victim V --after KIND --at N` replays one case.
  */
+
 import { parseArgs } from 'node:util'
 import { computeOrderId } from '../../node/shop/orders/checkout.ts'
 import type { OrderRecord, PlaceOrderResult } from '../../node/shop/orders/order.ts'

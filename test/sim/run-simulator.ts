@@ -1,4 +1,5 @@
 /** Runs the simulator in its own process, so that an unhandled rejection fails it as it would crash a node. */
+
 import { join } from 'node:path'
 import { runProgram } from '../harness/run-program.ts'
 

@@ -1,4 +1,5 @@
 /** Runs whole clusters under seeded faults, for at least a virtual minute each, and checks the guarantees. */
+
 import { expect, test } from 'vitest'
 import { cases, seed, tier } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'

@@ -1,5 +1,6 @@
-import { productionLimits } from '../../node/core/log/limits.ts'
 /** One seeded run: a cluster serves clients while the nemesis injects faults, then heals and is checked. */
+
+import { productionLimits } from '../../node/core/log/limits.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { InvariantChecker } from './checkers/checkers.ts'

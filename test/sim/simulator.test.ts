@@ -1,4 +1,5 @@
 /** Tests the simulator itself. The mutant tests show that its checkers can fail. */
+
 import { expect, test } from 'vitest'
 import { seed } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'

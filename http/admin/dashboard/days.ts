@@ -1,4 +1,5 @@
 /** Aggregates hourly sales into calendar days in this node's time zone. */
+
 import type { OrderSummary } from '../../../node/shop/orders/order.ts'
 
 /** One day's order counts and revenue (`total`, in minor units). `at` is local midnight. */

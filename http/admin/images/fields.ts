@@ -2,6 +2,7 @@
  * Converts between the image inputs of the product form (`picture.0.src`, `picture.0.alt`, …) and the draft's single
  * `images` field, which has one `URL | alt text` per line.
  */
+
 import type { FormValues } from '../../ui/fields.ts'
 
 /** A product image: its URL and alt text. */

@@ -1,4 +1,5 @@
 /** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
+
 import { html } from 'hono/html'
 import { imageTypes } from '../../images/types.ts'
 import { productImage } from '../../ui/image.ts'

@@ -1,3 +1,5 @@
+/** Order components and helpers shared by the admin list, the detail page and printouts. */
+
 import { html } from 'hono/html'
 import {
   isUnpaid,
@@ -6,7 +8,6 @@ import {
   type OrderStatus,
 } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-/** Order components and helpers shared by the admin list, the detail page and printouts. */
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { trackingUrl } from '../../common/carriers.ts'

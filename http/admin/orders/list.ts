@@ -1,3 +1,5 @@
+/** The admin order list, with filters and bulk actions for shipping and printing. */
+
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
@@ -9,7 +11,6 @@ import type { AppContext } from '../../context.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
 import { toOrderQuery } from '../../import-export/order-query.ts'
 import { hidden, nextPageLink, select, table } from '../../ui/components.ts'
-/** The admin order list, with filters and bulk actions for shipping and printing. */
 import type { FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'

@@ -1,4 +1,5 @@
 /** Forms with which staff record payments and refunds. Souk moves no money; a payment provider or bank does. */
+
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { isUnpaid, referenceLengthMax, type OrderRecord } from '../../../node/shop/orders/order.ts'

@@ -1,3 +1,5 @@
+/** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
@@ -8,7 +10,6 @@ import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { shipmentFields } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
-/** Bulk shipping, with one log command per order. Failed orders are shown again with their errors and input. */
 import type { FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'

@@ -1,3 +1,5 @@
+/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
@@ -9,7 +11,6 @@ import { parsePrice } from '../../common/price.ts'
 import type { BulkResponse } from '../../common/response-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { alert, hidden, select } from '../../ui/components.ts'
-/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
 import type { FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'

@@ -1,10 +1,11 @@
+/** Formats the field-level diffs of the product history for display. */
+
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { sanitize } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
-/** Formats the field-level diffs of the product history for display. */
 import { capitalize, formatCount } from '../components.ts'
 
 const none = '(none)'

@@ -1,3 +1,8 @@
+/**
+ * Converts between a product and the flat inputs of its form. Input names are indexed, so the form needs no script: `sku.0`
+ * is the SKU of variant row 0, and `value.0.1` is that row's value for option 1.
+ */
+
 import type { z } from 'zod'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
@@ -6,10 +11,6 @@ import { formatPrice, parsePrice } from '../../common/price.ts'
 import { productBody, type ProductBody } from '../../common/request-schemas.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
 import { deriveOptions, variantTitle } from '../../import-export/product-input.ts'
-/**
- * Converts between a product and the flat inputs of its form. Input names are indexed, so the form needs no script: `sku.0`
- * is the SKU of variant row 0, and `value.0.1` is that row's value for option 1.
- */
 import type { Errors } from '../../ui/fields.ts'
 import { parseImages, formatImages } from '../images/fields.ts'
 import { plainTextToHtml } from './plain-text.ts'

@@ -1,4 +1,5 @@
 /** The product change history: its admin pages, and the buttons that restore a version. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, Product } from '../../../node/shop/catalog/product.ts'

@@ -1,8 +1,9 @@
+/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { Product, ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
 import { handleSchema } from '../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { commitProductChange } from '../../api/admin/products.ts'

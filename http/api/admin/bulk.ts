@@ -1,3 +1,5 @@
+/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
+
 import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
@@ -18,7 +20,6 @@ import { bulkResponse, type BulkResponse } from '../../common/response-schemas.t
 import { requireVersion } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { ImportTally, sendAll } from '../../import-export/batches.ts'
-/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
 import { findProduct } from '../../import-export/product-input.ts'
 import { administrator } from '../endpoint.ts'
 import { toProductQuery } from '../store/catalog.ts'

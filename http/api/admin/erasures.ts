@@ -1,4 +1,5 @@
 /** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
+
 import { z } from '@hono/zod-openapi'
 import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
 import type { AppContext } from '../../context.ts'

@@ -1,4 +1,5 @@
 /** The JSON API for guests, accounts and sessions, and the operations that it shares with the HTML pages. */
+
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'

@@ -1,4 +1,5 @@
 /** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
+
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'

@@ -1,4 +1,5 @@
 /** The columns of Shopify's product CSV that Souk reads. Other columns are ignored and reported. */
+
 import { singleVariantTitle } from '../../../node/shop/catalog/product.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */

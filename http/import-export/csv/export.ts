@@ -1,4 +1,5 @@
 /** Writes products as Shopify CSV. */
+
 import { stringify } from 'csv-stringify/sync'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import { InvariantError } from '../../../node/util/errors.ts'

@@ -1,3 +1,5 @@
+/** Converts CSV rows to catalog changes. Product fields without a column in the file are left unchanged. */
+
 import type {
   ProductChange,
   ProductFields,
@@ -12,7 +14,6 @@ import { priceAmountMax } from '../../../node/util/money.ts'
 import { importProductsMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
 import { deriveOptions, variantTitle } from '../product-input.ts'
-/** Converts CSV rows to catalog changes. Product fields without a column in the file are left unchanged. */
 import type { Spool } from '../spool.ts'
 import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn, type Header } from './columns.ts'
 import type { CsvFile } from './records.ts'

@@ -1,8 +1,9 @@
+/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
+
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
 import { SoukError } from '../../../node/util/errors.ts'
-/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
 import { createUtf8Decoder } from '../spool.ts'
 import { Header } from './columns.ts'
 

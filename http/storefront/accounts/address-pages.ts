@@ -1,4 +1,5 @@
 /** Storefront pages for an account's address book. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'

@@ -1,4 +1,5 @@
 /** Form fields, validation and formatting of postal addresses. */
+
 import { html } from 'hono/html'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Address } from '../../../node/util/postal-address.ts'

@@ -1,5 +1,6 @@
-import { html } from 'hono/html'
 /** Components shared by the storefront's forms. */
+
+import { html } from 'hono/html'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { accountBody } from '../../common/request-schemas.ts'
 import type { I18n } from '../../i18n/messages.ts'

@@ -1,4 +1,5 @@
 /** Country codes, their localized names and their postal conventions. */
+
 import { html, raw } from 'hono/html'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'

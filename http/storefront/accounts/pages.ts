@@ -1,4 +1,5 @@
 /** Storefront pages for login, logout, registration and account management. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'

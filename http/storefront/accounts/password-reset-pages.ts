@@ -1,4 +1,5 @@
 /** Password reset pages: the form that requests the email, and the form that its link opens. */
+
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { isSoukError } from '../../../node/util/errors.ts'

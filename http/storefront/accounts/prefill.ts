@@ -1,4 +1,5 @@
 /** Best-effort lookups that prefill forms with a shopper's stored details. */
+
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import { isGuest } from '../../../node/util/ids.ts'

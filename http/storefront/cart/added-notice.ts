@@ -1,4 +1,5 @@
 /** HTML fragments that the cart script shows after "Add to cart", without leaving the page. */
+
 import { html } from 'hono/html'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { Sku } from '../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** The shopping cart page and its forms. */
+
 import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'

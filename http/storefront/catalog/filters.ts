@@ -1,4 +1,5 @@
 /** Facet filters for product lists, shared by the storefront and the admin UI. */
+
 import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
 import type { FacetCount, ProductFacets } from '../../../node/shop/catalog/queries.ts'

@@ -1,4 +1,5 @@
 /** Resolves a shopper's option selections (size, color) to a product variant. */
+
 import type { Product, Variant } from '../../../node/shop/catalog/product.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */

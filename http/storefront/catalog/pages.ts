@@ -1,4 +1,5 @@
 /** The storefront's product list and search, served from the local replica of the catalog. */
+
 import { html } from 'hono/html'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { FacetCount, ProductPage, ProductQuery } from '../../../node/shop/catalog/queries.ts'

@@ -1,4 +1,5 @@
 /** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
+
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { singleVariantTitle, type Product } from '../../../node/shop/catalog/product.ts'

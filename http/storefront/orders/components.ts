@@ -1,4 +1,5 @@
 /** Storefront components that display an order. */
+
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { trackingUrl } from '../../common/carriers.ts'

@@ -1,4 +1,5 @@
 /** Guest order lookup by order number and email, without a session. */
+
 import { html } from 'hono/html'
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../node/util/errors.ts'

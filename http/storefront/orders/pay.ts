@@ -1,4 +1,5 @@
 /** Links and redirects to the external payment page, and notices about the payment status. */
+
 import { html } from 'hono/html'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { requireOrder } from '../../api/store/orders.ts'

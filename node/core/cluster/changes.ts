@@ -2,6 +2,7 @@
  * Change streams: how state that voters derive from the log reaches the other members. The primary announces the log index
  * of the newest change, and each member pulls the pages after its own watermark.
  */
+
 import { z } from 'zod'
 import { assert } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'

@@ -1,4 +1,5 @@
 /** The commands that create a cluster and change its members. */
+
 import { z } from 'zod'
 import { memberIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, MemberId } from '../../util/ids.ts'

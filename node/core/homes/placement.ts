@@ -2,6 +2,7 @@
  * Weighted rendezvous hashing (Thaler and Ravishankar, 1998, "Using name-based mappings to increase hit rates"), with
  * scores −w / ln h (Schindelhauer and Schomaker, 2005, "Weighted distributed hash tables").
  */
+
 import { hash } from 'node:crypto'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import { effectiveCapacity, type PlacementMember } from '../cluster/capacity/overload.ts'

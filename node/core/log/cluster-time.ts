@@ -1,4 +1,5 @@
 /** Cluster time is the replicated clock by which everything expires. A wrong wall clock can only change its rate. */
+
 import { dayMs } from '../../util/ids.ts'
 
 /** Caps one step, in case the monotonic clock jumps, as on a restored virtual machine. */

@@ -1,4 +1,5 @@
 /** The log compaction policy (Raft dissertation, section 5.1.3). */
+
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { MemberProgress } from '../raft/types.ts'
 import { productionLimits, type Limits } from './limits.ts'

@@ -1,4 +1,5 @@
 /** Parsing, formatting and DNS resolution of `host:port` addresses. */
+
 import { lookup } from 'node:dns/promises'
 import { once } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'

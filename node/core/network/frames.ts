@@ -1,4 +1,5 @@
 /** Wire framing between nodes: a 4-byte big-endian length followed by that many bytes of JSON. */
+
 import { z } from 'zod'
 import { SoukError, errorCodes, isSoukError } from '../../util/errors.ts'
 import { compiled, memberIdSchema, text } from '../../util/id-schemas.ts'

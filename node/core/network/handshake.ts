@@ -2,6 +2,7 @@
  * The handshake: each side sends a proof of the cluster secret, then a hello that describes the node. The proof signs both
  * peer ids, which Noise has authenticated, so no other peer can replay it and it needs no nonce.
  */
+
 import { z } from 'zod'
 import type { Emitter } from '../../util/emitter.ts'
 import { SoukError } from '../../util/errors.ts'

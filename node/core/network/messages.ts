@@ -1,4 +1,5 @@
 /** Definitions of RPCs and gossip topics. A module lists its own in `defineModule`. */
+
 import type { z } from 'zod'
 
 /** A request and response between two nodes. Both are validated on receipt. */

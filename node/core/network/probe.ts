@@ -1,4 +1,5 @@
 /** A TCP probe for fast crash detection. Only a refused connection proves that no process listens. */
+
 import { connect } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAddress, type Address, type DnsResolver } from './address.ts'

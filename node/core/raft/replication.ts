@@ -1,4 +1,5 @@
 /** Log replication and commitment (Raft 5.3 and 5.4.2; modeled on etcd/raft). */
+
 import { assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import { decodeConfig } from './config.ts'

@@ -1,4 +1,5 @@
 /** Role transitions (Raft, Figure 4, plus the pre-candidate of dissertation 9.6). */
+
 import { assert } from '../../util/errors.ts'
 import type { MemberId, Term } from '../../util/ids.ts'
 import { Lease } from './lease.ts'

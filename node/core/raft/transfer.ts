@@ -1,4 +1,5 @@
 /** Primary transfer (leadership transfer; dissertation 3.10). */
+
 import type { MemberId } from '../../util/ids.ts'
 import { campaign } from './election.ts'
 import { becomeFollower, failTransfer } from './roles.ts'

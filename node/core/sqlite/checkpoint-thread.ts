@@ -2,6 +2,7 @@
  * The worker thread that runs WAL checkpoints. It opens a connection per job, because SQLite removes the WAL only when the
  * last connection closes.
  */
+
 import { constants, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import Database from 'better-sqlite3'

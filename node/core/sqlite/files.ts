@@ -2,6 +2,7 @@
  * Detects that another process deleted, replaced, or overwrote the files of an open database. SQLite does not: it keeps writing
  * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
  */
+
 import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { endianness } from 'node:os'
 import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'

@@ -1,4 +1,5 @@
 /** Opens, validates and migrates database files. */
+
 import { closeSync, fsyncSync, openSync, statSync } from 'node:fs'
 import Database from 'better-sqlite3'
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'

@@ -3,6 +3,7 @@
  * 1.6). `secure_delete` is not enough: when SQLite rebuilds a page, old copies of its rows stay in the page's unallocated space
  * (findings/sqlite-secure-delete-leftovers.sh).
  */
+
 import { readSync, writeSync } from 'node:fs'
 
 const fileHeaderSizeBytes = 100

@@ -1,4 +1,5 @@
 /** The replicated state machine. Every voter applies the same commands in log order and must get the same results. */
+
 import { assert } from '../../util/errors.ts'
 import { isRandomCommandId, type LogIndex } from '../../util/ids.ts'
 import { applyClusterTimeMs } from '../log/cluster-time.ts'

@@ -1,4 +1,5 @@
 /** Opens a node's three databases and verifies that they belong together. */
+
 import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'

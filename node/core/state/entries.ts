@@ -1,4 +1,5 @@
 /** Parses log entries. Every voter must interpret an entry identically. */
+
 import { InvariantError, isSoukError } from '../../util/errors.ts'
 import { tryParseJson } from '../../util/json.ts'
 import { commandVersion, envelopeSchema, type Command } from '../log/commands.ts'

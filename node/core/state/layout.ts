@@ -1,4 +1,5 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
+
 import { assert } from '../../util/errors.ts'
 import { openMemory, type Migration, type Schema } from '../sqlite/open.ts'
 import { coreBaseline, coreStorage } from './core-schema.ts'

@@ -2,6 +2,7 @@
  * The storage side of `souk recover`: rebinds a survivor's databases to a new cluster. A marker file blocks startup until
  * all three are done, and a repeated recovery skips the finished ones.
  */
+
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'

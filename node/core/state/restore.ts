@@ -1,4 +1,5 @@
 /** The storage side of `souk restore`: creates a new cluster's first databases from a backup. */
+
 import { StorageError } from '../../util/errors.ts'
 import type { ClusterId, LogIndex } from '../../util/ids.ts'
 import type { Application } from '../application.ts'

@@ -2,6 +2,7 @@
  * The `state.check` command: every voter records its state digest at the same log index, and compares an earlier digest
  * with the proposer's.
  */
+
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import type { Digest } from '../../util/ids.ts'

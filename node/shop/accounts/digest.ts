@@ -1,4 +1,5 @@
 /** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
+
 import type { RunningDigestSpec } from '../../core/state/layout.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { Address } from '../../util/postal-address.ts'

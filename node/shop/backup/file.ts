@@ -5,6 +5,7 @@
  *
  * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all preceding bytes.
  */
+
 import { createHash } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'

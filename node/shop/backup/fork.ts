@@ -1,4 +1,5 @@
 /** Starts a new timeline in `shop.db`, for `souk restore` and `souk recover`. */
+
 import { skipAhead } from '../../core/cluster/timelines/timeline-rules.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
 import type { ClusterId } from '../../util/ids.ts'

@@ -2,6 +2,7 @@
  * An order does not write to the other replicas of its cart, so after a takeover the cart may still contain entries that
  * were sold. The new home server therefore checks them with the voters.
  */
+
 import { z } from 'zod'
 import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'

@@ -2,6 +2,7 @@
  * The shop's currency is fixed by the first log entry, and travels with the member list. Its digits are stored with it, so
  * that no update of a currency table can change what an amount means.
  */
+
 import { z } from 'zod'
 import { createCluster, createClusterSchema } from '../../core/cluster/commands.ts'
 import { fields } from '../../core/cluster/fields.ts'

@@ -1,4 +1,5 @@
 /** The erasure commands. They identify people only by random ids, and each does a bounded amount of work. */
+
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { succeeded } from '../../core/log/outcome.ts'

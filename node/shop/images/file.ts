@@ -2,6 +2,7 @@
  * The file format that holds all sizes of an image: header length (4 bytes, big-endian), JSON header, then the sizes.
  * The header lists each size's SHA-256, and the image's name is the header's hash, so a partial read can be verified.
  */
+
 import { createHash } from 'node:crypto'
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'

@@ -1,4 +1,5 @@
 /** Builds the messages of cluster events. */
+
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import type { MemberRecord } from '../../core/cluster/member.ts'
 import { formatDuration } from '../../util/format-duration.ts'

@@ -1,4 +1,5 @@
 /** The state machine of orders. It is deterministic, and each order id gets one final result: placed or refused. */
+
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'

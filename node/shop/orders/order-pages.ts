@@ -3,6 +3,7 @@
  * `ordersExaminedMax` entries, and checks the filters order by order. Each statement names its index: SQLite has no statistics
  * here, and its own choice may read or sort the whole table.
  */
+
 import type { Timeline } from '../../core/cluster/timelines/timeline-rules.ts'
 import type { Connection, Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'

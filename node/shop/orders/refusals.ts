@@ -2,6 +2,7 @@
  * Keeps refused orders small. A refusal must go through the log, because its row stops another home server from placing an
  * order under the same key, but the row needs neither the cart nor the contact.
  */
+
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'

@@ -1,4 +1,5 @@
 /** The order state machine: the status that a history leads to, and the transitions that are allowed next. */
+
 import type { ChangeBody, OrderRecord, OrderStatus } from './order.ts'
 
 type History = OrderRecord['history']

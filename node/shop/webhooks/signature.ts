@@ -1,4 +1,5 @@
 /** Webhook signatures according to the Standard Webhooks specification. */
+
 import { createHmac } from 'node:crypto'
 import type { Random } from '../../util/clock.ts'
 

@@ -2,6 +2,7 @@
  * Checks input handling and access control (P9, P10): malformed and unauthorized requests are rejected, users are isolated,
  * and a revoked token is rejected everywhere within a second.
  */
+
 import type { Attempt, History } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 import type { Checker, Violation } from './violation.ts'

@@ -2,6 +2,7 @@
  * Checks availability during faults. Catalog reads at a live node never fail. Cart changes succeed within two seconds while
  * two members of the server set are live. Orders are accepted within two seconds of a quorum being connected.
  */
+
 import { cartChangeKinds, type Attempt, type History, type Operation } from '../history.ts'
 import type { Timeline } from '../timeline.ts'
 import type { Checker, Violation } from './violation.ts'

@@ -2,6 +2,7 @@
  * Checks carts (P4, P5, P6): acknowledged additions survive, removals stay removed, and nothing is duplicated. Replays each
  * client's operations against the simulator's `CartModel`.
  */
+
 import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
 import { CartModel, type Entry, type Stamp } from '../../sim/clients/cart-model.ts'
 import {

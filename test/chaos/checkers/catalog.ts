@@ -2,6 +2,7 @@
  * Checks the catalog (P1, P7): one content per version, monotonic versions, monotonic reads, compare-and-set, and
  * at-most-once writes. Each write sets a unique price, which identifies it in reads.
  */
+
 import type { Attempt, History, Operation, ProductSeen } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'
 

@@ -1,5 +1,6 @@
-import type { SeededRandom } from '../../sim/machines/random.ts'
 /** Helpers that corrupt a correct history, to test the checkers. */
+
+import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Attempt, HistoryLine } from '../history.ts'
 
 /** Corrupts a history in place. Returns false if it has no suitable line. */

@@ -2,6 +2,7 @@
  * Generates correct histories from a seed, with lost responses and crashes but without a cluster. Any violation found in
  * them is a false positive.
  */
+
 import { cartHash } from '../../../node/shop/carts/pricing.ts'
 import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Corruptions of a history that each violate one guarantee about the catalog, nodes, access control or liveness. */
+
 import type { Attempt } from '../history.ts'
 import {
   isFinal,

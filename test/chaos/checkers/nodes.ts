@@ -1,4 +1,5 @@
 /** Checks the nodes: one primary per term (P1), no unexpected exit (P9), and final agreement (P2, P7). */
+
 import type { History } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'
 

@@ -1,4 +1,5 @@
 /** Corruptions of a history that each violate one guarantee about orders or carts. */
+
 import type { Attempt } from '../history.ts'
 import {
   isFinal,

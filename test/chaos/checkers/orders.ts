@@ -1,8 +1,9 @@
-import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 /**
  * Checks orders (P2, P3, P4, P7): each one acknowledged with 201 or 202 is finally on every voter, once and unchanged. No
  * rejected or unrequested order exists, and prices are those that the shopper saw.
  */
+
+import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { Attempt, History, Line, Operation, OrderSeen } from '../history.ts'
 import type { Checker, Violation } from './violation.ts'

@@ -1,4 +1,5 @@
 /** Checks the second restore (P13) with the simulator's checker. */
+
 import { checkTimelines } from '../../sim/checkers/timelines.ts'
 import type { Checker } from './violation.ts'
 

@@ -1,4 +1,5 @@
 /** Probes which faults this machine supports beyond signals. The summary of a run lists them. */
+
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 /** Starts, inspects and tears down the cluster of a chaos run. */
+
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'

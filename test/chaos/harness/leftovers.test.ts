@@ -1,4 +1,5 @@
 /** Tests that a chaos run leaves no mount, namespace or bridge behind, however it ends. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync } from 'node:fs'

@@ -2,6 +2,7 @@
  * Removes what a run has put on the machine: node processes, mounts, network namespaces and bridges. Each has the process id of its
  * run in its name, so a later run can tell the leftovers of a killed run from the resources of one that is alive.
  */
+
 import { spawnSync } from 'node:child_process'
 import { readFileSync, readdirSync } from 'node:fs'
 import { constants } from 'node:os'

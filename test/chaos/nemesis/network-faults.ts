@@ -1,4 +1,5 @@
 /** Network faults between nodes. Clients can always reach every node. */
+
 import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'

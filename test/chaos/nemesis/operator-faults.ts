@@ -1,6 +1,7 @@
+/** Operator actions under load: replacing disks and nodes, draining, and primary transfers. */
+
 import { until } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'
-/** Operator actions under load: replacing disks and nodes, draining, and primary transfers. */
 import { sendRequest } from '../workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 

@@ -1,4 +1,5 @@
 /** Faults of the processes, disks and clocks of nodes. */
+
 import type { Host } from '../harness/host.ts'
 import type { Fault, Scene } from './scene.ts'
 

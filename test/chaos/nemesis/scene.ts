@@ -1,4 +1,5 @@
 /** The context of fault injection: the cluster, a random stream, and helpers that pick targets and record faults. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { AbilityName } from '../harness/abilities.ts'

@@ -1,4 +1,5 @@
 /** The last fault of a run: restores one backup twice next to the running shop, and places orders in all three. */
+
 import { execFile } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'

@@ -1,4 +1,5 @@
 /** An admin client that changes prices with and without preconditions, deletes and recreates products, and ships orders. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, Kind } from '../history.ts'

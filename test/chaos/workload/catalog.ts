@@ -1,4 +1,5 @@
 /** The catalog of a chaos run: single-variant products whose prices identify the write that set them. */
+
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Client } from './client.ts'
 

@@ -2,6 +2,7 @@
  * A client that follows the API's contract: it sends to any node, and retries on another one with the same Idempotency-Key.
  * It records every attempt in the history.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'

@@ -1,4 +1,5 @@
 /** Two integrations: one polls the event feed on any node, and one receives webhooks and fails every third request. */
+
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'

@@ -1,4 +1,5 @@
 /** Uploads images through any node. No product refers to them, so only image replication preserves them. */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import sharp from 'sharp'
 import type { UploadedImage } from '../../../http/images/uploads.ts'

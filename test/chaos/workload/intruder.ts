@@ -1,4 +1,5 @@
 /** Sends malformed and unauthorized requests, which must be rejected (P9, P10). */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { Client } from './client.ts'

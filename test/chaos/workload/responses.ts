@@ -1,4 +1,5 @@
 /** Extracts the fields that the checkers need from HTTP responses. */
+
 import type { RecordedResponse, CartSeen, Line, OrderSeen, ProductSeen } from '../history.ts'
 import type { HttpResponse } from './http.ts'
 

@@ -2,6 +2,7 @@
  * A shopper who browses, changes the cart, orders, and logs in and out, sequentially. Only the checkers judge the
  * responses.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { RecordedRequest, CartSeen, Kind } from '../history.ts'

@@ -1,4 +1,5 @@
 /** Content pages: edited in the admin UI and linked from the storefront footer. */
+
 import { expect, test, vi } from 'vitest'
 import { contentPagesSetting, contentPagesSchema } from '../../../http/brand/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../fixtures/shop.ts'

@@ -1,4 +1,5 @@
 /** Imports in the admin UI: preview first, then confirm without a second upload. */
+
 import { expect, test, vi } from 'vitest'
 import { previewFilesMax } from '../../../http/common/limits.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../fixtures/shop.ts'

@@ -1,4 +1,5 @@
 /** The admin order pages: search, bulk shipping, printing and error handling. */
+
 import { describe, expect, test, vi } from 'vitest'
 import { trackingUrl } from '../../../http/common/carriers.ts'
 import { SoukError } from '../../../node/util/errors.ts'

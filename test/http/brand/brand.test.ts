@@ -1,4 +1,5 @@
 /** Branding changes take effect on all nodes without a restart. */
+
 import { expect, test, vi } from 'vitest'
 import {
   adminToken,

@@ -1,4 +1,5 @@
 /** `--theme DIR`: branding loaded from files. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -2,6 +2,7 @@
  * Pseudo-localization finds hard-coded texts on storefront pages. All translated messages and product texts are in brackets
  * here.
  */
+
 import { expect, test } from 'vitest'
 import { brandSetting } from '../../../http/brand/brand.ts'
 import en from '../../../http/i18n/en.json' with { type: 'json' }

@@ -1,4 +1,5 @@
 /** Image uploads: validation, resizing and serving. */
+
 import sharp from 'sharp'
 import type { Sharp } from 'sharp'
 import { expect, test } from 'vitest'

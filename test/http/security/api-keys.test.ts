@@ -1,4 +1,5 @@
 /** API keys: a valid key works at every node, and a revoked key at none. */
+
 import { expect, test } from 'vitest'
 import {
   asAdmin,

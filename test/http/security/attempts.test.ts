@@ -1,4 +1,5 @@
 /** Brute-force protection: a guessing client is throttled, while the owner at another IP address is not. */
+
 import { describe, expect, test } from 'vitest'
 import {
   adminGuessesMax,

@@ -1,4 +1,5 @@
 /** A node identifies a client by its connection, or by the header of a trusted proxy. */
+
 import { BlockList } from 'node:net'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Any node serves any shopper and names the home server. The session token appears only in the cookie. */
+
 import { BlockList } from 'node:net'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { SoukError } from '../../../node/util/errors.ts'

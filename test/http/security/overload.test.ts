@@ -1,4 +1,5 @@
 /** Load shedding: which requests an overloaded node rejects, and which it never does. */
+
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'

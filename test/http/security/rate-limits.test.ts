@@ -1,4 +1,5 @@
 /** Rate limits for clients without an API key. No budget here refills during a test, so no test depends on timing. */
+
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
 import { computeBudgets, type Budgets } from '../../../http/security/budgets.ts'

@@ -1,4 +1,5 @@
 /** The permissions of each role for every endpoint and page. Add each new route here with its roles. */
+
 import { expect, test } from 'vitest'
 import { adminPages } from '../../../http/admin/admin.ts'
 import { roles, rolesByPermission, type Role } from '../../../http/security/roles.ts'

@@ -1,4 +1,5 @@
 /** Deliberately slow clients (Slowloris) over real sockets must not affect other clients. */
+
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'

@@ -1,4 +1,5 @@
 /** Anonymous event streams cannot use up the slots of accounts and staff. */
+
 import { expect, test } from 'vitest'
 import { StreamRegistry, type EventStream, type StreamKind } from '../../../http/common/event-streams.ts'
 import { streamsMax } from '../../../http/common/limits.ts'

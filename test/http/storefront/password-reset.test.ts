@@ -1,4 +1,5 @@
 /** Password reset: the emailed link is single-use and valid for one hour. */
+
 import { describe, expect, test } from 'vitest'
 import {
   asAdmin,

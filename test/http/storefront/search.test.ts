@@ -1,4 +1,5 @@
 /** Storefront search, filters and variant selection. */
+
 import { expect, test } from 'vitest'
 import { parseSynonyms, formatSynonyms } from '../../../http/admin/synonyms.ts'
 import { parseFilterParams } from '../../../http/storefront/catalog/filters.ts'

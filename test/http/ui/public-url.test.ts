@@ -1,4 +1,5 @@
 /** The shop's public URL (--public-url) differs from the URL of the node that responds. */
+
 import { expect, test } from 'vitest'
 import { fetchFrom, guest, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 

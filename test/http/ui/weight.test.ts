@@ -1,4 +1,5 @@
 /** The transfer size of a first visit, over a real connection. */
+
 import { readFileSync } from 'node:fs'
 import { request, type IncomingHttpHeaders } from 'node:http'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
 /** The files of `--backup-to`. */
+
 import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Webhook posts reach their receivers, and SSRF attempts are blocked. */
+
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'

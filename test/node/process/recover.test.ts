@@ -1,4 +1,5 @@
 /** `souk recover`: one survivor becomes a single-node cluster. */
+
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Restoring a backup into a directory is all or nothing. */
+
 import { existsSync, readFileSync, readdirSync, truncateSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -3,6 +3,7 @@
  * server would give. Requests are spread over a random balancer, and nginx and HAProxy if installed. SOUK_KILLS sets the
  * number of kills.
  */
+
 import { expect, test } from 'vitest'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { WebClient } from '../../fixtures/web-client.ts'

@@ -3,6 +3,7 @@
  * in deploy/: after a 503 or a failed connect, and after a broken connection only reads and requests with an idempotency
  * key.
  */
+
 import { once } from 'node:events'
 import {
   Agent,

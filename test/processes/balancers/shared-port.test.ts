@@ -1,4 +1,5 @@
 /** What clients of the shared port see while nodes stop, crash and restart. */
+
 import { once } from 'node:events'
 import { Agent, request, type IncomingMessage } from 'node:http'
 import { json } from 'node:stream/consumers'

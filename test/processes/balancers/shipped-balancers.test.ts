@@ -1,4 +1,5 @@
 /** Which requests nginx and HAProxy retry with the configurations in deploy/, and which they never retry. */
+
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
 import { imageUploadSizeBytesMax } from '../../../http/common/limits.ts'

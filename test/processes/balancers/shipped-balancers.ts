@@ -1,4 +1,5 @@
 /** Runs nginx and HAProxy with the configurations in deploy/, substituting only addresses, ports and the certificate. */
+
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

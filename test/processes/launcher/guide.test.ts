@@ -1,4 +1,5 @@
 /** The commands in docs/operating.md work, and its event stream survives the crash of the node that serves it. */
+
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,5 @@
 /** Tests the launcher with real processes and a stub node, which is fast and isolates the launcher. */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,5 @@
 /** The nodes of a test or benchmark exit with their parent process, however it ends. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'

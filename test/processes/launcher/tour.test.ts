@@ -1,4 +1,5 @@
 /** The shell commands in the documents work, against a cluster of this test. */
+
 import { spawnSync } from 'node:child_process'
 import { chmodSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,5 @@
 /** Real processes: files are deleted under running nodes (as in etcd issue 13521). */
+
 import { existsSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

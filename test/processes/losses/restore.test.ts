@@ -1,4 +1,5 @@
 /** A cluster loses all disks under load, and is restored from its last scheduled backup. */
+
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { readdirSync, rmSync } from 'node:fs'

@@ -1,5 +1,6 @@
-import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
 /** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
+
+import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
 import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
 import { computeCatalogDigest } from '../../fixtures/catalog-digest.ts'
 import { wasPlaced } from '../clients/order-book.ts'

@@ -2,6 +2,7 @@
  * Invariants checked after every simulation event. P1: election safety, lease exclusivity, log matching, leader
  * completeness and state machine safety. P7: catalog versions and digests.
  */
+
 import type { LogEntry, RaftConfig, HardState } from '../../../node/core/raft/types.ts'
 import type { Tally } from '../clients/client.ts'
 import type { Cluster, Observer } from '../machines/cluster.ts'

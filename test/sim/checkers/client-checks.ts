@@ -1,4 +1,5 @@
 /** Checks that send requests as a client. Each waits at most `limitMs` of virtual time for one client. */
+
 import type { NodeName } from '../../../node/util/ids.ts'
 import type { AccountOwner } from '../clients/account-owner.ts'
 import type { SimShopper } from '../clients/shopper.ts'

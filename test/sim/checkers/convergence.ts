@@ -1,4 +1,5 @@
 /** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
+
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, Sku, UserId } from '../../../node/util/ids.ts'
 import { wasPlaced } from '../clients/order-book.ts'

@@ -1,4 +1,5 @@
 /** Checks liveness with one link cut: both ends can place orders, and a settings change reaches every node. */
+
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { isSoukError } from '../../../node/util/errors.ts'

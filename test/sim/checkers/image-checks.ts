@@ -1,4 +1,5 @@
 /** Checks that acknowledged images stay readable, and that removing a member waits until the others have its images. */
+
 import { isValidImageFile } from '../../../node/shop/images/file.ts'
 import type { ImageName } from '../../../node/shop/images/image.ts'
 import type { Cluster } from '../machines/cluster.ts'

@@ -2,6 +2,7 @@
  * A model of one shopper's cart. From the responses so far it derives lower (P5) and upper (P6) bounds on what any later
  * read may return. Requests with an unknown outcome only widen the bounds.
  */
+
 import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
 
 /** The home server and epoch that served a request. */

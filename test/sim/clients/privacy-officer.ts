@@ -1,5 +1,6 @@
-import { isClosed } from '../../../node/shop/orders/order.ts'
 /** Erases the personal data of random orders during faults. */
+
+import { isClosed } from '../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { allOrders, voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'

@@ -1,4 +1,5 @@
 /** Tests which replicas the simulated operators count before they destroy a disk. */
+
 import { afterEach, expect, test } from 'vitest'
 import { CartDocument, newLineage } from '../../../crdt/cart.ts'
 import type { Sku, UserId } from '../../../node/util/ids.ts'

@@ -2,6 +2,7 @@
  * Decides which permanent disk losses are within the guarantees: a majority of voters and one replica of each cart must
  * survive.
  */
+
 import type { CartDocument } from '../../../crdt/cart.ts'
 import type { MemberRecord } from '../../../node/core/cluster/member.ts'
 import { serverSet } from '../../../node/core/homes/placement.ts'

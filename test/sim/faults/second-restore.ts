@@ -1,6 +1,7 @@
 /**
  * Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13).
  */
+
 import type { ShopEvent } from '../../../node/shop/events/event.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'

@@ -1,4 +1,5 @@
 /** Tests that the simulated disk intercepts every write, whichever store method makes it. */
+
 import { describe, expect, test } from 'vitest'
 import { StorageError } from '../../../node/util/errors.ts'
 import { clusterId, memoryStores } from '../../fixtures/stores.ts'

@@ -1,10 +1,11 @@
-import { AssignmentTable, type AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
-import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
-import { LogStore, logSchema } from '../../../node/core/log/store.ts'
 /**
  * Fault injection for storage: wraps the real in-memory stores with crashes and I/O errors around any write, a full disk,
  * and power cuts that drop unsynced writes.
  */
+
+import { AssignmentTable, type AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
+import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
+import { LogStore, logSchema } from '../../../node/core/log/store.ts'
 import type { LogEntry, HardState } from '../../../node/core/raft/types.ts'
 import { Connection, type Durability } from '../../../node/core/sqlite/connection.ts'
 import { Meta } from '../../../node/core/sqlite/meta.ts'

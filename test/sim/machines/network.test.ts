@@ -1,4 +1,5 @@
 /** Tests that the simulated network and scheduler are deterministic, and that their faults behave as specified. */
+
 import { describe, expect, test } from 'vitest'
 import { SimulatedFixture } from '../../node/core/network/simulated-fixture.ts'
 import { buildHello, introduce, mesh } from '../../node/core/network/transport-fixture.ts'

@@ -1,11 +1,12 @@
-import type { ProofSigner } from '../../../node/core/network/handshake.ts'
-import type { PeerRequest } from '../../../node/core/network/messages.ts'
-import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
-import type { Logger } from '../../../node/util/clock.ts'
 /**
  * The simulated network. Framing, handshakes and reconnection are production code; only the wire is simulated, and every
  * message crosses it as JSON.
  */
+
+import type { ProofSigner } from '../../../node/core/network/handshake.ts'
+import type { PeerRequest } from '../../../node/core/network/messages.ts'
+import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 import { Emitter } from '../../../node/util/emitter.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
 import type { SeededRandom } from './random.ts'

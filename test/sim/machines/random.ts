@@ -1,4 +1,5 @@
 /** A deterministic random stream. */
+
 import type { Random } from '../../../node/util/clock.ts'
 
 export interface SeededRandom extends Random {

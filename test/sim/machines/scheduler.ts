@@ -2,6 +2,7 @@
  * Virtual time for deterministic simulation, modeled on TigerBeetle's VOPR. Events run by time, then in scheduling order,
  * and microtasks drain between them.
  */
+
 import { setImmediate } from 'node:timers'
 import { promisify } from 'node:util'
 import type { CancelTimer, Clock } from '../../../node/util/clock.ts'

@@ -1,4 +1,5 @@
 /** Mutants of cart replication, takeover, compaction and expiry, with their scenarios. */
+
 import assert from 'node:assert/strict'
 import * as compaction from '../../../crdt/compaction.ts'
 import { summaryOperation } from '../../../crdt/operations.ts'

@@ -1,4 +1,5 @@
 /** Mutants of catalog replication to non-voters, with their scenarios. */
+
 import assert from 'node:assert/strict'
 import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
 import { canonicalProduct } from '../../../node/shop/catalog/canonical.ts'

@@ -1,4 +1,5 @@
 /** Mutants that remove a member before its images are copied, with their scenario. */
+
 import * as removalGuard from '../../../node/core/cluster/removal-guard.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { watchRemoval } from '../checkers/image-checks.ts'

@@ -1,4 +1,5 @@
 /** Mutants of the replicated log, with their scenarios. */
+
 import assert from 'node:assert/strict'
 import { RaftDriver } from '../../../node/core/log/driver.ts'
 import { productionLimits } from '../../../node/core/log/limits.ts'

@@ -1,4 +1,5 @@
 /** Helpers that change the loaded product in place. `vi.restoreAllMocks()` undoes their changes. */
+
 import { vi } from 'vitest'
 
 type AnyFunction = (...values: never[]) => unknown

@@ -1,4 +1,5 @@
 /** Mutants of checkout and of the order state machine, with their scenarios. */
+
 import assert from 'node:assert/strict'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import * as orderApply from '../../../node/shop/orders/apply.ts'

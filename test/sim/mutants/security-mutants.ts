@@ -1,4 +1,5 @@
 /** Mutants that trust a non-member or a revoked session, with their scenarios. */
+
 import assert from 'node:assert/strict'
 import { TrustedSources } from '../../../node/core/cluster/joining/trusted-sources.ts'
 import { RevocationTable } from '../../../node/shop/accounts/revocations-table.ts'

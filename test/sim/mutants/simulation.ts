@@ -1,4 +1,5 @@
 /** A scripted simulation, with the hosts, clients and checkers of the random one but no nemesis. */
+
 import assert from 'node:assert/strict'
 import type { Sku, UserId } from '../../../node/util/ids.ts'
 import { InvariantChecker } from '../checkers/checkers.ts'

@@ -1,4 +1,5 @@
 /** Recovery records: signed proof that a cluster created by `souk recover` replaces an older cluster. */
+
 import type { RecoveryRecord } from '../../log/incarnations.ts'
 import { recoveryRecordsMax } from '../../network/handshake.ts'
 

@@ -13,6 +13,7 @@
  * giver's own attempt, so each attempt would have to precede the other. No clock is needed. Crashes are safe, because an
  * attempt lives in memory and creating the cluster is a single disk write.
  */
+
 import type { MemberId } from '../../../util/ids.ts'
 
 /** The result of dialing one `--join` address. */

@@ -1,4 +1,5 @@
 /** Gossipsub configuration, publishing and message validation. */
+
 import {
   gossipsub,
   TopicValidatorResult,

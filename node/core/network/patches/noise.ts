@@ -3,6 +3,7 @@
  * - It throws an exception per chunk to detect an incomplete message (`LengthPrefixedDecoder.decode`).
  * - It writes the length prefix and the payload separately, which wakes the peer twice.
  */
+
 import type { ConnectionEncrypter, SecuredConnection } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 

@@ -1,4 +1,5 @@
 /** Monkey patches that make yamux 8 send fewer frames. Without them a small RPC takes 15–50% more CPU time. */
+
 import type { Connection } from '@libp2p/interface'
 import { yamux } from '@libp2p/yamux'
 import { StreamState, YamuxStream } from '@libp2p/yamux/stream'

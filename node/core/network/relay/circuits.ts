@@ -2,6 +2,7 @@
  * Circuits: connections between two members that a third member relays. Both ends run the ordinary handshake over a circuit, so
  * it is one more connection in the peer table. The relay keeps no state.
  */
+
 import type { MemberId } from '../../../util/ids.ts'
 import { parseFrameValue, type Frame, type RelayFrame } from '../frames.ts'
 import type { Link, Pipe, PipeResult } from '../link.ts'

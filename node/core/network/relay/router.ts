@@ -2,6 +2,7 @@
  * Masks partial network partitions: detects that the direct link to a member has failed, and keeps a circuit through a third member
  * open until the link is back (Alfatafta et al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", 2020).
  */
+
 import type { CancelTimer } from '../../../util/clock.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { alignedDelayMs } from '../../../util/timing.ts'

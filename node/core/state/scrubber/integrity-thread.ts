@@ -1,4 +1,5 @@
 /** The worker thread that runs the integrity check. */
+
 import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import Database from 'better-sqlite3'

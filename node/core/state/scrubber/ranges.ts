@@ -2,6 +2,7 @@
  * Hashes the replicated tables of `shop.db` in bounded ranges. Tables are discovered from the schema, so new ones are
  * covered automatically.
  */
+
 import { hash } from 'node:crypto'
 import { SoukError } from '../../../util/errors.ts'
 import type { Digest } from '../../../util/ids.ts'

@@ -3,6 +3,7 @@
  * that disagrees with the majority stops serving its rows until a snapshot replaces them. Each node acts only on its own
  * result.
  */
+
 import type { Environment } from '../../../util/environment.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'

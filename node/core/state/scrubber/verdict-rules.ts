@@ -1,4 +1,5 @@
 /** Compares the digests of one range of rows across nodes that are at different positions of the log. */
+
 import type { Digest, MemberId } from '../../../util/ids.ts'
 import { agreedByMajority } from '../../raft/quorum.ts'
 

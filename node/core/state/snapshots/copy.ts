@@ -1,4 +1,5 @@
 /** Prepares a snapshot of `shop.db` for sending, and validates a received one. */
+
 import type Database from 'better-sqlite3'
 import { RunningDigest } from '../../../util/digest.ts'
 import type { ClusterId, LogIndex } from '../../../util/ids.ts'

@@ -2,6 +2,7 @@
  * The slow snapshot work, run in worker threads on their own connections. A snapshot is read in one pass, because the WAL
  * can't be truncated while a reader is open.
  */
+
 import {
   closeSync,
   fsyncSync,

@@ -1,4 +1,5 @@
 /** Snapshot transfer between nodes (Raft dissertation, chapter 5). The receiver pulls the chunks. */
+
 import type { Environment } from '../../../util/environment.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'

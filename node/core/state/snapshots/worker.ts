@@ -1,4 +1,5 @@
 /** The worker thread that runs one snapshot job. */
+
 import { constants, setPriority } from 'node:os'
 import { parentPort, workerData } from 'node:worker_threads'
 import { SoukError, StorageError, assert } from '../../../util/errors.ts'

@@ -1,4 +1,5 @@
 /** Relevance scoring. Unlike BM25, a score depends only on the product, never on how common a word is. */
+
 import type { StringPool, ProductColumns } from './columns.ts'
 import { matchKinds } from './term-dictionary.ts'
 import type { Term, QueryWord } from './terms.ts'

@@ -1,4 +1,5 @@
 /** Parses a search query into terms. The result does not depend on the node's locale. */
+
 import { stemmer as english } from '@orama/stemmers/english'
 import { stemmer as german } from '@orama/stemmers/german'
 import { normalizeText } from '../normalize.ts'

@@ -1,4 +1,5 @@
 /** The admin product pages: create, edit with optimistic concurrency control, delete. */
+
 import { expect, test, vi } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'

@@ -1,4 +1,5 @@
 /** Bulk product changes: selection, preview, rounding, and protection of concurrent edits. */
+
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { applyPriceChange } from '../../../../http/api/admin/bulk.ts'

@@ -1,4 +1,5 @@
 /** The event feed over HTTP: pagination, streaming and expired cursors. */
+
 import { expect, test } from 'vitest'
 import { streamQueueSizeBytesMax } from '../../../../http/common/limits.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'

@@ -1,4 +1,5 @@
 /** Import jobs: progress, dry-run diffs, spooling, and resuming after a failure. */
+
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
 import { importBatchProductsMax, importBatchesInFlightMax } from '../../../../http/common/limits.ts'

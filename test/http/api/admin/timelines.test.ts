@@ -1,4 +1,5 @@
 /** Cursors, revisions and ETags from another timeline (before a restore) are detected over HTTP. */
+
 import { expect, test } from 'vitest'
 import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
 import type { ClusterId } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** The session cookie is HttpOnly, so no response may expose its token to scripts. */
+
 import { expect, test } from 'vitest'
 import {
   fetchFrom,

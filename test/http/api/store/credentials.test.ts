@@ -1,4 +1,5 @@
 /** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
+
 import { expect, test } from 'vitest'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'

@@ -1,4 +1,5 @@
 /** The orders API: stale reads, filters and exports. */
+
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'

@@ -1,4 +1,5 @@
 /** The round trip to the external payment page, and the API for payment integrations. */
+
 import { describe, expect, test, vi } from 'vitest'
 import { paymentLinkLifetimeMs } from '../../../../http/common/limits.ts'
 import { Payments } from '../../../../http/security/payment-links.ts'

@@ -1,4 +1,5 @@
 /** The list index is built in the background, and list requests wait for it. */
+
 import { expect, test, vi } from 'vitest'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { product, variant } from '../../../fixtures/stores.ts'

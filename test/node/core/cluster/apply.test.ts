@@ -1,4 +1,5 @@
 /** The state machine of the cluster and member commands. */
+
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import { commonFeatureLevel } from '../../../../node/core/log/commands.ts'

@@ -1,4 +1,5 @@
 /** A node that can't serve well drains on its own, and takes no user that another member can take. */
+
 import { describe, expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

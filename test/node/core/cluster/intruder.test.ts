@@ -1,4 +1,5 @@
 /** A node with the cluster secret may connect and ask to join, but is not trusted until it is a member. */
+
 import { expect, test } from 'vitest'
 import type { IncarnationId } from '../../../../node/util/ids.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'

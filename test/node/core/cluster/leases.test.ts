@@ -1,4 +1,5 @@
 /** Primary transfers, pauses, partitions and flapping links, with simulated nodes. */
+
 import { expect, test } from 'vitest'
 import { accountByEmail } from '../../../../node/shop/accounts/accounts.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

@@ -1,4 +1,5 @@
 /** A relay masks a partial partition. A node without any route to the primary goes out of service. */
+
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'

@@ -1,4 +1,5 @@
 /** Operator mistakes do no lasting harm once they are corrected. */
+
 import { expect, test } from 'vitest'
 import { dayMs } from '../../../../node/util/ids.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'

@@ -1,4 +1,5 @@
 /** Lowering and restoring the weight of an overloaded member. */
+
 import { describe, expect, test } from 'vitest'
 import {
   OverloadDetector,

@@ -1,4 +1,5 @@
 /** Members that were offline when they were removed. */
+
 import { expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, NodeName, Sku, UserId } from '../../../../node/util/ids.ts'

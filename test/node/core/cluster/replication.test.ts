@@ -1,4 +1,5 @@
 /** Every kind of data reports its backlog, and the status derives from the reports. */
+
 import { expect, test } from 'vitest'
 import { findReplicationIssues } from '../../../../node/shop/monitoring/replication-issues.ts'
 import type { Clock } from '../../../../node/util/clock.ts'

@@ -1,4 +1,5 @@
 /** A node that is shutting down fails its readiness probe, but still serves the requests that arrive. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'

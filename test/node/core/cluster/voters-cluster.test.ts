@@ -1,4 +1,5 @@
 /** Voter selection as members join, die and are removed, with simulated nodes. */
+
 import { expect, test } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

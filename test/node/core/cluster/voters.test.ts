@@ -1,4 +1,5 @@
 /** Voter selection: one test per rule, then random situations checked against the guarantees. */
+
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import {

@@ -1,4 +1,5 @@
 /** A draining voter avoids leadership, unless no other voter can lead. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'

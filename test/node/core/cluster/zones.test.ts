@@ -1,4 +1,5 @@
 /** Zones affect cart placement and voter selection. */
+
 import { expect, test } from 'vitest'
 import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'

@@ -1,4 +1,5 @@
 /** Users are spread in proportion to capacity, after many arrivals and after a node is replaced. */
+
 import { describe, expect, test } from 'vitest'
 import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
 import { maxAssignment } from '../../../../node/core/homes/selection.ts'

@@ -1,4 +1,5 @@
 /** Any node forwards a request to the home server, and fails over when that dies. */
+
 import { describe, expect, test } from 'vitest'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

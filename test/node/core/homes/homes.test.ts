@@ -1,4 +1,5 @@
 /** Home server selection: the pure function, then simulated nodes. */
+
 import { describe, expect, test } from 'vitest'
 import {
   compareAssignments,

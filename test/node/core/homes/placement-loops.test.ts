@@ -1,4 +1,5 @@
 /** Forwarding never loops: whatever assignments the nodes hold, only the entry node forwards, and it responds in time. */
+
 import { expect, test } from 'vitest'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

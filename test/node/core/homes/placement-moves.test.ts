@@ -1,4 +1,5 @@
 /** Joins and leaves move no more users than necessary. */
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { serverSet } from '../../../../node/core/homes/placement.ts'

@@ -1,4 +1,5 @@
 /** A command that cannot be applied is rejected identically on every voter, and applying continues. */
+
 import { describe, expect, test } from 'vitest'
 import type { Command, AppliedEntry } from '../../../../node/core/log/commands.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'

@@ -1,4 +1,5 @@
 /** A node that has missed many changes catches up without blocking its event loop. */
+
 import { expect, test } from 'vitest'
 import { ChangePuller } from '../../../../node/core/log/change-puller.ts'
 

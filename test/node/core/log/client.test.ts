@@ -1,9 +1,10 @@
+/** The errors that a caller sees when a proposal or query fails. */
+
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { LogClient } from '../../../../node/core/log/client.ts'
 import type { LogClientOptions } from '../../../../node/core/log/reads.ts'
 import { command, query, succeeded } from '../../../../node/core/module.ts'
-/** The errors that a caller sees when a proposal or query fails. */
 import { Emitter } from '../../../../node/util/emitter.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { CommandId, MemberId, Term } from '../../../../node/util/ids.ts'

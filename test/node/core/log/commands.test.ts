@@ -1,4 +1,5 @@
 /** What an application derives from the commands of its modules. */
+
 import { expect, expectTypeOf, test } from 'vitest'
 import { z } from 'zod'
 import { defineApplication } from '../../../../node/core/application.ts'

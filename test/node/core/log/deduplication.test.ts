@@ -1,4 +1,5 @@
 /** Deduplication: a repeated command changes nothing and returns the stored result. */
+
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { DeduplicationTable } from '../../../../node/core/log/deduplication.ts'

@@ -2,6 +2,7 @@
  * The Raft driver on a full or failing disk. Except for a primary's appends, no message is sent before it is durable, and
  * no acknowledged entry is lost.
  */
+
 import { describe, expect, test } from 'vitest'
 import { StorageError } from '../../../../node/util/errors.ts'
 import { DriverCluster, type DriverNode } from './drivers.ts'

@@ -1,4 +1,5 @@
 /** A cluster of Raft drivers in virtual time, on in-memory stores whose disks can fill up or fail. */
+
 import { commandVersion } from '../../../../node/core/log/commands.ts'
 import { RaftDriver } from '../../../../node/core/log/driver.ts'
 import { productionLimits } from '../../../../node/core/log/limits.ts'

@@ -1,4 +1,5 @@
 /** Messages are sent at once, except for commit heartbeats that the next append may make redundant. */
+
 import { expect, test } from 'vitest'
 import { RaftSender } from '../../../../node/core/log/sender.ts'
 import type { Transport } from '../../../../node/core/network/port.ts'

@@ -1,4 +1,5 @@
 /** Tests `LogStore` and `LocalDatabase`, both on disk and in memory. */
+
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../../node/core/raft/types.ts'
 import type { RevokedToken } from '../../../../node/shop/accounts/account.ts'

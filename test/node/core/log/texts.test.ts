@@ -1,8 +1,9 @@
+/** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { variantTitle } from '../../../../http/import-export/product-input.ts'
-/** Every input boundary rejects text with a lone surrogate or NUL, which a database or client would alter. */
 import { proposeRpc } from '../../../../node/core/log/messages.ts'
 import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
 import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'

@@ -1,4 +1,5 @@
 /** Wall clocks that are weeks off, tested on whole nodes with their HTTP apps in virtual time. */
+
 import { expect, test } from 'vitest'
 import { clusterTimePersistIntervalMs } from '../../../../node/core/log/cluster-clock.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Catalog versions travel by gossipsub, whatever their size, and never on the lanes. */
+
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Link } from '../../../../node/core/network/link.ts'
 import type { CatalogVersionRecord } from '../../../../node/shop/catalog/product.ts'

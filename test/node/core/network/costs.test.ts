@@ -1,4 +1,5 @@
 /** Bounds the per-message overhead between two nodes, which dominates the log's network cost. */
+
 import crypto from 'node:crypto'
 import { Socket } from 'node:net'
 import { YamuxStream } from '@libp2p/yamux/stream'

@@ -1,4 +1,5 @@
 /** Nodes connect over IPv4, IPv6, and names that have addresses of both families. */
+
 import { once } from 'node:events'
 import { createServer } from 'node:net'
 import { networkInterfaces } from 'node:os'

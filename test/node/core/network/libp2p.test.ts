@@ -1,4 +1,5 @@
 /** Cases that need the real transport: secrets, malicious input, slow readers, killed processes, many nodes. */
+
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'

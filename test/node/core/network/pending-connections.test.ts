@@ -1,4 +1,5 @@
 /** A peer without the cluster secret learns nothing from a node and can't stay connected. */
+
 import { connect, type Socket } from 'node:net'
 import type { Libp2p, Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'

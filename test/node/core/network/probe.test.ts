@@ -1,4 +1,5 @@
 /** Which TCP probe results prove that a process is gone. */
+
 import { once } from 'node:events'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'

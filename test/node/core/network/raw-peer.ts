@@ -1,9 +1,10 @@
+/** A peer that knows the secret but writes arbitrary bytes to its lanes. */
+
 import type { Connection, Stream } from '@libp2p/interface'
 import { toMultiaddr } from '../../../../node/core/network/address.ts'
 import { FrameReader, encodeFrame, type Frame } from '../../../../node/core/network/frames.ts'
 import { RejectionScorer } from '../../../../node/core/network/gossip/gossip.ts'
 import { GossipPeerFilter } from '../../../../node/core/network/gossip/peers.ts'
-/** A peer that knows the secret but writes arbitrary bytes to its lanes. */
 import { topicName } from '../../../../node/core/network/gossip/topics.ts'
 import { GossipTrafficCounter } from '../../../../node/core/network/gossip/traffic.ts'
 import { makeProof } from '../../../../node/core/network/handshake.ts'

@@ -1,4 +1,5 @@
 /** `Reconnector` in isolation, on virtual time. */
+
 import { expect, test } from 'vitest'
 import { Reconnector } from '../../../../node/core/network/reconnect.ts'
 import { parseMemberId, type MemberId } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Relays carry frames only between members whose link has failed, and senders can't be spoofed. */
+
 import { expect, test } from 'vitest'
 import { makeProof } from '../../../../node/core/network/handshake.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'

@@ -1,7 +1,8 @@
+/** A process with nothing but a transport, to be killed: `node transport-child.ts LISTEN SECRET PEER_ID PEER_P2P`. */
+
 import { createIdentity, createTransport } from '../../../../node/core/network/transport.ts'
 import { Keyring } from '../../../../node/process/keyring.ts'
 import { systemClock, systemRandom } from '../../../../node/process/system.ts'
-/** A process with nothing but a transport, to be killed: `node transport-child.ts LISTEN SECRET PEER_ID PEER_P2P`. */
 import { parseMemberId } from '../../../../node/util/ids.ts'
 import { RecordingHandlers, collectingLogger, buildHello } from './transport-fixture.ts'
 

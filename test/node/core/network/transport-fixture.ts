@@ -1,4 +1,5 @@
 /** The fixture interface for the `Transport` contract tests. */
+
 import type { Hello } from '../../../../node/core/network/handshake.ts'
 import type { GossipVerdict, MessageOf, PeerRequest } from '../../../../node/core/network/messages.ts'
 import type { PeerInfo, Transport, TransportHandlers } from '../../../../node/core/network/port.ts'

@@ -1,4 +1,5 @@
 /** The contract of every Transport: the same tests on loopback and on the simulated network. */
+
 import { afterEach, describe, expect, test } from 'vitest'
 import { SoukError, isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'

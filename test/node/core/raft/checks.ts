@@ -1,4 +1,5 @@
 /** Checks Raft's safety properties (Figure 3) after every step of every member. */
+
 import { quorumSize } from '../../../../node/core/raft/quorum.ts'
 import type { LogEntry, RaftEffects, RaftMessage } from '../../../../node/core/raft/types.ts'
 import type { LogIndex, MemberId, Term } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Dissertation, chapter 4: single-server changes. */
+
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import {

@@ -1,4 +1,5 @@
 /** Elections, tested on a single core. Scenarios with several members are golden transcripts. */
+
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import { termsAheadMax, type RaftMessage } from '../../../../node/core/raft/types.ts'

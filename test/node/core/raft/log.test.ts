@@ -1,4 +1,5 @@
 /** Model test: compares `RaftLog` with a plain array. */
+
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
 import { entrySizeBytes, RaftLog, tailEntriesMax } from '../../../../node/core/raft/log.ts'

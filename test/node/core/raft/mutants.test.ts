@@ -2,6 +2,7 @@
  * Tests the safety checks (checks.ts) and the core's own assertions. Each mutant must fail one of them in its scenario, and
  * the intact core must not. Scenarios use the commands of golden/README.md and have no randomness.
  */
+
 import { afterEach, expect, test, vi } from 'vitest'
 import * as election from '../../../../node/core/raft/election.ts'
 import { Lease } from '../../../../node/core/raft/lease.ts'

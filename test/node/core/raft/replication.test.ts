@@ -1,4 +1,5 @@
 /** Replication, commitment, reads, membership and snapshots, tested on a single core. */
+
 import assert from 'node:assert/strict'
 import { describe, expect, test } from 'vitest'
 import { encodeConfig } from '../../../../node/core/raft/config.ts'

@@ -2,6 +2,7 @@
  * Checks Raft's safety properties (Figure 3), linearizable reads and exclusive leases under random faults, and liveness
  * after healing.
  */
+
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { cases, seed as firstSeed } from '../../../harness/settings.ts'

@@ -1,4 +1,5 @@
 /** WAL checkpoints on the worker thread. */
+
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'

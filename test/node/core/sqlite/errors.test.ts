@@ -1,4 +1,5 @@
 /** The translation of SQLite's errors. */
+
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** A failed async fsync is always fatal. */
+
 import type * as FileSystem from 'node:fs'
 import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'

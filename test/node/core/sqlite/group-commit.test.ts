@@ -1,4 +1,5 @@
 /** How writes are batched into transactions, and what happens when a transaction fails. */
+
 import { describe, expect, test } from 'vitest'
 import { GroupCommit } from '../../../../node/core/sqlite/group-commit.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

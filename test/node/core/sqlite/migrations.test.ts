@@ -1,4 +1,5 @@
 /** Each migration runs in its own transaction, so a failed one leaves the previous version. */
+
 import { join } from 'node:path'
 import type Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** Wiping erases deleted rows from the files of an open database, and changes no other row. */
+
 import { hash } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { join } from 'node:path'

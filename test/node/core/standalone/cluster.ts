@@ -1,4 +1,5 @@
 /** Runs the counter application on the simulated network. The simulator's own hosts would load the shop. */
+
 import assert from 'node:assert/strict'
 import { onTestFinished } from 'vitest'
 import { ClusterNode } from '../../../../node/core/node.ts'

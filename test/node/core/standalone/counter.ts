@@ -1,4 +1,5 @@
 /** A complete module that is no part of the shop: named counters, changed through the log and readable on every node. */
+
 import { z } from 'zod'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { tableChanges } from '../../../../node/core/cluster/changes.ts'

@@ -1,4 +1,5 @@
 /** Shows that the core works without the shop, by running a counter module on it. */
+
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

@@ -1,4 +1,5 @@
 /** The consistency check: detecting and repairing a voter that diverges from the majority. */
+
 import { describe, expect, test } from 'vitest'
 import { stateCheckIntervalMs } from '../../../../node/core/state/consistency-check.ts'
 import { emptyDigest } from '../../../../node/util/digest.ts'

@@ -1,4 +1,5 @@
 /** Corruption in files too large to check fully at startup: how it is found, and what the next start does. */
+
 import { closeSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'

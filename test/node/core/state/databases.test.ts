@@ -1,4 +1,5 @@
 /** Opening a data directory: what is rejected, what is repaired, and what survives a crash. */
+
 import { spawnSync } from 'node:child_process'
 import {
   copyFileSync,

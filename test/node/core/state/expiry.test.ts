@@ -1,4 +1,5 @@
 /** Rows of `shop.db` that expire by cluster time, tested on files and in memory. */
+
 import { describe, expect, test } from 'vitest'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import type { CommandId, UserId } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** What modules declare about their storage, and the mistakes that keep a node from starting. */
+
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'

@@ -1,4 +1,5 @@
 /** Files that another process deletes, replaces or overwrites while the databases are open. */
+
 import {
   closeSync,
   copyFileSync,

@@ -1,4 +1,5 @@
 /** A power failure rolls back recently applied rows, so the log must retain the entries needed to replay them. */
+
 import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

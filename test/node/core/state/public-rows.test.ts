@@ -1,4 +1,5 @@
 /** A catalog snapshot has the rows that are declared public, and reads no others. */
+
 import { closeSync, openSync, writeSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { createChunkReader, decompressBlocks } from '../../../../node/core/state/snapshots/format.ts'

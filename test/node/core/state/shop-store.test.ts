@@ -1,4 +1,5 @@
 /** `ShopDatabase` on files and in memory. Lists are checked against a naive sort, filter and slice. */
+
 import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/catalog/queries.ts'

@@ -1,4 +1,5 @@
 /** A snapshot that is slow to create, send or install is not restarted. */
+
 import { afterEach, expect, test, vi } from 'vitest'
 import { pause } from '../../../../node/util/timing.ts'
 import { changeCatalog, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

@@ -1,4 +1,5 @@
 /** A node killed while creating or installing a snapshot keeps the old rows or the new, and no temporary files. */
+
 import { cpSync, mkdirSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'

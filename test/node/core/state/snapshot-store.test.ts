@@ -1,4 +1,5 @@
 /** `SnapshotStore`: sharing, pinning, access control and expiry. */
+
 import { expect, test } from 'vitest'
 import type { SnapshotSource } from '../../../../node/core/state/snapshots/source.ts'
 import { SnapshotStore } from '../../../../node/core/state/snapshots/store.ts'

@@ -1,4 +1,5 @@
 /** Snapshots: full and catalog only, all or nothing, over files and memory. */
+
 import { describe, expect, test } from 'vitest'
 import {
   splitIntoBlocks,

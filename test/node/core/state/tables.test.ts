@@ -1,4 +1,5 @@
 /** The other tables of `shop.db`, on files and in memory. */
+
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'

@@ -1,4 +1,5 @@
 /** Saved addresses, and the orders of linked guests. */
+
 import { describe, expect, test } from 'vitest'
 import { addressesMax } from '../../../../node/shop/accounts/account.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** A node reports the true outcome of a change to an account. */
+
 import { expect, test } from 'vitest'
 import { dayMs, type UserId } from '../../../../node/util/ids.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'

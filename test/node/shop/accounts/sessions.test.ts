@@ -1,4 +1,5 @@
 /** Session revocation on simulated nodes: voters, non-voters, and a node that was down. */
+
 import { expect, test } from 'vitest'
 import { dayMs, createGuestId, type LogIndex, type UserId } from '../../../../node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

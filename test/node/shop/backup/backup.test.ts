@@ -1,4 +1,5 @@
 /** Online backups, and restoring a shop from them. */
+
 import { expect, test } from 'vitest'
 import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
 import { verifyBackup } from '../../../../node/shop/backup/file.ts'

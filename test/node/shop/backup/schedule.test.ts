@@ -1,4 +1,5 @@
 /** Scheduled backups: one member at a time, despite crashes and full disks. */
+
 import { expect, test } from 'vitest'
 import { BackupDisk } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

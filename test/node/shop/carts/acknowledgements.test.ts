@@ -1,4 +1,5 @@
 /** Write and read quorums of carts for each value of `--cart-acks`. */
+
 import { describe, expect, test } from 'vitest'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'

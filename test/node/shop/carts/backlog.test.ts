@@ -1,4 +1,5 @@
 /** A long sync backlog is processed in slices. */
+
 import { expect, test } from 'vitest'
 import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
 import { SyncBacklog, type BacklogEntry } from '../../../../node/shop/carts/sync-backlog.ts'

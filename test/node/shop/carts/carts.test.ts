@@ -1,4 +1,5 @@
 /** Replicated carts: changes, takeover, concurrent home servers, order outcomes. */
+
 import { describe, expect, test } from 'vitest'
 import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
 import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'

@@ -1,4 +1,5 @@
 /** A cart is `complete` only if no acknowledged change can be missing. */
+
 import { describe, expect, test } from 'vitest'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

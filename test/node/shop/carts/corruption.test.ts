@@ -1,4 +1,5 @@
 /** Corruption in `local.db` affects only the unreadable carts, until other replicas restore them. */
+
 import { expect, test } from 'vitest'
 import type { CartContent, CartHead } from '../../../../node/shop/carts/carts-table.ts'
 import type { Sku } from '../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Anti-entropy: through the primary, to new members, away from old ones, and from guests to accounts. */
+
 import { describe, expect, test } from 'vitest'
 import type { CartDocument } from '../../../../crdt/cart.ts'
 import {

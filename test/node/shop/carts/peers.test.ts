@@ -1,4 +1,5 @@
 /** Malformed replication RPCs lose no data and crash no node (guarantee P9). */
+
 import { strict as assert } from 'node:assert'
 import { expect, test } from 'vitest'
 import { CartDocument } from '../../../../crdt/cart.ts'

@@ -1,4 +1,5 @@
 /** Retrying a set, remove or clear that first ran on a home server with an incomplete cart. */
+
 import { expect, test } from 'vitest'
 import type { CartChange, CartView } from '../../../../node/shop/carts/cart.ts'
 import type { Sku } from '../../../../node/util/ids.ts'

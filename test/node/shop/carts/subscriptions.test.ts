@@ -1,4 +1,5 @@
 /** A subscriber on any node sees every change of a cart, even across a failover. */
+
 import { expect, test } from 'vitest'
 import type { UserEvent } from '../../../../node/core/cluster/user-events.ts'
 import { cartEvent, type CartView } from '../../../../node/shop/carts/cart.ts'

@@ -1,4 +1,5 @@
 /** Applying `catalog.change`: merges, preconditions, conflicts, digests and version records. */
+
 import { describe, expect, test } from 'vitest'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import { catalogVersionSizeBytesMax } from '../../../../node/shop/catalog/apply.ts'

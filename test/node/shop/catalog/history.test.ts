@@ -1,4 +1,5 @@
 /** The catalog history: how it is written, trimmed and served. */
+
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { diffProducts } from '../../../../node/shop/catalog/diff.ts'

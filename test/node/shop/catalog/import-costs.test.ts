@@ -1,4 +1,5 @@
 /** The write volume of an import, measured independently of the machine. */
+
 import { expect, test } from 'vitest'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { TestStateMachine, memoryStores, merge, remove, variant } from '../../../fixtures/stores.ts'

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest'
 /** Cluster-wide lookup of import jobs. */
+
+import { expect, test } from 'vitest'
 import { RpcRouter } from '../../../../node/core/network/rpc.ts'
 import { ImportFinder } from '../../../../node/shop/catalog/import-finder.ts'
 import type { Logger } from '../../../../node/util/clock.ts'

@@ -1,4 +1,5 @@
 /** Catching up with the catalog by paginated pulls, in a simulated cluster. */
+
 import { expect, test } from 'vitest'
 import { versionsPerPullMax } from '../../../../node/shop/catalog/messages.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'

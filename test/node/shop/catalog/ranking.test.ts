@@ -1,4 +1,5 @@
 /** Search matching and ranking, which must be identical on every node. */
+
 import { expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'

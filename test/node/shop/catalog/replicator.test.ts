@@ -1,4 +1,5 @@
 /** Handling of broadcast and pulled catalog versions (guarantee P7). */
+
 import { describe, expect, test } from 'vitest'
 import {
   CatalogDivergenceError,

@@ -1,4 +1,5 @@
 /** Detection and repair of corrupt or diverged catalogs. */
+
 import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Digest } from '../../../../node/util/ids.ts'

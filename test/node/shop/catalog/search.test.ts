@@ -2,6 +2,7 @@
  * Property test of the in-memory columns: after any changes, rollbacks and snapshot installations, lists, searches and
  * facets equal the result of sorting and filtering the stored products.
  */
+
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'

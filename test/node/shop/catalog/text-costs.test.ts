@@ -1,4 +1,5 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
+
 import { describe, expect, test } from 'vitest'
 import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
 import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'

@@ -1,4 +1,5 @@
 /** A shop's currency and its digits are fixed when the cluster is created. */
+
 import { expect, onTestFinished, test } from 'vitest'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'

@@ -1,4 +1,5 @@
 /** The effect of erasure commands on orders. */
+
 import { expect, test } from 'vitest'
 import { defineModule } from '../../../../node/core/module.ts'
 import { ordersPerCommandMax } from '../../../../node/shop/erasure/erasure.ts'

@@ -1,4 +1,5 @@
 /** Erasure in simulated clusters. The tests search the raw bytes of each node's databases. */
+
 import { expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import { updateMember } from '../../../../node/core/cluster/commands.ts'

@@ -1,4 +1,5 @@
 /** The feed delivers each event once, in one order, on every node and across failovers. */
+
 import { expect, test } from 'vitest'
 import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
 import type { FeedPage, ShopEvent } from '../../../../node/shop/events/event.ts'

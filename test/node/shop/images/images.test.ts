@@ -1,4 +1,5 @@
 /** Image storage and replication in simulated clusters. */
+
 import { expect, test } from 'vitest'
 import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/shop/images/image.ts'
 import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'

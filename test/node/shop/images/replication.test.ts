@@ -1,4 +1,5 @@
 /** Status, member removal and backups account for images that are not fully replicated. */
+
 import { expect, test } from 'vitest'
 import { createChunkReader } from '../../../../node/core/state/snapshots/format.ts'
 import { describeBackup } from '../../../../node/process/restore.ts'

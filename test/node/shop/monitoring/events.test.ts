@@ -1,4 +1,5 @@
 /** Every node lists cluster events with their causes, including events from while it was down. */
+
 import { expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import {

@@ -1,4 +1,5 @@
 /** Every node detects that orders are blocked, and logs it once with the remedy. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'

@@ -1,4 +1,5 @@
 /** The health summary for each situation. */
+
 import { describe, expect, test } from 'vitest'
 import {
   computeHealth,

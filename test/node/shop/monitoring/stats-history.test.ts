@@ -1,4 +1,5 @@
 /** Every node keeps the last hour of all members' stats. */
+
 import { expect, test } from 'vitest'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'

@@ -1,4 +1,5 @@
 /** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
+
 import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'

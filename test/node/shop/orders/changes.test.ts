@@ -1,4 +1,5 @@
 /** Order transitions: no payment is lost, and none is applied twice. */
+
 import { describe, expect, test } from 'vitest'
 import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import {

@@ -1,4 +1,5 @@
 /** Orders across crashes between any two steps, lost responses and takeovers (guarantees P3 and P4). */
+
 import { describe, expect, test } from 'vitest'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { outcomeUnknown } from '../../../../node/util/timing.ts'

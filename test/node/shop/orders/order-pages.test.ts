@@ -1,4 +1,5 @@
 /** Order lists: every combination of filters is complete, and no read examines more than a fixed number of orders. */
+
 import { expect, test, vi } from 'vitest'
 import { ordersExaminedMax } from '../../../../node/shop/orders/order-pages.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'

@@ -1,4 +1,5 @@
 /** Placing orders: exactly one order per key, despite retries, lost messages and crashes. */
+
 import { describe, expect, test } from 'vitest'
 import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

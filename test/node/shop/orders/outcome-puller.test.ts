@@ -1,7 +1,8 @@
+/** Each replica of a cart pulls order outcomes itself, and again after a crash. */
+
 import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
-/** Each replica of a cart pulls order outcomes itself, and again after a crash. */
 import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
 import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'

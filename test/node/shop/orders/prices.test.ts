@@ -1,4 +1,5 @@
 /** Checkout honors what the shopper agreed to: changed prices, exact amounts, and sold entries. */
+
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { shownCartLengthMax } from '../../../../node/shop/carts/cart.ts'

@@ -1,4 +1,5 @@
 /** Reading, cancelling and shipping orders, committed or pending. */
+
 import { describe, expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'

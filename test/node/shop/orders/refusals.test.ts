@@ -1,4 +1,5 @@
 /** A refused order leaves little behind, however large its cart is. */
+
 import { expect, test } from 'vitest'
 import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
 import type { OrderRequest } from '../../../../node/shop/orders/order.ts'

@@ -1,4 +1,5 @@
 /** Order events reach shoppers on any node, including non-voters. */
+
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

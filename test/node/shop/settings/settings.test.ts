@@ -1,4 +1,5 @@
 /** Replication of settings, and their optimistic concurrency control. */
+
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'

@@ -1,4 +1,5 @@
 /** Scheduling, backoff and checkpoints of the webhook delivery queue. */
+
 import { expect, test } from 'vitest'
 import {
   DeliveryQueue,

@@ -1,4 +1,5 @@
 /** Webhooks receive every event, in order per subject, across failovers and receiver failures. */
+
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { webhookSetting } from '../../../../node/shop/webhooks/webhook.ts'

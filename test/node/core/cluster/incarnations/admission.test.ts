@@ -1,4 +1,5 @@
 /** A member whose disk was rolled back is rejected. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'

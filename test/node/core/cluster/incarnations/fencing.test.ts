@@ -1,4 +1,5 @@
 /** After `souk recover`, returning members of the old cluster are fenced, so only one shop runs. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'

@@ -1,4 +1,5 @@
 /** A stale data directory is kept out of the cluster, and no acknowledged write is lost. */
+
 import { expect, test } from 'vitest'
 import {
   allowReplacement,

@@ -1,4 +1,5 @@
 /** A cluster whose nodes all changed addresses reconnects through `--join`. */
+
 import { expect, test } from 'vitest'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'

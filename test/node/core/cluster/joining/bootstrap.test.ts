@@ -1,4 +1,5 @@
 /** Empty nodes bootstrap exactly one cluster, despite crashes, partitions, wiped disks and delays. */
+
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Bootstrap, type DialResult } from '../../../../../node/core/cluster/joining/bootstrap.ts'

@@ -1,4 +1,5 @@
 /** Bootstrap with simulated nodes: one cluster is created, never a second. */
+
 import { expect, test } from 'vitest'
 import {
   allowReplacement,

@@ -1,4 +1,5 @@
 /** A node can take over a member's name only with an operator's permission. */
+
 import { expect, test } from 'vitest'
 import { startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../../sim/machines/host.ts'

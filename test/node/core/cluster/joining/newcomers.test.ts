@@ -1,4 +1,5 @@
 /** State that a node needs right after joining. */
+
 import { expect, test } from 'vitest'
 import { SoukError } from '../../../../../node/util/errors.ts'
 import { dayMs } from '../../../../../node/util/ids.ts'

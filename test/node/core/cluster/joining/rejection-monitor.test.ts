@@ -1,4 +1,5 @@
 /** A node that all peers reject stops serving; a node that reaches no peer keeps serving (guarantee P8). */
+
 import { expect, test } from 'vitest'
 import type { UserId } from '../../../../../node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '../../../../fixtures/simulated-cluster.ts'

@@ -1,4 +1,5 @@
 /** Two live clusters with a common origin report each other in their status. */
+
 import { expect, test } from 'vitest'
 import { BackupDisk, restoredCluster, restoreHost, takeBackup } from '../../../../fixtures/backups.ts'
 import {

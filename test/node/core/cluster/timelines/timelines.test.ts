@@ -1,4 +1,5 @@
 /** Every restore and recovery uses number ranges of its own, and cursors from other timelines are recognized. */
+
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
 import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline-rules.ts'

@@ -2,6 +2,7 @@
  * Golden transcripts step through a cluster of Raft cores, like the figures of the paper. Each `.txt` file is replayed and
  * compared, never rewritten. README.md describes the format.
  */
+
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'

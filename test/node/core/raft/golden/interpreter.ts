@@ -1,5 +1,6 @@
-import { encodeConfig } from '../../../../../node/core/raft/config.ts'
 /** Interprets the commands of the golden transcripts, which README.md describes. */
+
+import { encodeConfig } from '../../../../../node/core/raft/config.ts'
 import { appendBytesMax } from '../../../../../node/core/raft/replication.ts'
 import type { LogEntry, RaftEffects, RaftInput, RaftMessage } from '../../../../../node/core/raft/types.ts'
 import type { MemberId } from '../../../../../node/util/ids.ts'

@@ -1,4 +1,5 @@
 /** Ranges of rows, and the verdict on their digests. */
+
 import { expect, test } from 'vitest'
 import type { RowKey } from '../../../../../node/core/state/scrubber/ranges.ts'
 import {

@@ -1,4 +1,5 @@
 /** The scrubber in simulated clusters: detecting corrupt rows, identifying the node, and repairing it. */
+
 import { expect, test } from 'vitest'
 import { scrubIntervalMs } from '../../../../../node/core/state/scrubber/scrubber.ts'
 import { createAccount } from '../../../../../node/shop/accounts/commands.ts'

@@ -36,9 +36,9 @@ export async function visit(
   )
   const skus = items.flatMap(({ variants }) => variants.flatMap(({ sku }) => sku ?? []))
   const endsAtMs = performance.now() + options.minutes * 60_000
-  const timed = async (kind: Kind, asked: Promise<{ readonly status: number }>): Promise<void> => {
+  const timed = async (kind: Kind, pending: Promise<{ readonly status: number }>): Promise<void> => {
     const startedMs = performance.now()
-    const outcome = await asked.then(
+    const outcome = await pending.then(
       ({ status }) => String(status),
       (error: unknown) => (error instanceof Error ? error.name : String(error)),
     )

@@ -53,7 +53,7 @@ class Shoppers {
     this.#handles = handles
   }
 
-  async #ask(dueMs: number): Promise<void> {
+  async #send(dueMs: number): Promise<void> {
     const number = (this.#number += 1)
     const kind: Kind = number % 4 === 0 ? 'addition' : number % 8 < 4 ? 'page' : 'search'
     const guest = this.#guests[number % this.#guests.length] as Guest
@@ -79,7 +79,7 @@ class Shoppers {
   /** Closed loop: each connection sends its next request when the last one completes. */
   async runClosedLoop(connections: number, seconds: number): Promise<Round> {
     this.#samples = []
-    const done = await load(connections, { seconds }, () => this.#ask(performance.now()))
+    const done = await load(connections, { seconds }, () => this.#send(performance.now()))
     return { samples: this.#samples, seconds: done.seconds }
   }
 
@@ -93,7 +93,7 @@ class Shoppers {
       const dueMs = startedMs + (due++ * 1_000) / perSecond
       const waitMs = dueMs - performance.now()
       if (waitMs > 0) await sleep(waitMs)
-      await this.#ask(dueMs)
+      await this.#send(dueMs)
     })
     return { samples: this.#samples, seconds: done.seconds }
   }
@@ -157,7 +157,7 @@ function startMonitoring(cluster: TestCluster): () => Promise<number[]> {
     const url = cluster.url('n1', number % 2 === 0 ? '/healthz' : '/api/cluster')
     const response = await fetch(url, { headers: { connection: 'close' } })
     await response.arrayBuffer()
-    if (response.status !== 200) throw new Error(`${url} answered ${response.status}`)
+    if (response.status !== 200) throw new Error(`${url} returned ${response.status}`)
   })
 }
 

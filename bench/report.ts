@@ -235,11 +235,11 @@ function bar(label: string, share: number, row: number): string {
   const y = topPx + row * rowPx
   const doublings = Math.max(-doublingsMax, Math.min(doublingsMax, Math.log2(share)))
   const length = Math.max(1, Math.abs(doublings) * doublingPx)
-  const [x, colour] = doublings < 0 ? [linePx - length, '#c62828'] : [linePx, '#2e7d32']
+  const [x, color] = doublings < 0 ? [linePx - length, '#c62828'] : [linePx, '#2e7d32']
   const text = label.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
   return [
     `<text x="${linePx - doublingsMax * doublingPx - 8}" y="${y + 13}" text-anchor="end">${text}</text>`,
-    `<rect x="${x}" y="${y + 3}" width="${length}" height="${rowPx - 7}" fill="${colour}"/>`,
+    `<rect x="${x}" y="${y + 3}" width="${length}" height="${rowPx - 7}" fill="${color}"/>`,
     `<text x="${linePx + doublingsMax * doublingPx + 4}" y="${y + 13}">${Number.isFinite(share) ? `${formatFigure(share)} ×` : ''}</text>`,
   ].join('')
 }

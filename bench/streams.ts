@@ -11,9 +11,9 @@ export const streams = benchmark({
   quick: { runs: 1, seconds: 1, 'in-flight': [1, 32] },
   minutesMax: 15,
   async run(report, { runs, seconds, 'in-flight': inFlights }) {
-    const world = new Libp2pFixture()
-    const [one, other] = (await mesh(world, 2)) as [TestNode, TestNode]
-    other.handlers.answer = async () => ({ bytes: 'x'.repeat(150) })
+    const fixture = new Libp2pFixture()
+    const [one, other] = (await mesh(fixture, 2)) as [TestNode, TestNode]
+    other.handlers.respond = async () => ({ bytes: 'x'.repeat(150) })
     const request = { kind: 'snapshot-read', snapshot: 'bench', offset: 0, sizeBytesMax: 1_024 } as const
     for (const inFlight of inFlights) {
       const loads = await repeat(runs, () =>
@@ -23,6 +23,6 @@ export const streams = benchmark({
       report.addLoads(`${inFlight} in flight`, loads)
       report.add(`${inFlight} in flight: CPU time per RPC, both ends`, 'µs', costsUs)
     }
-    await world.close()
+    await fixture.close()
   },
 })

@@ -55,10 +55,10 @@ export const importing = benchmark({
       const headers = { ...cluster.adminHeaders(), 'content-type': 'text/csv' }
       const url = cluster.url(names[1] ?? 'n1', '/api/admin/import')
       const response = await fetch(url, { method: 'POST', headers, body })
-      const answer = (await response.json()) as { created: number; catalogVersion: number }
-      const answeredMs = performance.now() - startedMs
-      if (answer.created !== products) throw new Error(`not imported: ${JSON.stringify(answer)}`)
-      const isNew = ({ catalog }: View): boolean => catalog.version >= answer.catalogVersion
+      const result = (await response.json()) as { created: number; catalogVersion: number }
+      const respondedMs = performance.now() - startedMs
+      if (result.created !== products) throw new Error(`not imported: ${JSON.stringify(result)}`)
+      const isNew = ({ catalog }: View): boolean => catalog.version >= result.catalogVersion
       await until('all nodes have it', async () => (await views()).every(isNew))
       const tookMs = performance.now() - startedMs
       await memory()
@@ -69,7 +69,7 @@ export const importing = benchmark({
       report.add('products a second, until every node has them', '', [perSecond], {
         target: { least: 3_000 },
       })
-      report.add('until the response', 's', [answeredMs / 1_000])
+      report.add('until the response', 's', [respondedMs / 1_000])
       report.add('reads meanwhile, p50', 'ms', [quantile(waitsMs, 0.5)])
       report.add('reads meanwhile, p99', 'ms', [quantile(waitsMs, 0.99)], { target: { below: 50 } })
       report.add('resident memory of a node, at the most', 'MiB', [mostMib])

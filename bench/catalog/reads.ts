@@ -22,11 +22,11 @@ const agent = new Agent({ keepAlive: true, maxSockets: connections })
 /** Sends a GET with Node's HTTP client and drains the response. */
 function get(url: string): Promise<void> {
   return new Promise((resolve, reject) => {
-    const asking = request(url, { agent }, (response) => {
+    const outgoing = request(url, { agent }, (response) => {
       if (response.statusCode !== 200) reject(new Error(`${url}: ${response.statusCode}`))
       response.resume().on('end', resolve)
     })
-    asking.on('error', reject).end()
+    outgoing.on('error', reject).end()
   })
 }
 

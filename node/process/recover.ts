@@ -1,7 +1,7 @@
 /** `souk recover`: after a majority of voters is permanently lost, turns one survivor into a new cluster. */
 
 import { truncateAddresses, toSignedText } from '../core/cluster/incarnations/recovery-record.ts'
-import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
+import { skipAhead } from '../core/cluster/timelines/timeline.ts'
 import type { AppliedState } from '../core/log/rows.ts'
 import type { Identity } from '../core/log/store.ts'
 import { Applier } from '../core/state/applier.ts'

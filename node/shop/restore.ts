@@ -1,5 +1,5 @@
 import { CartDocument } from '../../crdt/cart.ts'
-import { skipAhead } from '../core/cluster/timelines/timeline-rules.ts'
+import { skipAhead } from '../core/cluster/timelines/timeline.ts'
 import type { Identity } from '../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../core/state/restore.ts'
 import { createChunkReader, decompressBlocks } from '../core/state/snapshots/format.ts'

@@ -8,7 +8,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 export class LossyProxy {
   readonly #server: Server
   readonly #sockets = new Set<Socket>()
-  #losing = { request: '', answers: 0 }
+  #losing = { request: '', responses: 0 }
 
   private constructor(server: Server) {
     this.#server = server
@@ -28,12 +28,12 @@ export class LossyProxy {
 
   /** Drops the next responses to requests that start with `request`, such as `POST /cart`. */
   lose(request: string, count: number): void {
-    this.#losing = { request, answers: count }
+    this.#losing = { request, responses: count }
   }
 
   /** How many responses are still to be dropped. */
   get left(): number {
-    return this.#losing.answers
+    return this.#losing.responses
   }
 
   async close(): Promise<void> {
@@ -54,9 +54,9 @@ export class LossyProxy {
       server.write(bytes)
     })
     server.on('data', (bytes) => {
-      if (this.#losing.answers === 0 || !request.startsWith(this.#losing.request)) client.write(bytes)
+      if (this.#losing.responses === 0 || !request.startsWith(this.#losing.request)) client.write(bytes)
       else {
-        this.#losing.answers -= 1
+        this.#losing.responses -= 1
         this.#cut()
       }
     })

@@ -114,9 +114,9 @@ describe('payment', needs(chromium), () => {
     const page = await order()
     const { orders } = shop.app.node
     const change = orders.change.bind(orders)
-    orders.change = async (id, asked, command) => {
-      if (asked.to === 'paid') await change(id, { to: 'cancelled' })
-      return await change(id, asked, command)
+    orders.change = async (id, requested, command) => {
+      if (requested.to === 'paid') await change(id, { to: 'cancelled' })
+      return await change(id, requested, command)
     }
     await page.click('button[value=accept]')
     await page.waitForSelector('#order[data-status=refunded]')

@@ -94,7 +94,7 @@ async function buy(
     await cluster.crash(node)
     isBack = cluster
       .restart(node)
-      .then(() => until(`all have heard of ${node} again`, () => allAlive(cluster, nodes)))
+      .then(() => until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes)))
   }
   const steps = purchase(page, 3)
   for (const [index, step] of steps.entries()) {
@@ -128,8 +128,8 @@ test(
         await buy(cluster, browser, { victim: primary, isGoneAt: 1 })
         const newest = live.locator('#events li', { hasText: 'is the primary' }).first()
         await newest.filter({ hasText: `${await waitForPrimary(cluster, nodes)} is the primary` }).waitFor()
-        const answer = await fetch(`${cluster.shop}/api/admin/orders`, { headers: cluster.adminHeaders() })
-        expect(((await answer.json()) as { items: object[] }).items).toHaveLength(2)
+        const response = await fetch(`${cluster.shop}/api/admin/orders`, { headers: cluster.adminHeaders() })
+        expect(((await response.json()) as { items: object[] }).items).toHaveLength(2)
       } finally {
         await browser.close()
       }

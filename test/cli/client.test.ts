@@ -24,7 +24,7 @@ beforeAll(() => {
 })
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void
-type Node = { readonly url: string; readonly asked: string[]; readonly stop: () => void }
+type Node = { readonly url: string; readonly requests: string[]; readonly stop: () => void }
 
 const healthy = { troubles: [], sentence: 'The cluster is healthy.', remedy: null }
 let names = 0
@@ -36,14 +36,14 @@ async function node(
   condition: object = healthy,
 ): Promise<Node> {
   const name = `n${++names}`
-  const asked: string[] = []
+  const requests: string[] = []
   const server = createServer((request, response) => {
     response.setHeader('Souk-Node', name)
     if (request.url === '/api/cluster') {
       const members = others.map(({ url }, index) => ({ node: `other${index}`, url, alive: true }))
       return void response.end(JSON.stringify({ node: name, condition, members }))
     }
-    asked.push(`${request.method} ${request.url}`)
+    requests.push(`${request.method} ${request.url}`)
     answering(request, response)
   })
   server.listen(0, '127.0.0.1')
@@ -53,7 +53,7 @@ async function node(
     server.closeAllConnections()
   }
   onTestFinished(stop)
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked, stop }
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, requests, stop }
 }
 
 const done: Handler = (_request, response) => void response.end('{}')
@@ -70,7 +70,7 @@ test('fails over to the next node when the first is unreachable', async () => {
   first.stop()
   await client.getJson('/api/x')
   await client.write('/api/y', { method: 'POST' })
-  expect(second.asked).toEqual(['GET /api/x', 'POST /api/y'])
+  expect(second.requests).toEqual(['GET /api/x', 'POST /api/y'])
 })
 
 test('retries a write while the node is busy, and stops on a final error', async () => {
@@ -80,11 +80,11 @@ test('retries a write while the node is busy, and stops on a final error', async
     isBusy = false
   })
   await new ClusterClient(passing.url, tokenFile).write('/api/x', { method: 'PUT' })
-  expect(passing.asked).toEqual(['PUT /api/x', 'PUT /api/x'])
+  expect(passing.requests).toEqual(['PUT /api/x', 'PUT /api/x'])
   const lasting = await node(busy(503))
   const refused = new ClusterClient(lasting.url, tokenFile).write('/api/x', { method: 'PUT' })
   await expect(refused).rejects.toThrow(new CliError('not now'))
-  expect(lasting.asked).toHaveLength(1)
+  expect(lasting.requests).toHaveLength(1)
 })
 
 test('sends no write without a quorum, and prints the remedy', async () => {
@@ -96,7 +96,7 @@ test('sends no write without a quorum, and prints the remedy', async () => {
   const survivor = await node(done, [], condition)
   const refused = new ClusterClient(survivor.url, tokenFile).write('/api/x', { method: 'PUT' })
   await expect(refused).rejects.toThrow('Orders are waiting. Start n2.')
-  expect(survivor.asked).toEqual([])
+  expect(survivor.requests).toEqual([])
 })
 
 test('throws a confirmation error unless the action is confirmed', async () => {
@@ -107,7 +107,7 @@ test('throws a confirmation error unless the action is confirmed', async () => {
   const client = new ClusterClient(careful.url, tokenFile)
   await expect(client.write('/api/x', { method: 'DELETE' })).rejects.toThrow(ConfirmationRequiredError)
   await client.write('/api/x', { method: 'DELETE' }, true)
-  expect(careful.asked).toHaveLength(3)
+  expect(careful.requests).toHaveLength(3)
 })
 
 test('a removal succeeds even if its response was lost', async () => {
@@ -117,7 +117,7 @@ test('a removal succeeds even if its response was lost', async () => {
     request.socket.destroy()
   }, others)
   await removeMember(new ClusterClient(first.url, tokenFile), 'other0', false)
-  expect(first.asked).toEqual(['DELETE /api/admin/cluster/members/other0'])
+  expect(first.requests).toEqual(['DELETE /api/admin/cluster/members/other0'])
 })
 
 test('does not report a completed hand-off for an unreachable node', async () => {
@@ -125,15 +125,15 @@ test('does not report a completed hand-off for an unreachable node', async () =>
   shut.stop()
   const { url } = await node(done, [shut])
   const flags = { url, adminTokenFile: tokenFile, json: false, wait: 1, yes: false }
-  const answer = await remove.run({ flags, operands: ['other0'], commands: loadCommands })
-  expect(answer).toMatchObject({ text: expect.stringContaining('Wait a minute') })
+  const result = await remove.run({ flags, operands: ['other0'], commands: loadCommands })
+  expect(result).toMatchObject({ text: expect.stringContaining('Wait a minute') })
 })
 
 test('rejects a server that is not a Souk node, and a closed port', async () => {
-  const stranger = createServer((_request, response) => void response.end('{"members":[]}')).listen(0)
-  await once(stranger, 'listening')
-  onTestFinished(() => void stranger.close())
-  const { port } = stranger.address() as AddressInfo
+  const foreignServer = createServer((_request, response) => void response.end('{"members":[]}')).listen(0)
+  await once(foreignServer, 'listening')
+  onTestFinished(() => void foreignServer.close())
+  const { port } = foreignServer.address() as AddressInfo
   await expect(new ClusterClient(`http://127.0.0.1:${port}`).fetchStatus()).rejects.toThrow(
     'no node responds at',
   )
@@ -151,16 +151,16 @@ test('the event stream resumes on another node without duplicates', async () => 
     response.write(event(2, 'n1 died') + event(3, 'n2 leads'))
   })
   const first = await node((_request, response) => void response.write(event(1, 'n1 died')), [second])
-  const told: string[] = []
+  const sentences: string[] = []
   // `followEvents` only ends by throwing.
   const enough = new Error('enough')
   const following = followEvents(new ClusterClient(first.url), ({ sentence }) => {
-    told.push(sentence)
+    sentences.push(sentence)
     if (sentence === 'n2 leads') throw enough
     first.stop()
   })
   await expect(following).rejects.toBe(enough)
-  expect([told, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
+  expect([sentences, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
 })
 
 test('retries an import on the next node with the same idempotency key', async () => {

@@ -28,7 +28,7 @@ import { waitTimeoutMs } from '../fixtures/simulated-cluster.ts'
 import { souk as program } from '../fixtures/souk.ts'
 import { replace, variant } from '../fixtures/stores.ts'
 
-const directory = mkdtempSync(join(tmpdir(), 'souk-verbs-'))
+const directory = mkdtempSync(join(tmpdir(), 'souk-commands-'))
 const file = (name: string): string => join(directory, name)
 let shop: TestShop
 let url = ''
@@ -48,11 +48,11 @@ async function souk(name: string, ...args: string[]): Promise<CommandResult> {
   const command = await loadCommand(name)
   if (command === null) throw new Error(`no command ${name}`)
   const environment = { SOUK_URL: url, SOUK_ADMIN_TOKEN_FILE: file('token') }
-  const answer = await command.run({
+  const result = await command.run({
     ...parseCommandLine(command, args, environment),
     commands: loadCommands,
   })
-  return answer ?? { json: null, text: '' }
+  return result ?? { json: null, text: '' }
 }
 
 test('status starts with the health summary, and events show why the primary was chosen', async () => {
@@ -110,14 +110,14 @@ test('remove and drain wait until every other member has the images', async () =
 test('log-level changes only the named node, even through another node', async () => {
   const { cluster, app } = await startShop({ nodes: 3 })
   const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
-  const asked: string[] = []
+  const requests: string[] = []
   for (const { name, api } of cluster.hosts)
-    api.cluster.logLevelRequested.on((level) => asked.push(`${name} ${level}`))
+    api.cluster.logLevelRequested.on((level) => requests.push(`${name} ${level}`))
   expect((await souk('log-level', 'n2', 'debug', ...there)).text).toBe('n2 logs at level debug.')
   cluster.host('n3').kill()
   await expect(souk('log-level', 'n3', 'warn', ...there)).rejects.toThrow("n3 can't be reached")
   await expect(souk('log-level', 'n9', 'warn', ...there)).rejects.toThrow('no member is called n9')
-  expect(asked).toEqual(['n2 debug'])
+  expect(requests).toEqual(['n2 debug'])
   const level = await fetchFrom(app, '/api/admin/log-level', { headers: asAdmin })
   // The test nodes share one logger.
   expect(level.json).toEqual({ level: 'debug' })
@@ -187,13 +187,13 @@ test('a wrong token prints a hint about --admin-token-file', async () => {
 
 test('never sends the token to a server that is not a Souk node', async () => {
   const tokens: unknown[] = []
-  const stranger = createServer(({ headers }, response) => {
+  const foreignServer = createServer(({ headers }, response) => {
     tokens.push(headers.authorization)
     response.end('<html></html>')
   }).listen(0, '127.0.0.1')
-  onTestFinished(() => void stranger.close())
-  await once(stranger, 'listening')
-  const there = ['--url', `http://127.0.0.1:${(stranger.address() as AddressInfo).port}`]
+  onTestFinished(() => void foreignServer.close())
+  await once(foreignServer, 'listening')
+  const there = ['--url', `http://127.0.0.1:${(foreignServer.address() as AddressInfo).port}`]
   const calls = [['status', '--wait', '0s'], ['backup', file('none')], ['export'], ['key'], ['primary']]
   for (const [name = '', ...args] of calls)
     await expect(souk(name, ...args, ...there)).rejects.toBeInstanceOf(CliError)

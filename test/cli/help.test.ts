@@ -10,16 +10,16 @@ import { needs, program } from '../harness/requirements.ts'
 
 const commands = await loadCommands()
 
-describe.each([...commands])('%s', (name, verb) => {
+describe.each([...commands])('%s', (name, command) => {
   test('has valid examples and is listed in the overview', async () => {
-    const examples = verb.examples.join('\n').replaceAll('\\\n', ' ').split('\n')
+    const examples = command.examples.join('\n').replaceAll('\\\n', ' ').split('\n')
     for (const example of examples) {
       expect(example).toContain(`souk ${name}`)
       const [, words = ''] = new RegExp(`souk ${name}\\b([^>)]*)`).exec(example) ?? []
-      expect(() => parseCommandLine(verb, words.split(/\s+/).filter(Boolean), {})).not.toThrow()
+      expect(() => parseCommandLine(command, words.split(/\s+/).filter(Boolean), {})).not.toThrow()
     }
-    expect(formatCommandHelp(name, verb)).toContain(examples[0]?.split('  ')[0])
-    expect(await formatOverview()).toContain(verb.summary)
+    expect(formatCommandHelp(name, command)).toContain(examples[0]?.split('  ')[0])
+    expect(await formatOverview()).toContain(command.summary)
   })
 })
 

@@ -226,7 +226,7 @@ row(
 )
 
 row(
-  'check out, check out of the same entries: one order, the other is told which took them',
+  'check out, check out of the same entries: one order, the other reports which took them',
   [[add(2)], [add(3), 'K']],
   (one, other) => {
     one.checkOut(orderA)

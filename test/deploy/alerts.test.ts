@@ -126,12 +126,12 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   },
   SoukOverloaded: async ({ app }) => {
     const { token } = await guest(app)
-    const answer = Promise.withResolvers<never>()
-    app.node.carts.view = async () => await answer.promise
+    const response = Promise.withResolvers<never>()
+    app.node.carts.view = async () => await response.promise
     const waiting = Array.from({ length: requestsInFlightMax }, () => fetchFrom(app, '/api/cart', { token }))
     const { port } = await app.app.listen('127.0.0.1', 0)
     expect((await fetch(`http://127.0.0.1:${port}/api/cart`)).status).toBe(503)
-    answer.reject(new Error('enough'))
+    response.reject(new Error('enough'))
     await Promise.all(waiting)
   },
   SoukBackupOld: (shop) => Object.assign(backupDisks.get(shop) as BackupDisk, { isFull: true }),

@@ -25,19 +25,19 @@ async function startMailServer(): Promise<MailServer> {
   const options: SMTPServerOptions = {
     authOptional: true,
     disabledCommands: ['STARTTLS'],
-    onRcptTo: ({ address }, _session, answer) => {
+    onRcptTo: ({ address }, _session, respond) => {
       if (!post.isOpen) {
         post.refused += 1
-        return answer(refusal(451))
+        return respond(refusal(451))
       }
-      return answer(address.endsWith('nowhere.test') ? refusal(550) : null)
+      return respond(address.endsWith('nowhere.test') ? refusal(550) : null)
     },
-    onData: (stream, _session, answer) => {
+    onData: (stream, _session, respond) => {
       text(stream).then((mail) => {
         // Undoes the quoted-printable encoding.
         post.mails.push(mail.replaceAll('=\r\n', '').replaceAll('=3D', '='))
-        answer()
-      }, answer)
+        respond()
+      }, respond)
     },
   }
   const server = new SMTPServer(options)

@@ -62,17 +62,17 @@ describe('problems', () => {
 
   test('errors from the node keep their data, and 503 has Retry-After', async () => {
     const { app } = await stockedShop()
-    const failWith = (fault: SoukError): void => {
-      app.node.catalog.change = async () => await Promise.reject(fault)
+    const failWith = (error: SoukError): void => {
+      app.node.catalog.change = async () => await Promise.reject(error)
     }
     const json = { title: 'X', variants: [{ sku: 'X', price: { amount: 1, currency: 'USD' } }] }
     const put = async () =>
       await fetchFrom(app, '/api/admin/products/x', { method: 'PUT', headers: asAdmin, json })
     const data = { type: 'no', term: 3 }
     failWith(new SoukError('no-primary', 'there is no primary', data, { retryAfterSeconds: 0.2 }))
-    const answer = await put()
-    expect([answer.status, answer.headers.get('retry-after')]).toEqual([503, '1'])
-    expect(answer.json).toMatchObject({
+    const response = await put()
+    expect([response.status, response.headers.get('retry-after')]).toEqual([503, '1'])
+    expect(response.json).toMatchObject({
       type: '/problems/no-primary',
       term: 3,
       detail: 'there is no primary',
@@ -109,13 +109,13 @@ describe('bodies', () => {
   test.each(bad)('%s is 400', async (_name, body) => {
     const { app } = await stockedShop()
     const { token } = await guest(app)
-    const answer = await fetchFrom(app, '/api/cart/items', {
+    const response = await fetchFrom(app, '/api/cart/items', {
       method: 'POST',
       token,
       body,
       type: 'application/json',
     })
-    expect([answer.status, answer.json['type']]).toEqual([400, '/problems/invalid-request'])
+    expect([response.status, response.json['type']]).toEqual([400, '/problems/invalid-request'])
   })
 
   test('invalid UTF-8 is 400', async () => {
@@ -127,8 +127,8 @@ describe('bodies', () => {
   test('a body is limited to 64 kB', async () => {
     const { app } = await stockedShop()
     const body = `{"x":"${'a'.repeat(64 * 1024)}"}`
-    const answer = await fetchFrom(app, '/api/session', { body, type: 'application/json' })
-    expect([answer.status, answer.json['type']]).toEqual([413, '/problems/too-large'])
+    const response = await fetchFrom(app, '/api/session', { body, type: 'application/json' })
+    expect([response.status, response.json['type']]).toEqual([413, '/problems/too-large'])
     const declared = { 'content-length': String(importSizeBytesMax + 1) }
     const file = { body: 'Handle\n', type: 'text/csv', headers: { ...asAdmin, ...declared } }
     expect((await fetchFrom(app, '/api/admin/import', file)).status).toBe(413)
@@ -302,8 +302,8 @@ test('a client that disconnects in the middle of its body causes no server error
   })
   const headers = { 'content-type': 'application/json' }
   const init = { method: 'POST', headers, body: broken, duplex: 'half' } as const
-  const answer = await app.app.fetch(new Request(`${app.url}/api/guests`, init))
-  expect(answer.status).toBe(400)
+  const response = await app.app.fetch(new Request(`${app.url}/api/guests`, init))
+  expect(response.status).toBe(400)
 })
 
 describe('sockets', () => {
@@ -311,9 +311,9 @@ describe('sockets', () => {
     const { app } = await stockedShop()
     const server = await app.app.listen('127.0.0.1', 0)
     const base = `http://127.0.0.1:${server.port}`
-    const answer = await fetch(`${base}/api/products`)
-    expect([answer.status, answer.headers.get('souk-node')]).toEqual([200, 'n1'])
-    await answer.body?.cancel()
+    const response = await fetch(`${base}/api/products`)
+    expect([response.status, response.headers.get('souk-node')]).toEqual([200, 'n1'])
+    await response.body?.cancel()
     const missing = await fetch(`${base}/nothing`)
     expect([missing.status, missing.headers.get('souk-catalog-version')]).toEqual([404, '3'])
     await missing.body?.cancel()

@@ -25,10 +25,10 @@ test('the public port serves no operator routes, and the admin port serves all r
     await app.listen('127.0.0.1', 0, 'everybody'),
   ]
   const get = async ({ port }: { port: number }, path: string) => {
-    const answer = await fetch(`http://127.0.0.1:${port}${path}`, { headers: asAdmin, redirect: 'manual' })
-    const isStream = answer.headers.get('content-type') === 'text/event-stream'
-    const text = isStream ? await answer.body?.cancel() : await answer.text()
-    return { status: answer.status, text: text ?? '' }
+    const response = await fetch(`http://127.0.0.1:${port}${path}`, { headers: asAdmin, redirect: 'manual' })
+    const isStream = response.headers.get('content-type') === 'text/event-stream'
+    const text = isStream ? await response.body?.cancel() : await response.text()
+    return { status: response.status, text: text ?? '' }
   }
   const statuses = async (server: { port: number }, paths: readonly string[]): Promise<[string, number][]> =>
     await Promise.all(paths.map(async (path) => [path, (await get(server, path)).status] as [string, number]))

@@ -21,7 +21,7 @@ describe('bodies', () => {
       await fetchFrom(app, '/api/admin/import', { method: 'POST', headers: asAdmin }),
       await fetchFrom(app, '/api/admin/products/x', { method: 'PUT', headers: asAdmin }),
     ]
-    for (const answer of missing) expect(problemIn(answer)).toEqual([400, '/problems/invalid-request'])
+    for (const response of missing) expect(problemIn(response)).toEqual([400, '/problems/invalid-request'])
   })
 
   test('a body without a type is 415, and so is a compressed one', async () => {
@@ -63,9 +63,9 @@ test.each([{ method: 'PATCH', json: { eligible: false } }, { method: 'DELETE' }]
   async (request) => {
     const { app } = await startShop({ nodes: 2 })
     const path = '/api/admin/cluster/members/n2'
-    const asked = await fetchFrom(app, path, { ...request, headers: asAdmin })
-    expect(problemIn(asked)).toEqual([409, '/problems/needs-confirmation'])
-    expect(asked.json).toMatchObject({
+    const response = await fetchFrom(app, path, { ...request, headers: asAdmin })
+    expect(problemIn(response)).toEqual([409, '/problems/needs-confirmation'])
+    expect(response.json).toMatchObject({
       detail: expect.stringMatching(
         /^committed data would be on one disk, that of n1; .*\?confirm=one-disk$/,
       ) as string,
@@ -129,11 +129,11 @@ describe('sockets', () => {
       return await text(socket)
     }
     for (const [name, request] of broken) {
-      const answer = await raw(`${request}Connection: close\r\n\r\n`)
-      expect([name, answer]).toEqual([name, expect.stringMatching(/^HTTP\/1\.1 400 /)])
-      expect([name, answer]).toEqual([name, expect.stringMatching(/souk-node: n1/i)])
-      expect([name, answer]).toEqual([name, expect.stringMatching(/souk-catalog-version: 3/i)])
-      expect([name, answer]).toEqual([name, expect.stringContaining('/problems/invalid-request')])
+      const response = await raw(`${request}Connection: close\r\n\r\n`)
+      expect([name, response]).toEqual([name, expect.stringMatching(/^HTTP\/1\.1 400 /)])
+      expect([name, response]).toEqual([name, expect.stringMatching(/souk-node: n1/i)])
+      expect([name, response]).toEqual([name, expect.stringMatching(/souk-catalog-version: 3/i)])
+      expect([name, response]).toEqual([name, expect.stringContaining('/problems/invalid-request')])
     }
     const odd = 'GET /healthz HTTP/1.1\r\nHost: x\r\nExpect: a-banana\r\nConnection: close\r\n\r\n'
     expect(await raw(odd)).toMatch(/^HTTP\/1\.1 200 /)

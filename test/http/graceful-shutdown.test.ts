@@ -17,7 +17,7 @@ type Setup = {
   readonly closing: GracefulShutdown
   readonly connections: ConnectionLimiter
   readonly port: number
-  readonly ask: (path: string) => Promise<IncomingMessage>
+  readonly send: (path: string) => Promise<IncomingMessage>
   readonly close: () => Promise<void>
 }
 
@@ -38,19 +38,19 @@ async function setUp(handler: (response: ServerResponse) => void): Promise<Setup
   const { port } = server.address() as AddressInfo
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
   onTestFinished(() => agent.destroy())
-  const ask = async (path: string): Promise<IncomingMessage> => {
+  const send = async (path: string): Promise<IncomingMessage> => {
     const [response] = (await once(request({ port, path, agent }).end(), 'response')) as [IncomingMessage]
     await once(response.resume(), 'end')
     return response
   }
-  return { closing, connections, port, ask, close: async () => await closing.close(server) }
+  return { closing, connections, port, send, close: async () => await closing.close(server) }
 }
 
 test('the next request on an open connection is served, with Connection: close', async () => {
-  const { connections, ask, close } = await setUp((response) => response.end('yes'))
-  expect((await ask('/one')).headers.connection).toBe('keep-alive')
+  const { connections, send, close } = await setUp((response) => response.end('yes'))
+  expect((await send('/one')).headers.connection).toBe('keep-alive')
   const closed = close()
-  const last = await ask('/two')
+  const last = await send('/two')
   expect([last.statusCode, last.headers.connection]).toEqual([200, 'close'])
   await closed
   expect(connections.size).toBe(0)
@@ -58,12 +58,12 @@ test('the next request on an open connection is served, with Connection: close',
 
 test('a request that arrived before the shutdown also gets Connection: close', async () => {
   const waiting = Promise.withResolvers<ServerResponse>()
-  const { closing, ask, close } = await setUp(waiting.resolve)
-  const asked = ask('/slow')
+  const { closing, send, close } = await setUp(waiting.resolve)
+  const pending = send('/slow')
   const response = await waiting.promise
   closing.leave()
   response.end('yes')
-  expect((await asked).headers.connection).toBe('close')
+  expect((await pending).headers.connection).toBe('close')
   await close()
 })
 

@@ -38,7 +38,7 @@ test('at level debug, each request is logged with its trace id and without perso
   expect(findLines(shop)).toEqual([])
   await debug(away)
   shop.cluster.sent.length = 0
-  const toldAtHome = vi.spyOn(shop.cluster.host(home).parts.logger, 'debug')
+  const receivedAtHome = vi.spyOn(shop.cluster.host(home).parts.logger, 'debug')
   await fetchFrom(away, '/api/cart/items', add)
   await fetchFrom(away, '/nothing/personal?note=personal')
   const about = { method: 'POST', route: '/api/cart/items', status: 200, trace: traceId, home }
@@ -50,7 +50,7 @@ test('at level debug, each request is logged with its trace id and without perso
   const passedOn = shop.cluster.sent.filter(({ request }) => request.kind === 'cart-change')
   expect(passedOn).toMatchObject([{ request: { trace: headers.traceparent } }])
   const atHome = expect.objectContaining({ kind: 'cart-change', trace: traceId }) as object
-  expect(toldAtHome).toHaveBeenCalledWith(atHome, 'served a forwarded request')
+  expect(receivedAtHome).toHaveBeenCalledWith(atHome, 'served a forwarded request')
 })
 
 test('an unexpected error is logged with the route pattern, not the URL', async () => {

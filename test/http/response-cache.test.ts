@@ -22,16 +22,16 @@ describe('the response cache', () => {
   const get = (path: string, headers: { [name: string]: string } = {}, method = 'GET'): Promise<Got> =>
     new Promise((resolve, reject) => {
       const options = { host: '127.0.0.1', port: server.port, path, headers, method, agent: false }
-      const asking = request(options, (answer) => {
+      const outgoing = request(options, (response) => {
         const chunks: Buffer[] = []
-        answer.on('data', (chunk: Buffer) => chunks.push(chunk))
-        answer.on('end', () => {
-          const { date: _date, connection: _connection, 'keep-alive': _keep, ...kept } = answer.headers
-          resolve({ status: answer.statusCode ?? 0, headers: kept, text: Buffer.concat(chunks).toString() })
+        response.on('data', (chunk: Buffer) => chunks.push(chunk))
+        response.on('end', () => {
+          const { date: _date, connection: _connection, 'keep-alive': _keep, ...kept } = response.headers
+          resolve({ status: response.statusCode ?? 0, headers: kept, text: Buffer.concat(chunks).toString() })
         })
       })
-      asking.on('error', reject)
-      asking.end()
+      outgoing.on('error', reject)
+      outgoing.end()
     })
 
   test.each([

@@ -39,11 +39,11 @@ async function machine(reusePort: boolean, nodes: number): Promise<Machine> {
 
 /** Returns the node that responds on a new connection, or the error code if none does. */
 async function probe({ port }: Address): Promise<string> {
-  const asked = request({ host: '127.0.0.1', port, path: '/healthz', agent: false }).end()
+  const outgoing = request({ host: '127.0.0.1', port, path: '/healthz', agent: false }).end()
   try {
-    const [answer] = (await once(asked, 'response')) as [IncomingMessage]
-    answer.resume()
-    return String(answer.headers['souk-node'])
+    const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
+    response.resume()
+    return String(response.headers['souk-node'])
   } catch (error) {
     return String((error as NodeJS.ErrnoException).code)
   }
@@ -62,9 +62,9 @@ describe('with SO_REUSEPORT', needs(linux), () => {
     const ready = cluster.ready.bind(cluster)
     cluster.ready = () => ({ ready: false, reason: 'starting' })
     for (const app of apps) await share(app)
-    await until('both answer', async () => (await probeMany(address, 40)).join() === 'n1,n2')
+    await until('both respond', async () => (await probeMany(address, 40)).join() === 'n1,n2')
     cluster.ready = ready
-    await until('all answer', async () => (await probeMany(address, 40)).join() === 'n1,n2,n3')
+    await until('all respond', async () => (await probeMany(address, 40)).join() === 'n1,n2,n3')
     await n1.app.close()
     expect(await probeMany(address, 40)).toEqual(['n2', 'n3'])
   })
@@ -111,16 +111,16 @@ describe('without SO_REUSEPORT', () => {
 
   test('a foreign process on the port is logged once, and stops no node', async () => {
     const { shop, apps, address, share } = await machine(canShare, 1)
-    const stranger = createServer((_request, response) => response.end('hello')).listen(
+    const foreignServer = createServer((_request, response) => response.end('hello')).listen(
       address.port,
       '127.0.0.1',
     )
-    await once(stranger, 'listening')
+    await once(foreignServer, 'listening')
     const own = await share(apps[0] as TestNode)
     const warnings = (): object[] => shop.logged.filter(({ message }) => message.includes('another process'))
     await until('it is named', () => warnings().length > 0)
     expect(await probe(own)).toBe('n1')
-    stranger.close()
+    foreignServer.close()
     await until('n1 serves', async () => (await probe(address)) === 'n1')
     expect(warnings()).toMatchObject([{ level: 'warn', data: { shop: `127.0.0.1:${address.port}` } }])
   })

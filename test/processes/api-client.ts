@@ -76,10 +76,10 @@ export class ApiClient {
     return this.cluster.adminToken()
   }
 
-  async ask(node: string, path: string, ask: ApiRequest = {}): Promise<ApiResponse> {
-    const { method = 'GET', json, body } = ask
+  async request(node: string, path: string, options: ApiRequest = {}): Promise<ApiResponse> {
+    const { method = 'GET', json, body } = options
     const payload = json === undefined ? body : JSON.stringify(json)
-    const headers = toHeaders(ask)
+    const headers = toHeaders(options)
     if (!this.#keepsConnections) headers.set('connection', 'close')
     const response = await fetch(this.cluster.url(node, path), {
       method,
@@ -89,7 +89,7 @@ export class ApiClient {
       ...(payload === undefined ? {} : { body: payload }),
     })
     const text = await response.text()
-    const answer = {
+    const result = {
       status: response.status,
       headers: response.headers,
       text,
@@ -97,23 +97,23 @@ export class ApiClient {
         ? parsed(text)
         : {},
     }
-    assert.equal(answer.headers.get('souk-node'), node)
-    assert.match(answer.headers.get('souk-catalog-version') ?? '', /^\d+$/)
-    if (answer.status >= 400) checkProblem(answer, method)
-    return answer
+    assert.equal(result.headers.get('souk-node'), node)
+    assert.match(result.headers.get('souk-catalog-version') ?? '', /^\d+$/)
+    if (result.status >= 400) checkProblem(result, method)
+    return result
   }
 
   /** Retries a request across the nodes, with one idempotency key, until it gets a final response. */
   async requestWithRetry(path: string, options: ApiRequest = {}, first = 0): Promise<ApiResponse> {
-    const asked = options.method === undefined ? options : { key: randomUUID(), ...options }
+    const keyed = options.method === undefined ? options : { key: randomUUID(), ...options }
     const deadlineMs = performance.now() + retryForMs
     for (let attempt = first; ; attempt += 1) {
       const node = this.nodes[attempt % this.nodes.length] as string
       let last: string
       try {
-        const answer = await this.ask(node, path, asked)
-        if (!retryableStatuses.has(answer.status)) return answer
-        last = `${answer.status} ${answer.text}`
+        const response = await this.request(node, path, keyed)
+        if (!retryableStatuses.has(response.status)) return response
+        last = `${response.status} ${response.text}`
       } catch (error) {
         if (error instanceof AssertionError) throw error
         last = String(error)
@@ -125,11 +125,11 @@ export class ApiClient {
 
   /** Sends a request to several nodes and returns each node's `outcome`. */
   async outcomes(path: string, options: ApiRequest = {}, nodes = this.nodes): Promise<string[]> {
-    return await Promise.all(nodes.map(async (node) => outcome(await this.ask(node, path, options))))
+    return await Promise.all(nodes.map(async (node) => outcome(await this.request(node, path, options))))
   }
 
   async guest(node: string): Promise<{ token: string; user: string; home: string; away: string[] }> {
-    const { json } = await this.ask(node, '/api/guests', { method: 'POST' })
+    const { json } = await this.request(node, '/api/guests', { method: 'POST' })
     const { token, user, home } = json as { token: string; user: { id: string }; home: { node: string } }
     return {
       token,
@@ -142,23 +142,23 @@ export class ApiClient {
   async putProduct(node: string, handle: string, amount: number, status = 'active'): Promise<ApiResponse> {
     const variants = [{ sku: handle.toUpperCase(), price: { amount, currency: 'USD' } }]
     const json = { title: `Product ${handle}`, status, variants }
-    const answer = await this.ask(node, `/api/admin/products/${handle}`, {
+    const response = await this.request(node, `/api/admin/products/${handle}`, {
       method: 'PUT',
       token: this.admin,
       json,
     })
-    assert.equal(answer.status, 200)
-    return answer
+    assert.equal(response.status, 200)
+    return response
   }
 
   async add(node: string, token: string, sku: string, quantity = 1, key?: string): Promise<ApiResponse> {
     const json = { sku, quantity }
-    const ask = { method: 'POST', token, json, ...(key === undefined ? {} : { key }) }
-    return await this.ask(node, '/api/cart/items', ask)
+    const request = { method: 'POST', token, json, ...(key === undefined ? {} : { key }) }
+    return await this.request(node, '/api/cart/items', request)
   }
 
   async order(node: string, token: string, key: string, json: unknown): Promise<ApiResponse> {
-    return await this.ask(node, '/api/orders', { method: 'POST', token, key, json })
+    return await this.request(node, '/api/orders', { method: 'POST', token, key, json })
   }
 }
 

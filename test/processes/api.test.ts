@@ -30,8 +30,8 @@ async function fetchAllPages(path: string, token?: string): Promise<{ [name: str
   let cursor: string | null = null
   for (let page = 0; page === 0 || cursor !== null; page += 1) {
     const query: string = cursor === null ? '' : `&cursor=${encodeURIComponent(cursor)}`
-    const ask = token === undefined ? {} : { token }
-    const { json } = await api.ask(nodes[page % nodes.length] as string, `${path}${query}`, ask)
+    const options = token === undefined ? {} : { token }
+    const { json } = await api.request(nodes[page % nodes.length] as string, `${path}${query}`, options)
     items.push(...(json['items'] as typeof items))
     cursor = json['next'] as string | null
   }
@@ -47,19 +47,19 @@ test('the launcher returns once every node has loaded the sample catalog', () =>
 
 test('a product list can be paginated across nodes', async () => {
   const handles = (await fetchAllPages('/api/products?limit=100&sort=-price')).map(({ handle }) => handle)
-  const { total } = (await api.ask('n1', '/api/products?limit=1')).json
+  const { total } = (await api.request('n1', '/api/products?limit=1')).json
   expect([new Set(handles).size, handles.length]).toEqual([total, total])
 })
 
 test('a cart deduplicates by key, is readable at any node, and every response names its home server', async () => {
   const { token, home } = await api.guest('n1')
-  const told = `${home} ${api.cluster.url(home)}`
+  const expected = `${home} ${api.cluster.url(home)}`
   for (const [index, node] of nodes.entries()) {
     const added = await api.add(node, token, 'SHADE', 2, `key-${index}`)
-    expect([added.headers.get('souk-cart-acks'), added.headers.get('souk-home')]).toEqual(['2/2', told])
+    expect([added.headers.get('souk-cart-acks'), added.headers.get('souk-home')]).toEqual(['2/2', expected])
     for (const other of nodes) {
       const again = await api.add(other, token, 'SHADE', 2, `key-${index}`)
-      const { json: cart } = await api.ask(other, '/api/cart', { token })
+      const { json: cart } = await api.request(other, '/api/cart', { token })
       for (const seen of [again.json, cart])
         expect(seen).toMatchObject({ items: [{ sku: 'SHADE', quantity: 2 * (index + 1) }], complete: true })
       expect(outcome(await api.add(other, token, 'SHADE', 3, `key-${index}`))).toBe('422 key-reused')
@@ -81,7 +81,7 @@ describe('an order', () => {
       lines: [{ sku: 'SHADE', quantity: 2, unitPrice: usd(250) }],
       total: usd(500),
     })
-    const stranger = await api.guest('n2')
+    const otherGuest = await api.guest('n2')
     const path = `/api/orders/${placed.json['id'] as string}`
     for (const node of nodes) {
       const again = await api.order(node, token, 'order-1', body)
@@ -89,11 +89,14 @@ describe('an order', () => {
       expect(outcome(await api.order(node, token, 'order-1', { ...body, note: 'other' }))).toBe(
         '422 key-reused',
       )
-      expect((await api.ask(node, path, { token })).json).toEqual(placed.json)
-      expect(outcome(await api.ask(node, path, { token: stranger.token }))).toBe('404 not-found')
-      const rows = await api.ask(node, `/api/admin/orders?local=true&user=${user}`, { token: api.admin })
+      expect((await api.request(node, path, { token })).json).toEqual(placed.json)
+      expect(outcome(await api.request(node, path, { token: otherGuest.token }))).toBe('404 not-found')
+      const rows = await api.request(node, `/api/admin/orders?local=true&user=${user}`, { token: api.admin })
       expect(rows.json['items']).toHaveLength(1)
-      expect((await api.ask(node, '/api/cart', { token })).json).toMatchObject({ items: [], ordering: [] })
+      expect((await api.request(node, '/api/cart', { token })).json).toMatchObject({
+        items: [],
+        ordering: [],
+      })
     }
     await api.add('n1', token, 'SHADE')
     const next = await api.order('n2', token, 'order-2', { hash: '*' })
@@ -110,19 +113,19 @@ describe('an order', () => {
       expect.objectContaining({ status: 'pending', number: null }),
     ])
     const path = `/api/orders/${pending.json['id'] as string}`
-    expect((await api.ask(home, path, { token })).json).toMatchObject({ status: 'pending' })
-    expect((await api.ask(home, '/api/cart', { token })).json).toMatchObject({
+    expect((await api.request(home, path, { token })).json).toMatchObject({ status: 'pending' })
+    expect((await api.request(home, '/api/cart', { token })).json).toMatchObject({
       items: [],
       ordering: [{ order: pending.json['id'] }],
     })
     await until(
       'the home says that there is no primary',
-      async () => (await api.ask(home, '/api/cluster')).json['primary'] === null,
+      async () => (await api.request(home, '/api/cluster')).json['primary'] === null,
     )
-    expect(outcome(await api.ask(home, '/readyz'))).toBe('200')
+    expect(outcome(await api.request(home, '/readyz'))).toBe('200')
     await Promise.all(away.map((node) => api.cluster.restart(node)))
     await until('the order is placed', async () => {
-      const { status, json } = await api.ask(away[0] as string, path, { token })
+      const { status, json } = await api.request(away[0] as string, path, { token })
       return status === 200 && json['status'] === 'placed'
     })
     for (const node of nodes) {
@@ -147,19 +150,19 @@ describe('the cluster', () => {
     )
     const to = nodes.find((node) => node !== view.primary?.node) as string
     const order = { method: 'POST', token: api.admin, json: { node: to } }
-    const handed = await api.ask('n2', '/api/admin/cluster/primary', order)
+    const handed = await api.request('n2', '/api/admin/cluster/primary', order)
     expect([handed.status, handed.json['node']]).toEqual([200, to])
     expect(await waitForPrimary(api.cluster, nodes, view.primary?.node)).toBe(to)
   })
 
   test('a removed member learns of its removal and stops serving', async () => {
     const path = '/api/admin/cluster/members/n3'
-    expect(outcome(await api.ask('n2', path, { method: 'DELETE', token: api.admin }))).toBe('204')
-    await until('n3 knows', async () => outcome(await api.ask('n3', '/readyz')) === '503 behind', 3_000)
+    expect(outcome(await api.request('n2', path, { method: 'DELETE', token: api.admin }))).toBe('204')
+    await until('n3 knows', async () => outcome(await api.request('n3', '/readyz')) === '503 behind', 3_000)
     // The launcher waits for this before it stops the node and empties its directory.
     await until(
       'n3 handed its carts over',
-      async () => /^souk_carts_undelivered 0$/m.test((await api.ask('n3', '/metrics')).text),
+      async () => /^souk_carts_undelivered 0$/m.test((await api.request('n3', '/metrics')).text),
       10_000,
     )
     await until(

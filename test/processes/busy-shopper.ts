@@ -112,14 +112,14 @@ export class BusyShopper {
   async #untilPlaced(first: CartResponse): Promise<Order> {
     const deadlineMs = performance.now() + retryForMs
     for (
-      let answer = first;
+      let response = first;
       ;
-      answer = await this.#requestWithRetry('GET', `/api/orders/${String(first.body['id'])}`)
+      response = await this.#requestWithRetry('GET', `/api/orders/${String(first.body['id'])}`)
     ) {
-      const words = `${this.name}: ${answer.status} ${JSON.stringify(answer.body)}`
-      assert.ok([200, 201, 202].includes(answer.status) && performance.now() < deadlineMs, words)
-      if (answer.body['status'] === 'placed') return answer.body as unknown as Order
-      assert.equal(answer.body['status'], 'pending', words)
+      const words = `${this.name}: ${response.status} ${JSON.stringify(response.body)}`
+      assert.ok([200, 201, 202].includes(response.status) && performance.now() < deadlineMs, words)
+      if (response.body['status'] === 'placed') return response.body as unknown as Order
+      assert.equal(response.body['status'], 'pending', words)
       await sleep(retryDelayMs)
     }
   }
@@ -152,12 +152,12 @@ export class BusyShopper {
     await this.#do(method, sku, quantity)
   }
 
-  async #untilComplete(look: (answer: CartResponse, cart: Cart) => void): Promise<void> {
+  async #untilComplete(look: (response: CartResponse, cart: Cart) => void): Promise<void> {
     const deadlineMs = performance.now() + retryForMs
     for (;;) {
-      const answer = await this.#requestWithRetry('GET', '/api/cart')
-      const cart = answer.body as unknown as Cart
-      if (cart.complete || answer.status !== 200) return look(answer, cart)
+      const response = await this.#requestWithRetry('GET', '/api/cart')
+      const cart = response.body as unknown as Cart
+      if (cart.complete || response.status !== 200) return look(response, cart)
       assert.ok(performance.now() < deadlineMs, `${this.name}: the cart does not become complete`)
       await sleep(retryDelayMs)
     }
@@ -185,11 +185,11 @@ export class BusyShopper {
       const address = this.#random.pick(this.#addresses)
       let failure: string
       try {
-        const answer = await this.#ask(address, method, path, key, json)
-        const isOnOneDisk = answer.acks !== null && answer.acks.startsWith('1/')
+        const response = await this.#send(address, method, path, key, json)
+        const isOnOneDisk = response.acks !== null && response.acks.startsWith('1/')
         // A change with only one ack is not guaranteed. Retrying replicates it further.
-        if (answer.status !== 503 && answer.status !== 504 && !isOnOneDisk) return answer
-        failure = `${answer.status} ${answer.acks} ${JSON.stringify(answer.body)}`
+        if (response.status !== 503 && response.status !== 504 && !isOnOneDisk) return response
+        failure = `${response.status} ${response.acks} ${JSON.stringify(response.body)}`
       } catch (error) {
         failure = inspect(error, { depth: 3 })
       }
@@ -199,7 +199,7 @@ export class BusyShopper {
     }
   }
 
-  async #ask(
+  async #send(
     address: WebClient,
     method: string,
     path: string,

@@ -27,14 +27,14 @@ test('an erased e-mail remains in no file', async () => {
     const away = nodes.find((node) => node !== primary) ?? ''
     const api = new ApiClient(cluster, [primary ?? ''])
     const send = async (method: string, path: string, token: string, json: object) => {
-      const answer = await api.requestWithRetry(path, {
+      const response = await api.requestWithRetry(path, {
         method,
         json,
         key: path,
         ...(token === '' ? {} : { token }),
       })
-      expect(`${answer.status} ${answer.text}`).toMatch(/^20[01] /)
-      return answer.json
+      expect(`${response.status} ${response.text}`).toMatch(/^20[01] /)
+      return response.json
     }
     await send('PUT', '/api/admin/products/lamp', api.admin, lamp)
     const token = String(

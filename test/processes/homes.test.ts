@@ -60,7 +60,7 @@ describe('home servers', () => {
               ),
             )
             await cluster.restart(victim)
-            await until(`everybody has heard of ${victim} again`, () => allAlive(cluster, nodes))
+            await until(`all nodes see ${victim} alive again`, () => allAlive(cluster, nodes))
           }
         })
         for (const shopper of shoppers) {
@@ -76,8 +76,8 @@ describe('home servers', () => {
       await addSampleProducts(cluster, nodes)
       const api = new ApiClient(cluster, nodes)
       const draining = async (node: string, isDraining: boolean): Promise<void> => {
-        const ask = { method: 'PATCH', token: cluster.adminToken(), json: { draining: isDraining } }
-        const { status } = await api.ask('n1', `/api/admin/cluster/members/${node}`, ask)
+        const request = { method: 'PATCH', token: cluster.adminToken(), json: { draining: isDraining } }
+        const { status } = await api.request('n1', `/api/admin/cluster/members/${node}`, request)
         expect(status).toBe(200)
       }
       // A node's own row is current, while the others' view of it may be a second old.
@@ -150,10 +150,10 @@ async function installKeys(cluster: TestCluster, keys: readonly string[]): Promi
   // All nodes share one secret file, and each rereads it on SIGHUP.
   writeFileSync(join(cluster.directory, 'cluster-secret'), `${keys.join('\n')}\n`)
   for (const node of nodes) {
-    const heard = (): number => cluster.log(node).split('SIGHUP: reloaded the secret').length
-    const before = heard()
+    const countReloads = (): number => cluster.log(node).split('SIGHUP: reloaded the secret').length
+    const before = countReloads()
     process.kill(cluster.pid(node), 'SIGHUP')
-    await until(`${node} has read the secret`, () => heard() > before)
+    await until(`${node} has read the secret`, () => countReloads() > before)
   }
 }
 

@@ -47,8 +47,8 @@ async function sendUntilDone(
   return await until(
     'the import is done',
     async () => {
-      const answer = await send(cluster, at[turn++ % at.length] as string, key, body)
-      return answer.status === 200 ? answer : null
+      const response = await send(cluster, at[turn++ % at.length] as string, key, body)
+      return response.status === 200 ? response : null
     },
     waitTimeoutMs,
   )
@@ -80,10 +80,10 @@ test(
   async () => {
     await withCluster({ nodes: 3 }, async (cluster) => {
       const primary = await waitForPrimary(cluster, nodes)
-      const asked = nodes.find((node) => node !== primary) as string
-      const before = (await fetchStatus(cluster, asked)).catalog.version
-      const sending = send(cluster, asked, 'first', file(10))
-      await waitForImportProgress(cluster, asked, before)
+      const via = nodes.find((node) => node !== primary) as string
+      const before = (await fetchStatus(cluster, via)).catalog.version
+      const sending = send(cluster, via, 'first', file(10))
+      await waitForImportProgress(cluster, via, before)
       await cluster.crash(primary)
       const first = await sending
       // The import waits for the next primary or reports an unknown outcome. A retry then completes it.

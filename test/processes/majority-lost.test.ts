@@ -11,7 +11,7 @@ test('the survivor of three reports quorum loss and recovery in its log and its 
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     const probes = async (): Promise<string[]> =>
       await Promise.all(
-        ['/healthz', '/readyz', '/readyz?orders'].map(async (path) => outcome(await api.ask('n3', path))),
+        ['/healthz', '/readyz', '/readyz?orders'].map(async (path) => outcome(await api.request('n3', path))),
       )
     const said = (text: string): Line[] =>
       cluster
@@ -23,11 +23,11 @@ test('the survivor of three reports quorum loss and recovery in its log and its 
     for (const node of ['n1', 'n2']) await cluster.crash(node)
     const sentence = 'Orders are waiting: 1 of 3 voters is alive. Start n1 or n2.'
     await until('the probe says so', async () => {
-      const { status, json } = await api.ask('n3', '/readyz?orders')
+      const { status, json } = await api.request('n3', '/readyz?orders')
       return status === 503 && json['detail'] === sentence
     })
     expect(await probes()).toEqual(['200', '200', '503 no-primary'])
-    expect((await api.ask('n3', '/api/cluster')).json['condition']).toMatchObject({ sentence })
+    expect((await api.request('n3', '/api/cluster')).json['condition']).toMatchObject({ sentence })
     await until('the log says so', () => said('Orders are waiting').length > 0)
     expect(said(' primary').at(-1)?.msg).toBe('no primary is known')
     await cluster.restart('n1')

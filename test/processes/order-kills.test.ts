@@ -84,24 +84,28 @@ async function killTogether(cluster: TestCluster, ledger: Ledger, shopper: ApiSh
 
 /** Returns the discrepancies between the responses and the stored orders. */
 function differences(ledger: Ledger, stored: Map<string, OrderBody>): string[] {
-  const askedFor = (one: { key: string; shopper: ApiShopper }): string =>
+  const toRequestedId = (one: { key: string; shopper: ApiShopper }): string =>
     computeOrderId(one.shopper.user as UserId, one.key)
-  const asked = new Set([...ledger.unknown, ...ledger.orders].map(askedFor))
+  const requested = new Set([...ledger.unknown, ...ledger.orders].map(toRequestedId))
   // A rejection carries no order, so only 201 and 202 can be compared.
   const promised = ledger.orders.filter(({ status }) => status === 201 || status === 202)
-  const lost = promised.flatMap((told) => {
-    const order = stored.get(told.id)
-    const ends = told.status === 201 ? ['placed'] : ['placed', 'refused', 'cancelled']
+  const lost = promised.flatMap((acknowledged) => {
+    const order = stored.get(acknowledged.id)
+    const ends = acknowledged.status === 201 ? ['placed'] : ['placed', 'refused', 'cancelled']
     const isKept =
-      told.id === askedFor(told) &&
+      acknowledged.id === toRequestedId(acknowledged) &&
       ends.includes(order?.status ?? 'lost') &&
-      (told.status === 202 || order?.number === told.number)
-    return isKept ? [] : [`${told.status} ${told.id} ${told.number}: ${JSON.stringify(order)}`]
+      (acknowledged.status === 202 || order?.number === acknowledged.number)
+    return isKept
+      ? []
+      : [`${acknowledged.status} ${acknowledged.id} ${acknowledged.number}: ${JSON.stringify(order)}`]
   })
-  const strangers = [...stored.keys()].filter((id) => !asked.has(id)).map((id) => `nobody asked for ${id}`)
+  const unexpected = [...stored.keys()]
+    .filter((id) => !requested.has(id))
+    .map((id) => `nobody requested ${id}`)
   const numbers = [...stored.values()].flatMap(({ number }) => (number === null ? [] : [number]))
   const twice = numbers.filter((number, index) => numbers.indexOf(number) !== index)
-  return [...lost, ...strangers, ...twice.map((number) => `${number} is of two orders`)]
+  return [...lost, ...unexpected, ...twice.map((number) => `${number} is of two orders`)]
 }
 
 /** Asserts that each added item was either sold once or is still in the cart. */

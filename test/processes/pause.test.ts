@@ -16,9 +16,9 @@ const pauses = 2
 const requestCount = 8
 
 /** Collects the outcomes of requests. Broken connections and timeouts count as unknown outcomes. */
-async function collectOutcomes(answers: readonly Promise<ApiResponse>[]): Promise<string[]> {
-  const told = await Promise.allSettled(answers)
-  return told.map((one) => (one.status === 'fulfilled' ? outcome(one.value) : 'unknown'))
+async function collectOutcomes(responses: readonly Promise<ApiResponse>[]): Promise<string[]> {
+  const results = await Promise.allSettled(responses)
+  return results.map((one) => (one.status === 'fulfilled' ? outcome(one.value) : 'unknown'))
 }
 
 test('a primary that was paused with requests in flight serves none of them from stale state', async () => {
@@ -35,7 +35,7 @@ test('a primary that was paused with requests in flight serves none of them from
         status: 'active',
         variants: [{ sku, price: { amount: 100, currency: 'USD' } }],
       }
-      const made = await api.ask(primary, product, { method: 'PUT', token, json })
+      const made = await api.request(primary, product, { method: 'PUT', token, json })
       expect(made.status).toBe(200)
       const etag = made.headers.get('etag') as string
       const guest = await api.guest(other)
@@ -51,8 +51,8 @@ test('a primary that was paused with requests in flight serves none of them from
         return {
           handle,
           // Attach the handler now, so that a failure is not an unhandled rejection.
-          told: collectOutcomes([
-            api.ask(primary, handle, { method: 'PUT', token, json: { ...json, variants } }),
+          outcomes: collectOutcomes([
+            api.request(primary, handle, { method: 'PUT', token, json: { ...json, variants } }),
           ]),
         }
       })
@@ -63,41 +63,48 @@ test('a primary that was paused with requests in flight serves none of them from
         primary,
       )
       const change = { method: 'PATCH', token, type: 'application/merge-patch+json' }
-      const changed = await api.ask(next, product, { ...change, body: JSON.stringify({ vendor: 'next' }) })
+      const changed = await api.request(next, product, {
+        ...change,
+        body: JSON.stringify({ vendor: 'next' }),
+      })
       expect(changed.status).toBe(200)
-      const cancelled = await api.ask(next, order, { method: 'PATCH', token, json: { status: 'cancelled' } })
+      const cancelled = await api.request(next, order, {
+        method: 'PATCH',
+        token,
+        json: { status: 'cancelled' },
+      })
       expect(cancelled.status).toBe(200)
 
       // These begin after the change and the cancellation were acknowledged.
       const stale = { ...change, headers: { 'if-match': etag }, body: JSON.stringify({ vendor: 'past' }) }
       const all = Array.from({ length: requestCount }, (_, number) => number)
-      const reads = all.map(() => api.ask(primary, `/api/admin/orders?user=${guest.user}`, { token }))
-      const changes = all.map(() => api.ask(primary, product, stale))
+      const reads = all.map(() => api.request(primary, `/api/admin/orders?user=${guest.user}`, { token }))
+      const changes = all.map(() => api.request(primary, product, stale))
       const shipments = all.map(() =>
-        api.ask(primary, order, { method: 'PATCH', token, json: { status: 'shipped' } }),
+        api.request(primary, order, { method: 'PATCH', token, json: { status: 'shipped' } }),
       )
       await cluster.restart(primary)
       const seen = (await Promise.allSettled(reads)).flatMap((read) =>
         read.status === 'fulfilled' && read.value.status === 200 ? [read.value.json['items']] : [],
       )
       // The node may reject all of those reads, but must serve reads again soon.
-      const later = await until('it answers reads again', async () => {
-        const { status, json: page } = await api.ask(primary, `/api/admin/orders?user=${guest.user}`, {
+      const later = await until('it serves reads again', async () => {
+        const { status, json: page } = await api.request(primary, `/api/admin/orders?user=${guest.user}`, {
           token,
         })
         return status === 200 && page['items']
       })
       for (const items of [...seen, later]) expect(items).toMatchObject([{ status: 'cancelled' }])
-      for (const told of await collectOutcomes(changes))
+      for (const outcome of await collectOutcomes(changes))
         expect(['412 precondition-failed', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(
-          told,
+          outcome,
         )
-      for (const told of await collectOutcomes(shipments))
-        expect(['409 conflict', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(told)
+      for (const outcome of await collectOutcomes(shipments))
+        expect(['409 conflict', '503 no-primary', '504 outcome-unknown', 'unknown']).toContain(outcome)
       const lost: string[] = []
-      for (const { handle, told } of underWay) {
-        const { status } = await api.ask(next, handle, { token })
-        if ((await told).includes('200') && status !== 200) lost.push(handle)
+      for (const { handle, outcomes } of underWay) {
+        const { status } = await api.request(next, handle, { token })
+        if ((await outcomes).includes('200') && status !== 200) lost.push(handle)
       }
       expect(lost).toEqual([])
       await waitForConvergence(cluster, nodes)

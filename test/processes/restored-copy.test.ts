@@ -71,7 +71,9 @@ async function expectNoOrderLost(
   await until('every node has every order', async () => {
     const headers = cluster.adminHeaders()
     const lists = await Promise.all(
-      api.nodes.map(async (node) => (await api.ask(node, '/api/admin/orders?local=true', { headers })).json),
+      api.nodes.map(
+        async (node) => (await api.request(node, '/api/admin/orders?local=true', { headers })).json,
+      ),
     )
     return lists.every(({ items }) => {
       const found = ((items ?? []) as { number: string }[]).map(({ number }) => number)

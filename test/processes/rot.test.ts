@@ -39,7 +39,7 @@ test('a corrupt row on a voter and on a non-voter is repaired from the other mem
       await cluster.crash(node)
       corruptRow(cluster, node)
       await cluster.restart(node)
-      await until(`${node} is mended`, async () =>
+      await until(`${node} is repaired`, async () =>
         (await tryFetch(cluster, node, '/api/products/lamp-3'))?.includes('Product lamp-3'),
       )
       await until(`${node} is well`, async () => (await fetchStatus(cluster, node)).halted === null)

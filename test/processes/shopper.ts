@@ -27,7 +27,7 @@ export class ApiShopper {
 
   /** Sends one request to one node, without retries. */
   async at(node: string, path: string, options: ApiRequest = {}): Promise<ApiResponse> {
-    return await this.#api.ask(node, path, { ...options, token: this.#token })
+    return await this.#api.request(node, path, { ...options, token: this.#token })
   }
 
   /** Fetches the cart, trying the node at position `first` first. */
@@ -38,8 +38,8 @@ export class ApiShopper {
   }
 
   async add(sku: string, quantity: number, first = 0): Promise<ApiResponse> {
-    const ask = { method: 'POST', token: this.#token, json: { sku, quantity } }
-    return await this.#api.requestWithRetry('/api/cart/items', ask, first)
+    const request = { method: 'POST', token: this.#token, json: { sku, quantity } }
+    return await this.#api.requestWithRetry('/api/cart/items', request, first)
   }
 
   async order(
@@ -47,8 +47,8 @@ export class ApiShopper {
     key: string = randomUUID(),
     first = 0,
   ): Promise<{ status: number; order: OrderBody }> {
-    const ask = { method: 'POST', token: this.#token, key, json: { hash } }
-    const { status, text } = await this.#api.requestWithRetry('/api/orders', ask, first)
+    const request = { method: 'POST', token: this.#token, key, json: { hash } }
+    const { status, text } = await this.#api.requestWithRetry('/api/orders', request, first)
     return { status, order: JSON.parse(text) as OrderBody }
   }
 }

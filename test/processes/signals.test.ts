@@ -42,19 +42,19 @@ async function createStandaloneNode(stopDelay = '0s'): Promise<StandaloneNode> {
     rmSync(directory, { recursive: true, force: true })
     await base.release()
   })
-  const ask = async (path: string, token = ''): Promise<number | null> => {
+  const request = async (path: string, token = ''): Promise<number | null> => {
     const headers = token === '' ? {} : { authorization: `Bearer ${token}` }
     const address = path.startsWith('/api/admin/') ? adminHttp : http
-    const answer = await fetch(`http://${address}${path}`, { headers }).catch(() => null)
-    await answer?.body?.cancel()
-    return answer?.status ?? null
+    const response = await fetch(`http://${address}${path}`, { headers }).catch(() => null)
+    await response?.body?.cancel()
+    return response?.status ?? null
   }
   return {
     command: `exec "${join(root, 'scripts/souk')}" start --name a --expect 1 --stop-delay ${stopDelay} ${addresses} ${files}`,
     log,
     files: { secret, token, level },
-    getStatus: ask,
-    isReady: async () => (await ask('/readyz')) === 200,
+    getStatus: request,
+    isReady: async () => (await request('/readyz')) === 200,
     run: (program, args, stdio) => {
       const child = spawn(program, args, { stdio })
       children.push(child)
@@ -73,7 +73,7 @@ test('SIGHUP reloads the secret, the token and the log level; an invalid file ch
   const hangUp = async (): Promise<void> => {
     const before = linesWith('SIGHUP')
     child.kill('SIGHUP')
-    await until('it has heard', () => linesWith('SIGHUP') > before)
+    await until('the signal is logged', () => linesWith('SIGHUP') > before)
   }
   const statusFor = async (given: string): Promise<number | null> =>
     await node.getStatus('/api/admin/log-level', given)

@@ -11,13 +11,16 @@ test('a two-node cluster stores orders on both nodes, waits while one is down, a
     await api.putProduct('n2', 'lamp', 1_000)
     expect(voterNames(await fetchStatus(cluster, 'n2'))).toEqual(['n1', 'n2'])
     const json = { email: 'ada@example.test', password: 'correct horse' }
-    expect(outcome(await api.ask('n2', '/api/accounts', { method: 'POST', json }))).toBe('201')
-    const session = await api.ask('n2', '/api/session', { method: 'POST', json })
+    expect(outcome(await api.request('n2', '/api/accounts', { method: 'POST', json }))).toBe('201')
+    const session = await api.request('n2', '/api/session', { method: 'POST', json })
     const token = session.json['token'] as string
     expect((await api.add('n2', token, 'LAMP')).headers.get('souk-cart-acks')).toBe('2/2')
     const placed = await api.order('n2', token, 'once', { hash: '*' })
     expect(placed.status).toBe(201)
-    expect((await api.ask('n2', '/api/orders', { token })).json).toEqual({ items: [placed.json], next: null })
+    expect((await api.request('n2', '/api/orders', { token })).json).toEqual({
+      items: [placed.json],
+      next: null,
+    })
     await until('both disks have the order', async () => {
       const [one, other] = (await fetchStatuses(cluster, api.nodes)) ?? []
       return one?.orders?.count === 1 && other?.orders?.digest === one.orders.digest
@@ -35,16 +38,16 @@ test('a two-node cluster stores orders on both nodes, waits while one is down, a
     expect([stuck.code, stuck.stderr]).toEqual([1, expect.stringMatching(/Start n1\..*souk recover/)])
     await cluster.restart('n1')
     await until('the order that waited is placed', async () => {
-      const { json: order } = await api.ask('n2', `/api/orders/${String(waiting.json['id'])}`, { token })
+      const { json: order } = await api.request('n2', `/api/orders/${String(waiting.json['id'])}`, { token })
       return order['status'] === 'placed'
     })
 
-    const asked = await cluster.run('remove', 'n1')
-    expect([asked.code, asked.stderr]).toEqual([
+    const unconfirmed = await cluster.run('remove', 'n1')
+    expect([unconfirmed.code, unconfirmed.stderr]).toEqual([
       3,
       expect.stringContaining('committed data would be on one disk, that of n2; pass --yes'),
     ])
-    const refused = await api.ask('n2', '/api/admin/cluster/members/n1', {
+    const refused = await api.request('n2', '/api/admin/cluster/members/n1', {
       method: 'DELETE',
       token: api.admin,
     })

@@ -87,12 +87,12 @@ async function changeOrder(cluster: TestCluster, node: string, change: object): 
   const listed = await fetch(cluster.url(node, '/api/admin/orders?limit=1'), { headers })
   const { items } = (await listed.json()) as { items: { id: string }[] }
   const path = `/api/admin/orders/${items[0]?.id}`
-  const answer = await fetch(cluster.url(node, path), {
+  const response = await fetch(cluster.url(node, path), {
     method: 'PATCH',
     headers,
     body: JSON.stringify(change),
   })
-  expect([answer.status, await answer.json()]).toMatchObject([200, { status: 'shipped' }])
+  expect([response.status, await response.json()]).toMatchObject([200, { status: 'shipped' }])
 }
 
 type Description = { readonly info: { readonly version: string } }
@@ -105,7 +105,7 @@ async function restart(cluster: TestCluster, node: string, from: string, to: str
   await cluster.command('stop', node)
   cluster.release = to
   await cluster.command('start', node)
-  await until(`everybody has heard of ${node} again`, () => allAlive(cluster, nodes))
+  await until(`all nodes see ${node} alive again`, () => allAlive(cluster, nodes))
   const { info } = (await (await fetch(cluster.url(node, '/openapi.json'))).json()) as Description
   expect(info.version).toBe(versionIn(to))
 }

@@ -32,9 +32,12 @@ test.each(files)('%s has only flags that exist', (file) => {
 
 test('health checks use existing paths on the served port', () => {
   const paths = systemRoutes.map(({ path }) => path)
-  const asked = [...read(image).matchAll(/127\.0\.0\.1:(\d+)(\/\w+)/g)].map(([, port, path]) => [port, path])
+  const request = [...read(image).matchAll(/127\.0\.0\.1:(\d+)(\/\w+)/g)].map(([, port, path]) => [
+    port,
+    path,
+  ])
   const probed = [...read(manifests).matchAll(/httpGet: \{ path: (\/\w+)/g)].map(([, path]) => path)
-  expect(asked).toEqual([['8080', '/healthz']])
+  expect(request).toEqual([['8080', '/healthz']])
   expect(probed).toEqual(['/healthz', '/healthz', '/readyz'])
   expect(paths).toEqual(expect.arrayContaining(probed))
   const ports = [image, manifests, unit].map((file) => [...new Set(read(file).match(/\b[89]080\b/g))].sort())

@@ -7,7 +7,7 @@ import { loadCommands } from '../../cli/commands.ts'
 import { usage } from '../../scripts/cluster/options.ts'
 import { root } from './sources.ts'
 
-const verbs = [
+const allCommands = [
   'up',
   'status',
   'start',
@@ -26,13 +26,13 @@ test('docs/operating.md names every command and option of the launcher', () => {
   const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
   const options = [...usage.matchAll(/^ {2}(--[a-z-]+)/gm)].map(([, option]) => option as string)
   expect(options.length).toBeGreaterThan(5)
-  expect([...verbs, ...options].filter((word) => !guide.includes(`\`${word}`))).toEqual([])
+  expect([...allCommands, ...options].filter((word) => !guide.includes(`\`${word}`))).toEqual([])
 })
 
 test('docs/operating.md names every command and flag of `souk`', async () => {
   const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
   const described = [...(await loadCommands())]
-  const flags = described.flatMap(([, verb]) => Object.keys(verb.flags).map((flag) => `--${flag}`))
+  const flags = described.flatMap(([, command]) => Object.keys(command.flags).map((flag) => `--${flag}`))
   const words = new Set([...described.map(([name]) => `souk ${name}`), ...flags])
   expect([...words].filter((word) => !new RegExp(`\`${word}[ \`]`).test(guide))).toEqual([])
 })

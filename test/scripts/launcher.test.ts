@@ -273,11 +273,11 @@ describe('the status', () => {
 describe('the dependency check', () => {
   const entry = { version: '1.0.0', integrity: 'sha512-a' }
   test('compares installed packages with the lockfile', () => {
-    const asked = { packages: { '': {}, a: entry, other: { ...entry, optional: true } } }
-    expect(lockDifference(asked, { packages: { a: entry } })).toBeNull()
-    expect(lockDifference(asked, {})).toBe('a is missing')
-    expect(lockDifference(asked, { packages: { a: { ...entry, version: '1.0.1' } } })).toBe('a differs')
-    expect(lockDifference(asked, { packages: { a: entry, b: entry } })).toMatch(/^b is not/)
+    const wanted = { packages: { '': {}, a: entry, other: { ...entry, optional: true } } }
+    expect(lockDifference(wanted, { packages: { a: entry } })).toBeNull()
+    expect(lockDifference(wanted, {})).toBe('a is missing')
+    expect(lockDifference(wanted, { packages: { a: { ...entry, version: '1.0.1' } } })).toBe('a differs')
+    expect(lockDifference(wanted, { packages: { a: entry, b: entry } })).toMatch(/^b is not/)
   })
 })
 

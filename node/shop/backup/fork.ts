@@ -1,6 +1,6 @@
 /** Starts a new timeline in `shop.db`, for `souk restore` and `souk recover`. */
 
-import { skipAhead } from '../../core/cluster/timelines/timeline-rules.ts'
+import { skipAhead } from '../../core/cluster/timelines/timeline.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
 import type { ClusterId } from '../../util/ids.ts'
 import type { FeedRows } from '../events/commands.ts'

@@ -1,4 +1,4 @@
-import type { Timeline } from '../../core/cluster/timelines/timeline-rules.ts'
+import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 
 /** A timeline, with the points at which the shop's counters forked. */
 export type ShopTimeline = Timeline & {

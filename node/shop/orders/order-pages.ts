@@ -4,7 +4,7 @@
  * here, and its own choice may read or sort the whole table.
  */
 
-import type { Timeline } from '../../core/cluster/timelines/timeline-rules.ts'
+import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 import type { Connection, Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { LogIndex } from '../../util/ids.ts'

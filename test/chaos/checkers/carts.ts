@@ -240,12 +240,12 @@ class Replay {
   }
 
   #undone(id: string, reason: string): void {
-    const asking = this.#open.get(id)
-    if (asking === undefined) return
+    const outgoing = this.#open.get(id)
+    if (outgoing === undefined) return
     this.#open.delete(id)
     this.#known.add(id)
     const held = reason !== 'cart-changed' && reason !== 'empty-cart'
-    this.#model(asking.operation.input.user).orderUndone(id as OrderId, held)
+    this.#model(outgoing.operation.input.user).orderUndone(id as OrderId, held)
   }
 
   /** Checks the final cart after convergence, when only unacknowledged operations remain uncertain. */

@@ -296,8 +296,8 @@ export class PerfectShop {
       this.lines.push({ ...final, of: 'products', node, products: [...this.#products.values()] })
     }
     const received = stored.map(({ id, status }, index) => ({ id: index + 1, order: id, status }))
-    for (const program of ['reader', 'webhook'] as const)
-      this.lines.push({ ...final, of: 'program', program, received })
+    for (const consumer of ['reader', 'webhook'] as const)
+      this.lines.push({ ...final, of: 'program', program: consumer, received })
     for (const shopper of this.#shoppers) {
       const { process, user } = shopper
       const cart = this.#getCart(shopper)

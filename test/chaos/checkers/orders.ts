@@ -57,7 +57,7 @@ class OrderCheck {
     const placing = this.#history.operations.filter(({ kind }) => kind === 'order.place')
     this.#checkVoters()
     for (const operations of Map.groupBy(placing, getOrder).values()) this.#checkResponses(operations)
-    this.#checkStrangers(placing)
+    this.#checkUnrequested(placing)
     this.#checkUnchanged()
     this.#checkShipped()
     return this.#found
@@ -128,7 +128,7 @@ class OrderCheck {
       this.#violation('P7', `order ${stored.id} is of ${charged}; the shopper saw ${seen}`)
   }
 
-  #checkStrangers(placing: readonly Operation[]): void {
+  #checkUnrequested(placing: readonly Operation[]): void {
     const input = new Set(placing.map(getOrder))
     for (const { id, number } of this.#stored.values())
       if (!input.has(id)) this.#violation('P4', `no client sent order ${id} (${number})`)

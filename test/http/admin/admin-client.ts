@@ -19,11 +19,11 @@ export class AdminClient {
   }
 
   async get(path: string, at = this.#app): Promise<TestResponse> {
-    return await this.#ask(path, {}, at)
+    return await this.#request(path, {}, at)
   }
 
   async post(path: string, fields: Fields, at = this.#app): Promise<TestResponse> {
-    return await this.#ask(path, { type, body: new URLSearchParams(fields).toString() }, at)
+    return await this.#request(path, { type, body: new URLSearchParams(fields).toString() }, at)
   }
 
   headers(): { [name: string]: string } {
@@ -31,13 +31,13 @@ export class AdminClient {
     return { cookie, accept: 'text/html' }
   }
 
-  async #ask(path: string, more: object, at: TestNode): Promise<TestResponse> {
-    const answer = await fetchFrom(at, path, { headers: this.headers(), ...more })
-    for (const cookie of answer.headers.getSetCookie()) {
+  async #request(path: string, more: object, at: TestNode): Promise<TestResponse> {
+    const response = await fetchFrom(at, path, { headers: this.headers(), ...more })
+    for (const cookie of response.headers.getSetCookie()) {
       const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(cookie) ?? []
       this.#cookies.set(name, value)
     }
-    return answer
+    return response
   }
 }
 

@@ -16,8 +16,8 @@ async function preview(clerk: AdminClient, app: TestNode, text = file): Promise<
   for (const [name, value] of Object.entries({ key: 'k', dryRun: 'true' })) data.set(name, value)
   data.set('file', new File([text], 'x.csv'))
   const upload = { method: 'POST', body: data, headers: clerk.headers() }
-  const answer = await app.app.fetch(new Request(`${app.url}/admin/import`, upload))
-  const address = answer.headers.get('location') ?? ''
+  const response = await app.app.fetch(new Request(`${app.url}/admin/import`, upload))
+  const address = response.headers.get('location') ?? ''
   await vi.waitFor(
     async () => expect((await clerk.get(address)).text).toMatch(/data-state="(done|failed)"/),
     pollOptions,
@@ -51,9 +51,9 @@ test('confirming an evicted preview asks for the file again and changes nothing'
   const clerk = await AdminClient.at(app)
   const first = await preview(clerk, app)
   for (let count = 0; count < previewFilesMax; count += 1) await preview(clerk, app)
-  const answer = await clerk.post(first, {})
-  expect([answer.status, answer.text.includes('Upload the file again')]).toEqual([404, true])
-  expect(answer.text).toContain('type="file"')
+  const response = await clerk.post(first, {})
+  expect([response.status, response.text.includes('Upload the file again')]).toEqual([404, true])
+  expect(response.text).toContain('type="file"')
   expect(app.node.catalog.version()).toBe(3)
   const broken = await preview(clerk, app, 'Handle\n"never closed')
   expect((await clerk.get(broken)).text).toContain('Preview failed')

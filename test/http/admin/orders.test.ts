@@ -36,8 +36,8 @@ describe('the list', () => {
     const fields = readFormFields((await clerk.get('/admin/orders?status=placed')).text, 'selectable')
     const picked = { ...fields, [`pick.${orders[0]?.id}`]: 'on', [`pick.${orders[1]?.id}`]: 'on' }
     for (let time = 0; time < 2; time += 1) {
-      const answer = await clerk.post('/admin/orders/ship', picked)
-      expect(answer.headers.get('location')).toBe('/admin/orders?status=placed&shipped=2')
+      const response = await clerk.post('/admin/orders/ship', picked)
+      expect(response.headers.get('location')).toBe('/admin/orders?status=placed&shipped=2')
     }
     expect((await clerk.get('/admin/orders?status=placed&shipped=2')).text).toContain('2 orders shipped')
     expect(await Promise.all(orders.map(({ id }) => getStatus(app, id)))).toEqual([
@@ -58,9 +58,9 @@ describe('the list', () => {
     const { app, clerk, orders } = await setUp('Ada', 'Grace', 'Noor')
     const [ada, grace, noor] = orders.map(({ id }) => id) as [string, string, string]
     const ticked = Object.fromEntries([ada, grace, noor].map((id) => [`pick.${id}`, 'on']))
-    const asked = await clerk.post('/admin/orders/parcels', { ...ticked, key: 'k' })
+    const confirmation = await clerk.post('/admin/orders/parcels', { ...ticked, key: 'k' })
     const fields = {
-      ...readFormFields(asked.text, 'selectable'),
+      ...readFormFields(confirmation.text, 'selectable'),
       carrier: 'dhl',
       [`tracking.${grace}`]: '00 34',
     }
@@ -75,13 +75,13 @@ describe('the list', () => {
       if (id === grace) throw new SoukError('no-primary', 'there is no primary now')
       return await change(id, ...rest)
     }
-    const answer = await clerk.post('/admin/orders/ship', fields)
-    expect(answer.status).toBe(409)
-    expect(answer.text).toContain('1 of 3 orders were shipped')
-    expect(answer.text).toContain('status has changed to “Canceled”')
-    expect(answer.text).toContain('Try again in a moment')
+    const response = await clerk.post('/admin/orders/ship', fields)
+    expect(response.status).toBe(409)
+    expect(response.text).toContain('1 of 3 orders were shipped')
+    expect(response.text).toContain('status has changed to “Canceled”')
+    expect(response.text).toContain('Try again in a moment')
     expect(await getStatus(app, noor)).toBe('shipped')
-    const left = readFormFields(answer.text, 'selectable')
+    const left = readFormFields(response.text, 'selectable')
     expect(left).toMatchObject({ [`pick.${grace}`]: 'on', [`tracking.${grace}`]: '00 34', carrier: 'dhl' })
     expect(left).not.toHaveProperty(`pick.${noor}`)
     app.node.orders.change = change

@@ -85,8 +85,8 @@ test('an operator makes another member the primary, after a confirmation', async
 test('an action on a member needs the admin token and a confirmation', async () => {
   const { app } = await startShop({ nodes: 2 })
   const drain = '/admin/cluster/n2/drain'
-  const stranger = await fetchFrom(app, drain, { type: form, body: '', headers: browser })
-  expect([stranger.status, stranger.headers.get('location')]).toEqual([303, '/admin/login'])
+  const anonymous = await fetchFrom(app, drain, { type: form, body: '', headers: browser })
+  expect([anonymous.status, anonymous.headers.get('location')]).toEqual([303, '/admin/login'])
   const { cookie, post } = await operator(app)
   expect(await page(app, drain, cookie)).toContain('<h1>Drain n2?</h1>')
   const isDraining = (): boolean | undefined =>
@@ -105,8 +105,8 @@ test('an action on a member needs the admin token and a confirmation', async () 
 
 test('the login redirects to the requested page, but never outside the admin', async () => {
   const { app } = await startShop()
-  const asked = await fetchFrom(app, '/admin/cluster/n1/drain', { headers: browser })
-  const entry = asked.headers.get('location') ?? ''
+  const confirmation = await fetchFrom(app, '/admin/cluster/n1/drain', { headers: browser })
+  const entry = confirmation.headers.get('location') ?? ''
   expect(await page(app, entry)).toContain('name="next" value="/admin/cluster/n1/drain"')
   const { post } = await operator(app)
   const after = async (next: string): Promise<string | null> =>

@@ -125,7 +125,7 @@ test('a key cannot create a more powerful key, or one with a misleading name', a
   expect((await put(app, 'late', { role: 'reader', ends: '2020-01-01T00:00:00Z' })).status).toBe(400)
 })
 
-test('staff log in with their key, see what their role allows, and are told when the key is no longer valid', async () => {
+test('staff log in with their key, see what their role allows, and are notified when the key is no longer valid', async () => {
   const { app } = await stockedShop()
   const clerk = new AdminClient(app)
   await clerk.post('/admin/login', { token: await createKey(app, 'Zo%C3%AB', 'catalog') })

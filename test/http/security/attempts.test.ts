@@ -21,7 +21,7 @@ import {
 } from '../../fixtures/shop.ts'
 
 const ada = { email: 'ada@example.org', password: 'correct horse' }
-const stranger = (number: number): string => `192.0.2.${number}`
+const attackerIp = (number: number): string => `192.0.2.${number}`
 
 describe('passwords', () => {
   async function shop(): Promise<{
@@ -38,15 +38,15 @@ describe('passwords', () => {
   test('an attacker who guesses passwords does not lock the owner out', async () => {
     const { logOn } = await shop()
     for (let count = 0; count < loginFailuresMax; count += 1)
-      expect(await logOn(stranger(1), 'wrong')).toBe(401)
+      expect(await logOn(attackerIp(1), 'wrong')).toBe(401)
     // The correct password is throttled too, or the response would reveal it.
-    expect([await logOn(stranger(1)), await logOn(stranger(2))]).toEqual([429, 200])
+    expect([await logOn(attackerIp(1)), await logOn(attackerIp(2))]).toEqual([429, 200])
   })
 
   test('under a distributed attack, each IP address gets a few attempts, and the owner can log in', async () => {
     const { logOn } = await shop()
     for (let count = 0; count < attackedAccountFailuresMin; count += 1)
-      expect(await logOn(stranger(count), 'wrong')).toBe(401)
+      expect(await logOn(attackerIp(count), 'wrong')).toBe(401)
     const another = '198.51.100.1'
     for (let count = 0; count < attackedAccountLoginFailuresMax; count += 1)
       expect(await logOn(another, 'wrong')).toBe(401)
@@ -60,7 +60,7 @@ describe('passwords', () => {
     for (let count = 0; count <= loginFailuresMax; count += 1) {
       const email = count % 2 === 0 ? ada.email : wide(ada.email)
       const json = { email, password: 'wrong wrong' }
-      statuses.push((await fetchFrom(app, '/api/session', { json, from: stranger(1) })).status)
+      statuses.push((await fetchFrom(app, '/api/session', { json, from: attackerIp(1) })).status)
     }
     expect(statuses.at(-1)).toBe(429)
   })
@@ -70,10 +70,10 @@ describe('passwords', () => {
     const { users } = app.node
     const real = users.logIn.bind(users)
     users.logIn = async () => await Promise.reject(new SoukError('no-primary', 'there is no primary'))
-    for (let count = 0; count < 2 * loginFailuresMax; count += 1) expect(await logOn(stranger(1))).toBe(503)
+    for (let count = 0; count < 2 * loginFailuresMax; count += 1) expect(await logOn(attackerIp(1))).toBe(503)
     users.logIn = real
     const statuses = await Promise.all(
-      Array.from({ length: 3 * loginFailuresMax }, async () => await logOn(stranger(1), 'wrong')),
+      Array.from({ length: 3 * loginFailuresMax }, async () => await logOn(attackerIp(1), 'wrong')),
     )
     expect(statuses.filter((status) => status === 401)).toHaveLength(loginFailuresMax)
   })
@@ -86,7 +86,7 @@ describe('the administrator token', () => {
   test('allows few guesses per minute by header, cookie or form, and logs one warning without the token', async () => {
     const shop = await startShop()
     const { app } = shop
-    const from = stranger(1)
+    const from = attackerIp(1)
     for (let count = 2; count < adminGuessesMax; count += 1)
       expect(await guess(app, from, `a-wrong-token-${count}`)).toBe(401)
     const cookie = { cookie: 'souk_admin=a-wrong-token' }
@@ -98,7 +98,7 @@ describe('the administrator token', () => {
     expect((await fetchFrom(app, '/admin', { headers: cookie, from })).status).toBe(429)
     // Store endpoints are throttled too, because their response would also reveal a correct token.
     expect((await fetchFrom(app, '/api/cart', { token: adminToken, from })).status).toBe(429)
-    expect(await guess(app, stranger(2), adminToken)).toBe(200)
+    expect(await guess(app, attackerIp(2), adminToken)).toBe(200)
     expect(shop.logged).toMatchObject([{ level: 'warn', data: { address: from } }])
     expect(JSON.stringify(shop.logged)).not.toContain('a-wrong-token')
   })
@@ -106,14 +106,14 @@ describe('the administrator token', () => {
   test('retries with one outdated token do not count as guesses', async () => {
     const { app } = await startShop()
     for (let count = 0; count < 2 * adminGuessesMax; count += 1)
-      expect(await guess(app, stranger(1), 'the-old-token')).toBe(401)
-    expect(await guess(app, stranger(1), adminToken)).toBe(200)
+      expect(await guess(app, attackerIp(1), 'the-old-token')).toBe(401)
+    expect(await guess(app, attackerIp(1), adminToken)).toBe(200)
   })
 
   test('expired sessions do not count as guesses', async () => {
     const { app } = await startShop()
     const { token } = await guest(app)
-    const from = stranger(1)
+    const from = attackerIp(1)
     await fetchFrom(app, '/api/session', { method: 'DELETE', token })
     for (let count = 0; count < 2 * adminGuessesMax; count += 1)
       expect((await fetchFrom(app, '/api/cart', { token, from })).status).toBe(401)
@@ -124,7 +124,7 @@ describe('the administrator token', () => {
 describe('guests', () => {
   test('new guests are limited per IP address and hour, through both the API and forms', async () => {
     const { app } = await stockedShop({ http: { shoppersPerAddress: 1 } })
-    const from = stranger(1)
+    const from = attackerIp(1)
     const form = { body: 'sku=LAMP&quantity=1&key=k', type: 'application/x-www-form-urlencoded' }
     expect((await fetchFrom(app, '/cart/items', { ...form, from })).status).toBeLessThan(400)
     for (let count = 1; count < computeIpLimits(1).guestsPerHour; count += 1)
@@ -132,7 +132,7 @@ describe('guests', () => {
     const refused = await fetchFrom(app, '/api/guests', { method: 'POST', from })
     expect([refused.status, Number(refused.headers.get('retry-after')) > 60]).toEqual([429, true])
     expect((await fetchFrom(app, '/cart/items', { ...form, from })).status).toBe(429)
-    expect((await fetchFrom(app, '/api/guests', { method: 'POST', from: stranger(2) })).status).toBe(201)
+    expect((await fetchFrom(app, '/api/guests', { method: 'POST', from: attackerIp(2) })).status).toBe(201)
   })
 
   test('a client that only reads creates no guest', async () => {

@@ -14,9 +14,9 @@ async function listening(): Promise<(path: string, init?: RequestInit) => Promis
 
 test('an allowed origin passes the preflight and can read the exposed headers, without cookies', async () => {
   const get = await listening()
-  const asked = await get('/api/cart/items', { method: 'OPTIONS', headers: { origin, ...preflight } })
-  expect([asked.status, asked.headers.get('access-control-allow-origin')]).toEqual([204, origin])
-  expect(asked.headers.get('access-control-allow-headers')).toContain('Authorization')
+  const response = await get('/api/cart/items', { method: 'OPTIONS', headers: { origin, ...preflight } })
+  expect([response.status, response.headers.get('access-control-allow-origin')]).toEqual([204, origin])
+  expect(response.headers.get('access-control-allow-headers')).toContain('Authorization')
   const paths = ['/api/products', '/api/products/lamp', '/api/products/none', '/api/cart']
   for (const path of paths) {
     const { headers } = await get(path, { headers: { origin } })
@@ -48,7 +48,7 @@ test.each([
   ['pages', origin, '/cart'],
 ])('CORS is denied for %s', async (_, from, path) => {
   const get = await listening()
-  const asked = await get(path, { method: 'OPTIONS', headers: { origin: from, ...preflight } })
+  const response = await get(path, { method: 'OPTIONS', headers: { origin: from, ...preflight } })
   const read = await get(path, { headers: { origin: from } })
-  for (const { headers } of [asked, read]) expect(headers.has('access-control-allow-origin')).toBe(false)
+  for (const { headers } of [response, read]) expect(headers.has('access-control-allow-origin')).toBe(false)
 })

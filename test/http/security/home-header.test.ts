@@ -31,21 +31,21 @@ beforeEach(async () => {
 
 /** Sends the request to each node, and checks the Souk-Node and Souk-Home headers of each response. */
 async function atEachNode(path: string, options: TestRequest = {}): Promise<TestResponse[]> {
-  const answers: TestResponse[] = []
+  const responses: TestResponse[] = []
   for (const app of shop.apps) {
-    const answer = await fetchFrom(app, path, { token, ...options })
-    const { headers } = answer
+    const response = await fetchFrom(app, path, { token, ...options })
+    const { headers } = response
     expect([path, headers.get('souk-node'), headers.get('souk-home')]).toEqual([
       path,
       app.node.self.node,
       'n2 http://n2.test',
     ])
-    answers.push(answer)
+    responses.push(response)
   }
-  return answers
+  return responses
 }
 
-const statuses = (answers: readonly TestResponse[]): number[] => answers.map(({ status }) => status)
+const statuses = (responses: readonly TestResponse[]): number[] => responses.map(({ status }) => status)
 
 describe('every node', () => {
   test('serves a shopper, whichever node is the home server', async () => {
@@ -123,8 +123,8 @@ describe('a session', () => {
     const { app } = await startShop({ http: { trustedProxies } })
     const cookieBy = async (scheme: string): Promise<string | null> => {
       const headers = { 'x-forwarded-proto': scheme }
-      const answer = await fetchFrom(app, '/api/guests', { method: 'POST', headers, from: '10.0.0.1' })
-      return answer.headers.get('set-cookie')
+      const response = await fetchFrom(app, '/api/guests', { method: 'POST', headers, from: '10.0.0.1' })
+      return response.headers.get('set-cookie')
     }
     expect(await cookieBy('https')).toMatch(/; Secure(;|$)/)
     expect(await cookieBy('http')).not.toContain('Secure')
@@ -134,7 +134,7 @@ describe('a session', () => {
     const headers = { ...browser, cookie: `souk_session=${token}` }
     const form = { body: 'sku=LAMP&quantity=1&key=k', type, headers }
     for (const app of shop.apps) {
-      for (const answer of [
+      for (const response of [
         await fetchFrom(app, '/cart/items', form),
         await fetchFrom(app, '/cart/change', { ...form, headers: { ...headers, 'hx-request': 'true' } }),
         await fetchFrom(app, '/cart', { headers }),
@@ -142,9 +142,9 @@ describe('a session', () => {
         await fetchFrom(app, '/account', { headers }),
         await fetchFrom(app, '/login?next=/cart', { headers }),
       ]) {
-        const sent = [answer.text, ...answer.headers.values()].join('\n')
+        const sent = [response.text, ...response.headers.values()].join('\n')
         expect(sent).not.toContain(token)
-        expect(answer.headers.get('location') ?? '/').toMatch(/^\//)
+        expect(response.headers.get('location') ?? '/').toMatch(/^\//)
       }
       expect((await fetchFrom(app, `/api/cart?souk_session=${token}`)).status).toBe(401)
     }

@@ -45,13 +45,13 @@ describe('the load shedder', () => {
   })
 
   test('limits the requests in flight', async () => {
-    const answers = Array.from({ length: requestsInFlightMax }, () => Promise.withResolvers<string>())
-    const counted = answers.map(({ promise }) => load.count(promise))
+    const responses = Array.from({ length: requestsInFlightMax }, () => Promise.withResolvers<string>())
+    const counted = responses.map(({ promise }) => load.count(promise))
     expect([load.inFlight, load.shouldShed('/api/orders')]).toEqual([requestsInFlightMax, true])
-    answers[0]?.resolve('one is answered')
+    responses[0]?.resolve('one is answered')
     expect(await counted[0]).toBe('one is answered')
     expect(load.shouldShed('/api/orders')).toBe(false)
-    answers[1]?.reject(new Error('and one fails'))
+    responses[1]?.reject(new Error('and one fails'))
     await expect(counted[1]).rejects.toThrow('and one fails')
     expect(load.inFlight).toBe(requestsInFlightMax - 2)
   })
@@ -105,7 +105,7 @@ describe('an overloaded node', () => {
   const get = (path: string, ...headers: string[]): string =>
     `${[`GET ${path} HTTP/1.1`, 'Host: shop.example', ...headers].join('\r\n')}\r\n\r\n`
   const letIn = Array.from({ length: tickRequestsMin }, () => get('/api/categories'))
-  const statuses = (answers: string[]): string[] => answers.map((answer) => answer.slice(9, 12))
+  const statuses = (responses: string[]): string[] => responses.map((response) => response.slice(9, 12))
 
   /** Advances the clock on every read, so that a tick admits only its minimum of requests. */
   function slowDown(): void {
@@ -117,7 +117,7 @@ describe('an overloaded node', () => {
     slowDown()
     const post =
       'POST /api/cart/items HTTP/1.1\r\nHost: shop.example\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}'
-    const answers = await pipelined(
+    const responses = await pipelined(
       ...letIn,
       post,
       get('/api/categories'),
@@ -126,8 +126,8 @@ describe('an overloaded node', () => {
       get('/api/products?q=linen'),
       get('/orders', 'Accept: text/html', 'Connection: close'),
     )
-    const after = answers.slice(letIn.length)
-    expect(new Set(statuses(answers.slice(0, letIn.length)))).toEqual(new Set(['200']))
+    const after = responses.slice(letIn.length)
+    expect(new Set(statuses(responses.slice(0, letIn.length)))).toEqual(new Set(['200']))
     expect(statuses(after)).toEqual(['503', '503', '200', '200', '503', '503'])
     const [refused = ''] = after
     const [head = '', body = ''] = refused.split('\r\n\r\n')
@@ -135,8 +135,8 @@ describe('an overloaded node', () => {
     expect(head).toMatch(/\r\nRetry-After: [1-9]\d*\r\n/)
     expect(head).toMatch(/\r\nSouk-Node: n1\r\nSouk-Catalog-Version: 3\r\n/)
     expect(JSON.parse(body)).toMatchObject({ type: '/problems/overloaded', status: 503 })
-    expect(answers.at(-1)).toMatch(/\r\nContent-Type: text\/html; charset=utf-8\r\n/)
-    expect(answers.at(-1)).toMatch(/\r\nRetry-After: [1-9]\d*\r\n/)
+    expect(responses.at(-1)).toMatch(/\r\nContent-Type: text\/html; charset=utf-8\r\n/)
+    expect(responses.at(-1)).toMatch(/\r\nRetry-After: [1-9]\d*\r\n/)
     vi.restoreAllMocks()
     const [metrics] = await pipelined(get('/metrics', 'Connection: close'))
     expect(metrics).toContain('souk_http_problems_total{problem="overloaded"} 4')
@@ -150,7 +150,7 @@ describe('an overloaded node', () => {
     // A response is cached from its second request on.
     await pipelined(get(path), get(path), get(path, 'Connection: close'))
     slowDown()
-    const answers = await pipelined(...letIn, get(path), get('/api/products/shirt', 'Connection: close'))
-    expect(statuses(answers).slice(letIn.length)).toEqual(['200', '503'])
+    const responses = await pipelined(...letIn, get(path), get('/api/products/shirt', 'Connection: close'))
+    expect(statuses(responses).slice(letIn.length)).toEqual(['200', '503'])
   })
 })

@@ -23,8 +23,8 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
       return allowed.length === 0 ? [] : [{ method, path, allowed }]
     }),
   )
-  const told = endpoints.map(({ method, path, allowed }) => formatRoute(method, path, allowed)).join('\n')
-  expect(told).toMatchInlineSnapshot(`
+  const actual = endpoints.map(({ method, path, allowed }) => formatRoute(method, path, allowed)).join('\n')
+  expect(actual).toMatchInlineSnapshot(`
     "o-or GET /api/orders/{id}
     o-or GET /api/admin/events
     ocor GET /api/admin/products
@@ -78,10 +78,10 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     const path = `/api/admin/keys/${role}`
     const { json: made } = await fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json: { role } })
     // Skip requests that would not finish (streams, backup) or would break the test cluster.
-    const asked = endpoints.filter(
+    const selected = endpoints.filter(
       ({ path: one }) => !/events|backup|cluster/.test(one) || role !== 'operator',
     )
-    for (const { method, path: pattern, allowed } of asked) {
+    for (const { method, path: pattern, allowed } of selected) {
       const target = pattern.replace(/\{\w+\}/g, 'nothing')
       const { status } = await fetchFrom(app, target, {
         method: method.toUpperCase(),

@@ -46,14 +46,14 @@ afterEach(async () => {
 })
 
 /** Sends raw bytes, and collects the server's output until the connection closes or is reset. */
-function send(request: string): { socket: Socket; answer: Promise<string> } {
+function send(request: string): { socket: Socket; response: Promise<string> } {
   const socket = connect(server.port, '127.0.0.1')
   socket.write(request)
   sockets.push(socket)
   socket.on('error', () => undefined)
-  let answer = ''
-  socket.setEncoding('utf8').on('data', (chunk: string) => (answer += chunk))
-  return { socket, answer: new Promise((resolve) => socket.once('close', () => resolve(answer))) }
+  let response = ''
+  socket.setEncoding('utf8').on('data', (chunk: string) => (response += chunk))
+  return { socket, response: new Promise((resolve) => socket.once('close', () => resolve(response))) }
 }
 const head = (path: string, sizeBytes: number, ...more: string[]): string =>
   [
@@ -65,8 +65,8 @@ const head = (path: string, sizeBytes: number, ...more: string[]): string =>
     '\r\n',
   ].join('\r\n')
 const becomeGuest = async (): Promise<number> => {
-  const answer = await send(`${head('/api/guests', 2, 'Connection: close')}{}`).answer
-  return Number(answer.slice(9, 12))
+  const response = await send(`${head('/api/guests', 2, 'Connection: close')}{}`).response
+  return Number(response.slice(9, 12))
 }
 /** Reads an HTTP metric by its suffix: `connections` for `souk_http_connections`. */
 async function metric(name: string): Promise<number> {
@@ -99,10 +99,10 @@ test('a trickling body does not count as a request in flight, and times out', as
   await untilMetric('bodies_coming', slow.length)
   expect([await metric('requests_in_flight'), await becomeGuest()]).toEqual([0, 201])
   times.bodyMs = quick.bodyMs
-  const answers = await Promise.all(slow.map(({ answer }) => answer))
-  for (const answer of answers) {
-    expect(answer).toMatch(/^HTTP\/1\.1 408 Request Timeout\r\n/)
-    expect(answer).toContain('/problems/too-slow')
+  const responses = await Promise.all(slow.map(({ response }) => response))
+  for (const response of responses) {
+    expect(response).toMatch(/^HTTP\/1\.1 408 Request Timeout\r\n/)
+    expect(response).toContain('/problems/too-slow')
   }
   expect(shop.logged.filter(({ level }) => level === 'warn')).toMatchObject([
     { data: { count: 1, address: '127.0.0.1' } },
@@ -119,7 +119,7 @@ test('an unfinished body of the maximum size does not count as a request in flig
   expect([await metric('bodies_coming'), await metric('requests_in_flight')]).toEqual([1, 0])
   // One more byte exceeds the limit, and is rejected immediately.
   full.socket.write('1\r\n \r\n')
-  expect(await full.answer).toMatch(/^HTTP\/1\.1 413 /)
+  expect(await full.response).toMatch(/^HTTP\/1\.1 413 /)
 })
 
 test('pending bodies are limited per IP address, and a body that arrives with its headers needs no slot', async () => {
@@ -127,14 +127,14 @@ test('pending bodies are limited per IP address, and a body that arrives with it
   await open({ shoppersPerAddress: 4, timeouts: { ...quick, bodyMs: 60_000 } })
   const slow = [send(head('/api/session', 9)), send(head('/api/session', 9))]
   await untilMetric('bodies_coming', 2)
-  expect(await send(head('/api/session', 9)).answer).toMatch(/^HTTP\/1\.1 429 [\s\S]*too-many-requests/)
+  expect(await send(head('/api/session', 9)).response).toMatch(/^HTTP\/1\.1 429 [\s\S]*too-many-requests/)
   expect(await becomeGuest()).toBe(201)
   slow[0]?.socket.write('{"a":"b"}')
   await untilMetric('bodies_coming', 1)
   const late = send(head('/api/guests', 2, 'Connection: close'))
   await untilMetric('bodies_coming', 2)
   late.socket.write('{}')
-  expect(await late.answer).toMatch(/^HTTP\/1\.1 201 /)
+  expect(await late.response).toMatch(/^HTTP\/1\.1 201 /)
 })
 
 test('a large body is streamed to the app, and an aborted body logs no error', async () => {
@@ -145,9 +145,9 @@ test('a large body is streamed to the app, and an aborted body logs no error', a
   const body = lines.join('\n')
   const headers = { authorization: `Bearer ${adminToken}`, 'content-type': 'application/jsonl' }
   const url = `http://127.0.0.1:${server.port}/api/admin/import?dryRun=true`
-  const answer = await fetch(url, { method: 'POST', headers, body })
-  expect([answer.status, body.length > 200_000]).toEqual([200, true])
-  expect(await answer.json()).toMatchObject({ created: 0 })
+  const response = await fetch(url, { method: 'POST', headers, body })
+  expect([response.status, body.length > 200_000]).toEqual([200, true])
+  expect(await response.json()).toMatchObject({ created: 0 })
   const { socket } = send(`${head('/api/session', 100)}{`)
   await untilMetric('bodies_coming', 1)
   socket.destroy()
@@ -166,7 +166,7 @@ test('an import may exceed the body timeout while it keeps the minimum throughpu
     )
   const slow = send(importHead(100_000))
   trickle(slow.socket)
-  expect(await slow.answer).toMatch(/^HTTP\/1\.1 408 /)
+  expect(await slow.response).toMatch(/^HTTP\/1\.1 408 /)
   // Each chunk satisfies a whole window, so it may be late. Together they span several windows.
   const chunk = `${' '.repeat(defaultTimeouts.importBytesPerSecondMin - 1)}\n`
   const chunks = 20
@@ -175,15 +175,15 @@ test('an import may exceed the body timeout while it keeps the minimum throughpu
     await sleep(quick.importWindowMs / 5)
     steady.socket.write(chunk)
   }
-  expect(await steady.answer).toMatch(/^HTTP\/1\.1 200 /)
+  expect(await steady.response).toMatch(/^HTTP\/1\.1 200 /)
 })
 
 test('incomplete headers time out', async () => {
   await open({ timeouts: quick })
-  const { socket, answer } = send('GET / HTTP/1.1\r\nHost: shop.exa')
-  expect(await answer).toBe('')
+  const { socket, response } = send('GET / HTTP/1.1\r\nHost: shop.exa')
+  expect(await response).toBe('')
   expect(socket.destroyed).toBe(true)
-  expect(await send('').answer).toBe('')
+  expect(await send('').response).toBe('')
 })
 
 test('a client that never reads its responses is disconnected', async () => {
@@ -213,7 +213,7 @@ test('connections are limited per IP address, except for a trusted proxy', async
   await open({ shoppersPerAddress: 3, trustedProxies: trustedProxies.parse('127.0.0.2') })
   const idle = [send(''), send(''), send('')]
   await Promise.all(idle.map(({ socket }) => once(socket, 'connect')))
-  expect(await send('GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n').answer).toBe('')
+  expect(await send('GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n').response).toBe('')
   expect(shop.logged.at(-1)).toMatchObject({ level: 'warn', data: { address: '127.0.0.1' } })
   const other = Array.from({ length: 5 }, () => {
     const socket = connect({ port: server.port, host: '127.0.0.1', localAddress: '127.0.0.2' })
@@ -226,5 +226,7 @@ test('connections are limited per IP address, except for a trusted proxy', async
   await untilMetric('connections', idle.length + other.length - 1)
   idle[0]?.socket.destroy()
   await untilMetric('connections', idle.length + other.length - 2)
-  expect(await send('GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n').answer).toMatch(/ 200 /)
+  expect(await send('GET /healthz HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n').response).toMatch(
+    / 200 /,
+  )
 })

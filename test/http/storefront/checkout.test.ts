@@ -188,8 +188,8 @@ describe('order lookup', () => {
     expect(unknown.status).toBe(404)
     for (const email of ['', 'eve@example.org']) {
       const refused = await attempt('S-000001', email)
-      const told = (text: string): string => text.replaceAll(/value="[^"]*"/g, '')
-      expect([refused.status, told(refused.text)]).toEqual([404, told(unknown.text)])
+      const withoutValues = (text: string): string => text.replaceAll(/value="[^"]*"/g, '')
+      expect([refused.status, withoutValues(refused.text)]).toEqual([404, withoutValues(unknown.text)])
     }
     for (let count = 3; count < 20; count += 1) await attempt('S-000001', `${count}@example.org`)
     expect((await attempt('S-000001', ada.email)).status).toBe(429)

@@ -125,8 +125,8 @@ test('prevents account enumeration: unknown emails get the same response and cau
   const { log } = app.host.running.stores
   const work = async (email: string): Promise<unknown> => {
     const before = log.lastIndex()
-    const answer = await fetchFrom(app, '/api/password-resets', { json: { email } })
-    return [answer.status, answer.text, log.lastIndex() - before]
+    const response = await fetchFrom(app, '/api/password-resets', { json: { email } })
+    return [response.status, response.text, log.lastIndex() - before]
   }
   expect(await work('nobody@example.org')).toEqual(await work(account.email))
   expect((await resetEvents(app)).length).toBe(1)
@@ -135,7 +135,7 @@ test('prevents account enumeration: unknown emails get the same response and cau
 test('reset requests are rate limited per account and per IP address', async () => {
   const { app } = await begin({ http: { shoppersPerAddress: 250 } })
   const statuses = []
-  for (let asked = 0; asked < 11; asked += 1)
+  for (let attempt = 0; attempt < 11; attempt += 1)
     statuses.push(await requestReset(app, account.email, '203.0.113.7'))
   expect(statuses).toEqual([...Array<number>(10).fill(204), 429])
   expect((await resetEvents(app)).length).toBe(requestsPerHour)

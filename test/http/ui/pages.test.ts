@@ -162,7 +162,7 @@ describe('storefront', () => {
 })
 
 describe('admin and console', () => {
-  async function office() {
+  async function adminSession() {
     const made = await shop()
     const entered = await made.post('/admin/login', `token=${adminToken}`)
     expect(entered.headers.get('set-cookie')).toMatch(/Path=\/admin; HttpOnly; SameSite=Strict/)
@@ -172,7 +172,7 @@ describe('admin and console', () => {
   }
 
   test('the admin requires a login, and the admin API never accepts its cookie', async () => {
-    const { get, post, cookie, app } = await office()
+    const { get, post, cookie, app } = await adminSession()
     for (const path of ['/admin', '/admin/orders', '/admin/export'])
       expect((await get(path)).headers.get('location')).toMatch(/^\/admin\/login/)
     expect((await post('/admin/login', 'token=wrong')).status).toBe(401)
@@ -180,7 +180,7 @@ describe('admin and console', () => {
   })
 
   test('lists, imports, exports', async () => {
-    const { look, app, cookie } = await office()
+    const { look, app, cookie } = await adminSession()
     expect((await look('/admin/products')).text).toContain('Not Yet')
     const drafts = (await look('/admin/products?status=draft&q=')).text
     expect([drafts.includes('Not Yet'), drafts.includes('Linen Shirt')]).toEqual([true, false])
@@ -204,7 +204,7 @@ describe('admin and console', () => {
   })
 
   test('ships orders', async () => {
-    const { look, app, cookie, post, token } = await office()
+    const { look, app, cookie, post, token } = await adminSession()
     await post('/cart/items', 'sku=LAMP&quantity=1&key=a')
     await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers: { 'idempotency-key': 'k' } })
     expect((await look('/admin/orders?status=placed')).text).toContain('Ship')

@@ -29,16 +29,16 @@ type Got = { readonly headers: IncomingHttpHeaders; readonly bytes: Buffer; read
 async function get(path: string, encodings = 'gzip, deflate, br, zstd'): Promise<Got> {
   return await new Promise((resolve, reject) => {
     const headers = { accept: 'text/html', 'accept-encoding': encodings }
-    const asking = request({ host: '127.0.0.1', port, path, headers, agent: false }, (answer) => {
+    const outgoing = request({ host: '127.0.0.1', port, path, headers, agent: false }, (response) => {
       const chunks: Buffer[] = []
-      answer.on('data', (chunk: Buffer) => chunks.push(chunk))
-      answer.on('end', () => {
-        const sentBytes = answer.socket.bytesRead
-        resolve({ headers: answer.headers, bytes: Buffer.concat(chunks), sentBytes })
+      response.on('data', (chunk: Buffer) => chunks.push(chunk))
+      response.on('end', () => {
+        const sentBytes = response.socket.bytesRead
+        resolve({ headers: response.headers, bytes: Buffer.concat(chunks), sentBytes })
       })
     })
-    asking.on('error', reject)
-    asking.end()
+    outgoing.on('error', reject)
+    outgoing.end()
   })
 }
 

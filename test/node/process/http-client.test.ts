@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { createUrlCheck, isPrivate, createHttpPoster } from '../../../node/process/http-client.ts'
 
-async function receiver(answer: RequestListener): Promise<number> {
-  const server = createServer(answer)
+async function receiver(listener: RequestListener): Promise<number> {
+  const server = createServer(listener)
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => {
     server.closeAllConnections()
@@ -54,9 +54,9 @@ test('a post reaches a private address only when the operator allows it', async 
     })
   expect(requests).toBe(0)
   const allowed = createHttpPoster({ toPrivate: true }, async () => [{ address: '127.0.0.1', family: 4 }])
-  const answer = { status: 200, text: 'thanks' }
-  expect(await allowed({ url: `http://127.0.0.1:${port}/`, ...message })).toEqual(answer)
-  expect(await allowed({ url: `http://shop.example:${port}/`, ...message })).toEqual(answer)
+  const response = { status: 200, text: 'thanks' }
+  expect(await allowed({ url: `http://127.0.0.1:${port}/`, ...message })).toEqual(response)
+  expect(await allowed({ url: `http://shop.example:${port}/`, ...message })).toEqual(response)
 })
 
 test('public receivers require https', async () => {

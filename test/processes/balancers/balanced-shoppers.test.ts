@@ -51,7 +51,7 @@ async function killOne(
     shoppers.every((shopper) => shopper.changes > (before.get(shopper) ?? 0)),
   )
   await cluster.restart(victim)
-  await until(`everybody has heard of ${victim} again`, () => allAlive(cluster, nodes))
+  await until(`all nodes see ${victim} alive again`, () => allAlive(cluster, nodes))
 }
 
 test(

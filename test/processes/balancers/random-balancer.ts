@@ -79,9 +79,9 @@ async function serve(
   const body = await buffer(request)
   for (const [index, node] of nodes.entries()) {
     try {
-      const { head, body: answer } = await forward(node, agent, request, body)
+      const { head, body: responseBody } = await forward(node, agent, request, body)
       if (head.statusCode === 503 && index < nodes.length - 1) continue
-      return void response.writeHead(head.statusCode ?? 502, head.headers).end(answer)
+      return void response.writeHead(head.statusCode ?? 502, head.headers).end(responseBody)
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error
       if (error.wasSent && !isRetryable(request)) break

@@ -18,7 +18,7 @@ const clientsCount = 6
 
 /** A guest that browses and buys continuously, on a keep-alive connection like a browser. */
 class Client {
-  readonly asked: RequestRecord[] = []
+  readonly requests: RequestRecord[] = []
   readonly #shop: string
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 })
   #headers = {}
@@ -31,29 +31,29 @@ class Client {
   }
 
   async #run(): Promise<void> {
-    const session = await this.#ask('POST', '/api/guests')
+    const session = await this.#request('POST', '/api/guests')
     this.#headers = {
       authorization: `Bearer ${String(session['token'])}`,
       'content-type': 'application/json',
     }
     for (let quantity = 1; !this.#isOver; quantity = (quantity % 9) + 1) {
-      await this.#ask('GET', '/api/products')
-      await this.#ask('PUT', '/api/cart/items/LMP-TBL-COP-S', JSON.stringify({ quantity }))
+      await this.#request('GET', '/api/products')
+      await this.#request('PUT', '/api/cart/items/LMP-TBL-COP-S', JSON.stringify({ quantity }))
     }
   }
 
-  async #ask(method: string, path: string, body = ''): Promise<{ readonly [name: string]: unknown }> {
-    const asked = { atMs: performance.now(), what: `${method} ${path}` }
+  async #request(method: string, path: string, body = ''): Promise<{ readonly [name: string]: unknown }> {
+    const record = { atMs: performance.now(), what: `${method} ${path}` }
     const options = { method, agent: this.#agent, headers: this.#headers }
     try {
       const outgoing = request(`${this.#shop}${path}`, options).end(body)
-      const [answer] = (await once(outgoing, 'response')) as [IncomingMessage]
-      const document = (await json(answer)) as { readonly [name: string]: unknown }
-      const node = String(answer.headers['souk-node'])
-      this.asked.push({ ...asked, node, outcome: String(answer.statusCode) })
+      const [response] = (await once(outgoing, 'response')) as [IncomingMessage]
+      const document = (await json(response)) as { readonly [name: string]: unknown }
+      const node = String(response.headers['souk-node'])
+      this.requests.push({ ...record, node, outcome: String(response.statusCode) })
       return document
     } catch (error) {
-      this.asked.push({ ...asked, node: '', outcome: String((error as NodeJS.ErrnoException).code) })
+      this.requests.push({ ...record, node: '', outcome: String((error as NodeJS.ErrnoException).code) })
       return {}
     }
   }
@@ -72,14 +72,14 @@ test(
   async () => {
     await withCluster({ nodes: 3, sample: true }, async (cluster) => {
       const clients = Array.from({ length: clientsCount }, () => new Client(cluster.shop))
-      const all = (): RequestRecord[] => clients.flatMap(({ asked }) => asked)
+      const all = (): RequestRecord[] => clients.flatMap(({ requests }) => requests)
       const failed = (sinceMs: number): RequestRecord[] =>
         all().filter(({ atMs, outcome }) => atMs >= sinceMs && !/^20[01]$/.test(outcome))
       /** Waits until each client has received 50 more responses. */
       const goOn = async (): Promise<void> => {
-        const before = clients.map(({ asked }) => asked.length)
+        const before = clients.map(({ requests }) => requests.length)
         await until('all go on', () =>
-          clients.every(({ asked }, index) => asked.length >= (before[index] as number) + 50),
+          clients.every(({ requests }, index) => requests.length >= (before[index] as number) + 50),
         )
       }
       try {

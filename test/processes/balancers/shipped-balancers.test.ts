@@ -38,7 +38,7 @@ for (const shipped of shippedBalancers) {
     const outcome = async (request: WebRequest): Promise<[status: number | 'unknown', nodes: number]> => {
       // On a reused connection, HAProxy passes the reset on to the client.
       const status = await client.request('/api/orders', request).then(
-        (answer) => (answer.status === 502 ? 'unknown' : answer.status),
+        (response) => (response.status === 502 ? 'unknown' : response.status),
         () => 'unknown' as const,
       )
       for (const { body } of nodes.received) expect(body).toBe(request.body ?? '')

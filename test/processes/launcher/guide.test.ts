@@ -40,10 +40,10 @@ function followedAt(cluster: TestCluster, node: string): () => string {
   const child = spawn(souk, ['events', '--follow', '--url', cluster.url(node)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
-  let told = ''
-  child.stdout.on('data', (text) => (told += String(text)))
+  let output = ''
+  child.stdout.on('data', (text) => (output += String(text)))
   onTestFinished(() => void child.kill())
-  return () => told
+  return () => output
 }
 
 test("the guide's commands for a lost disk, routine operations and exports work", async () => {
@@ -57,14 +57,14 @@ test("the guide's commands for a lost disk, routine operations and exports work"
         .map((line) => runLine(line, directory, env))
         .join('')
 
-    const told = followedAt(cluster, 'n3')
-    await until('events are told', () => told().includes('is the primary'))
+    const output = followedAt(cluster, 'n3')
+    await until('events are printed', () => output().includes('is the primary'))
     await cluster.crash('n3')
-    await until('another node tells of its death', () => told().includes('n3 was killed or crashed.'))
+    await until('another node tells of its death', () => output().includes('n3 was killed or crashed.'))
     expect(run('A lost disk')).toContain('Start n3 with an empty data directory now')
     rmSync(join(cluster.directory, 'n3'), { recursive: true })
     await cluster.restart('n3')
-    await until('n3 has joined anew', () => told().includes('n3 rejoined with an empty disk.'))
+    await until('n3 has joined anew', () => output().includes('n3 rejoined with an empty disk.'))
 
     expect(run('Backups')).toMatch(/^a backup of .+carts: 0/s)
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')
@@ -73,6 +73,6 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     expect(work).toMatch(/^The cluster is healthy\.\n/)
     expect(work).toContain('n3 is drained.\nn3 accepts shoppers again.\nn3 left the cluster.')
     // If n3 was the primary, the new primary's event also mentions the crash, so exclude that event.
-    expect(told().match(/(?<!is the primary: )n3 was killed/g)).toHaveLength(1)
+    expect(output().match(/(?<!is the primary: )n3 was killed/g)).toHaveLength(1)
   })
 })

@@ -205,8 +205,11 @@ describe('one node', () => {
 
   test('is not wiped without confirmation if at most one replica of the orders would remain', async () => {
     await withCluster({ nodes: 2, entry }, async (cluster) => {
-      const asked = await cluster.run('wipe', 'n2')
-      expect([asked.code, asked.stderr]).toEqual([3, expect.stringMatching(/on one disk; pass --yes/)])
+      const unconfirmed = await cluster.run('wipe', 'n2')
+      expect([unconfirmed.code, unconfirmed.stderr]).toEqual([
+        3,
+        expect.stringMatching(/on one disk; pass --yes/),
+      ])
       expect(states(await cluster.status())).toEqual(['ready', 'ready'])
       await cluster.command('wipe', 'n2', '--yes')
       await cluster.command('start', 'n2')
@@ -225,8 +228,8 @@ describe('one node', () => {
       expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n2', 'n3'])
       expect((await cluster.command('remove', 'n2')).nodes.map(({ node }) => node)).toEqual(['n1', 'n3'])
       expect(existsSync(join(cluster.directory, 'n2'))).toBe(false)
-      const asked = await cluster.run('remove', 'n3')
-      expect([asked.code, asked.stderr]).toEqual([3, expect.stringContaining('on one disk')])
+      const unconfirmed = await cluster.run('remove', 'n3')
+      expect([unconfirmed.code, unconfirmed.stderr]).toEqual([3, expect.stringContaining('on one disk')])
       await cluster.command('remove', 'n3', '--yes')
       expect((await cluster.command('add')).nodes.map(({ node }) => node)).toEqual(['n1', 'n4'])
       await cluster.command('kill', 'n4')

@@ -56,10 +56,10 @@ test('the README tour and the client examples work as written', needs(program('c
     const orders = [...seen.matchAll(/"id":"(o\w+)","number":"S-000001","[^\n]*"status":"placed"/g)]
     expect([orders.length, new Set(orders.map(([, id]) => id)).size]).toEqual([2, 1])
 
-    const answers = paste(cluster, extractExamples('docs/http.md'))
+    const outputs = paste(cluster, extractExamples('docs/http.md'))
     // One example demonstrates an error.
-    expect(problemsIn(answers)).toEqual(['invalid-request'])
-    expect(answers).toContain('"number":"S-000002"')
-    expect(answers).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
+    expect(problemsIn(outputs)).toEqual(['invalid-request'])
+    expect(outputs).toContain('"number":"S-000002"')
+    expect(outputs).toContain('{"created":0,"updated":0,"unchanged":300,"rejected":[],"catalogVersion":')
   })
 })

@@ -26,7 +26,7 @@ test('nodes whose files are deleted acknowledge no writes, report why, and lose 
     const { order } = await shopper.order((await shopper.cart()).hash)
     await shopper.add('LAMP', 2)
     const isRescued = async (node: string): Promise<boolean> =>
-      (await api.ask(node, '/healthz').catch(() => null))?.status === 503
+      (await api.request(node, '/healthz').catch(() => null))?.status === 503
 
     rmSync(join(cluster.directory, 'n3', 'pictures'), { recursive: true })
     await until('n1 says why n3 is gone', async () => {
@@ -45,7 +45,7 @@ test('nodes whose files are deleted acknowledge no writes, report why, and lose 
     )
     for (const path of ['/readyz', '/api/cluster', '/api/products'])
       expect(await api.outcomes(path)).toEqual(nodes.map(() => '503 storage-failed'))
-    expect((await api.ask('n1', '/readyz')).json['detail']).toMatch(/\.db\S*: was deleted/)
+    expect((await api.request('n1', '/readyz')).json['detail']).toMatch(/\.db\S*: was deleted/)
     expect(cluster.log('n1')).toContain('it acknowledges nothing more')
 
     await Promise.all(nodes.map((node) => cluster.crash(node)))

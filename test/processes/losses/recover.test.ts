@@ -14,7 +14,7 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
     const api = new ApiClient(cluster, ['n1', 'n2', 'n3'])
     await api.putProduct('n1', 'lamp', 1_000)
     const json = { email: 'ada@example.test', password: 'correct horse' }
-    const { json: session } = await api.ask('n1', '/api/accounts', { method: 'POST', json })
+    const { json: session } = await api.request('n1', '/api/accounts', { method: 'POST', json })
     const token = session['token'] as string
     await api.add('n1', token, 'LAMP')
     const placed = await api.order('n1', token, 'once', { hash: '*' })
@@ -22,9 +22,9 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
     await api.add('n2', token, 'LAMP')
     await until('n3 has the order and the cart', async () => {
       const admin = cluster.adminHeaders()
-      const orders = await api.ask('n3', '/api/admin/orders?local=true', { headers: admin })
+      const orders = await api.request('n3', '/api/admin/orders?local=true', { headers: admin })
       const user = (session['user'] as { id: string }).id
-      const cart = await api.ask('n3', `/api/admin/carts/${user}?local=true`, { headers: admin })
+      const cart = await api.request('n3', `/api/admin/carts/${user}?local=true`, { headers: admin })
       return (
         (orders.json['items'] as unknown[]).length === 1 && (cart.json['items'] as unknown[])?.length === 1
       )
@@ -46,7 +46,7 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
       return primary?.node === 'n3' && members.length === 1
     })
     // The old session is valid, the cart is complete, and the order's idempotency key still works.
-    const cart = await api.ask('n3', '/api/cart', { token })
+    const cart = await api.request('n3', '/api/cart', { token })
     expect(cart.json).toMatchObject({
       complete: true,
       items: [{ sku: 'LAMP', quantity: 1 }],
@@ -76,6 +76,6 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
     expect((await api.order('n1', token, 'thrice', { hash: '*' })).json).toMatchObject({
       number: `S-${newest + 2}`,
     })
-    expect(((await api.ask('n2', '/api/orders', { token })).json['items'] as unknown[]).length).toBe(3)
+    expect(((await api.request('n2', '/api/orders', { token })).json['items'] as unknown[]).length).toBe(3)
   })
 })

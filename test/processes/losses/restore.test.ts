@@ -43,8 +43,8 @@ class Buyer {
     const json = { sku: 'LAMP', quantity: 1 }
     const { status } = await this.shopper.at(node, '/api/cart/items', { method: 'POST', json })
     assert.equal(status, 200)
-    const ask = { method: 'POST', key: randomUUID(), json: { hash: '*' } }
-    const placed = await this.shopper.at(node, '/api/orders', ask)
+    const request = { method: 'POST', key: randomUUID(), json: { hash: '*' } }
+    const placed = await this.shopper.at(node, '/api/orders', request)
     assert.equal(placed.status, 201)
     this.placed.push(JSON.parse(placed.text) as Order)
   }
@@ -65,7 +65,7 @@ async function nextBackup(directory: string): Promise<string> {
   // The first new backup may have started before the call.
   for (let count = 0; count < 2; count += 1) {
     const before = name
-    name = await until('there is a newer back-up', () => {
+    name = await until('there is a newer backup', () => {
       const newest = newestBackup(directory)
       return newest === before ? null : newest
     })
@@ -75,7 +75,7 @@ async function nextBackup(directory: string): Promise<string> {
 
 async function exportedOrders(cluster: TestCluster, api: ApiClient): Promise<Order[]> {
   const headers = cluster.adminHeaders()
-  const { text } = await api.ask('n2', '/api/admin/orders/export?format=jsonl', { headers })
+  const { text } = await api.request('n2', '/api/admin/orders/export?format=jsonl', { headers })
   return text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Order]))
 }
 
@@ -85,7 +85,7 @@ test('after losing all disks under load, a restore has every order up to the bac
   await withCluster({ nodes: 3, env }, async (cluster) => {
     const api = new ApiClient(cluster, nodes)
     await api.putProduct('n1', 'lamp', 1_000)
-    const { json: session } = await api.ask('n1', '/api/accounts', { method: 'POST', json: account })
+    const { json: session } = await api.request('n1', '/api/accounts', { method: 'POST', json: account })
     const token = session['token'] as string
     await api.add('n2', token, 'LAMP', 7)
     const quiet = await ApiShopper.arrive(api)
@@ -132,9 +132,9 @@ test('after losing all disks under load, a restore has every order up to the bac
     expect((await quiet.order('*')).order.number).toMatch(/^S-\d{12,13}$/)
 
     // Revocations after the backup are lost, so a restore invalidates all account sessions.
-    expect((await api.ask('n1', '/api/cart', { token })).status).toBe(401)
-    const { json: again } = await api.ask('n3', '/api/session', { method: 'POST', json: account })
-    const cart = await api.ask('n2', '/api/cart', { token: again['token'] as string })
+    expect((await api.request('n1', '/api/cart', { token })).status).toBe(401)
+    const { json: again } = await api.request('n3', '/api/session', { method: 'POST', json: account })
+    const cart = await api.request('n2', '/api/cart', { token: again['token'] as string })
     expect(cart.json).toMatchObject({ complete: true, items: [{ sku: 'LAMP', quantity: 7 }] })
   })
 })

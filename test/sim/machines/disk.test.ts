@@ -38,22 +38,22 @@ const writes: [string, (stores: Stores) => unknown][] = [
 
 describe.each(writes)('%s', (_name, write) => {
   test('fails in a killed process and on a full disk', () => {
-    const { disk, calls: told } = faultyDisk()
+    const { disk, calls } = faultyDisk()
     disk.fill(['log', 'shop', 'local'])
     expect(() => write(disk.stores)).toThrow('the disk of this node is full')
     disk.fill([])
     write(disk.stores)
     disk.freeze()
     expect(() => write(disk.stores)).toThrow(Killed)
-    expect(told).toContain('refused')
+    expect(calls).toContain('refused')
   })
 
   test('can fail before or after it reaches the disk', () => {
     for (const after of [false, true]) {
-      const { disk, calls: told } = faultyDisk()
+      const { disk, calls } = faultyDisk()
       disk.failAtWrite(1, { kind: 'fail', after })
       expect(() => write(disk.stores)).toThrow(StorageError)
-      expect(told.at(-1)).toBe('failed')
+      expect(calls.at(-1)).toBe('failed')
       write(disk.stores)
     }
   })

@@ -90,7 +90,7 @@ export class FaultyDisk {
   #frozen = false
   /** The nesting depth of writes. Only the outermost one commits. */
   #depth = 0
-  /** The stores with writes that the hooks have not been told about. */
+  /** The stores with writes that the hooks have not been notified of. */
   #dirty = new Set<StoreName>()
   /** The store with a pending fault. It fires after the store method returns, because the checkers still read the store. */
   #due: StoreName | null = null

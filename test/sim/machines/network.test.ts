@@ -7,24 +7,28 @@ import { seededRandom } from './random.ts'
 import { Scheduler, SimClock } from './scheduler.ts'
 
 async function noisyRun(seed: number): Promise<{ trace: number; delivered: number; events: number }> {
-  const world = new SimulatedFixture(seed, { loss: 0.1, duplication: 0.1, requestLoss: 0.1, reorder: true })
-  const nodes = await mesh(world, 5)
+  const fixture = new SimulatedFixture(seed, { loss: 0.1, duplication: 0.1, requestLoss: 0.1, reorder: true })
+  const nodes = await mesh(fixture, 5)
   const random = seededRandom(seed).fork('traffic')
-  for (const node of nodes) node.handlers.answer = async () => ({ index: 1 })
+  for (const node of nodes) node.handlers.respond = async () => ({ index: 1 })
   for (let turn = 0; turn < 200; turn += 1) {
     const from = random.pick(nodes)
     const to = random.pick(nodes.filter((node) => node !== from))
     from.transport.send(to.id, { kind: 'heartbeat', term: 1, commitIndex: turn, round: turn })
     from.transport.request(to.id, { kind: 'read-index' }, { timeoutMs: 50 }).catch(() => undefined)
     from.transport.publish('revocations', { tokens: [{ id: `t${turn}`, expiresAtMs: turn }] })
-    if (turn === 50) world.network.partition([nodes.slice(0, 2).map((node) => node.id)])
-    if (turn === 100) world.network.heal()
-    if (turn === 120) world.network.crash(nodes[4]?.id as never)
-    if (turn === 140) world.network.pause(nodes[3]?.id as never)
-    if (turn === 160) world.network.resume(nodes[3]?.id as never)
-    await world.scheduler.runFor(random.between(0, 200))
+    if (turn === 50) fixture.network.partition([nodes.slice(0, 2).map((node) => node.id)])
+    if (turn === 100) fixture.network.heal()
+    if (turn === 120) fixture.network.crash(nodes[4]?.id as never)
+    if (turn === 140) fixture.network.pause(nodes[3]?.id as never)
+    if (turn === 160) fixture.network.resume(nodes[3]?.id as never)
+    await fixture.scheduler.runFor(random.between(0, 200))
   }
-  return { trace: world.network.trace, delivered: world.network.delivered, events: world.scheduler.processed }
+  return {
+    trace: fixture.network.trace,
+    delivered: fixture.network.delivered,
+    events: fixture.scheduler.processed,
+  }
 }
 
 describe('determinism', () => {
@@ -92,90 +96,93 @@ describe('time', () => {
 
 describe('faults of the network', () => {
   test('a one-way cut lets the other direction through', async () => {
-    const world = new SimulatedFixture(1)
-    const [one, other] = await mesh(world, 2)
+    const fixture = new SimulatedFixture(1)
+    const [one, other] = await mesh(fixture, 2)
     if (one === undefined || other === undefined) throw new Error('two nodes')
-    world.network.block(one.id, other.id)
+    fixture.network.block(one.id, other.id)
     one.transport.send(other.id, { kind: 'timeout-now', term: 1 })
     other.transport.send(one.id, { kind: 'timeout-now', term: 2 })
-    await world.scheduler.runFor(100)
+    await fixture.scheduler.runFor(100)
     expect(other.handlers.raftMessages).toHaveLength(0)
     expect(one.handlers.raftMessages).toHaveLength(1)
   })
 
   test('a partitioned peer disconnects after the idle timeout and reconnects after healing', async () => {
-    const world = new SimulatedFixture(2)
-    const [one, other] = await mesh(world, 2)
+    const fixture = new SimulatedFixture(2)
+    const [one, other] = await mesh(fixture, 2)
     if (one === undefined || other === undefined) throw new Error('two nodes')
-    world.network.partition([[one.id], [other.id]])
-    expect(await world.settle(one.transport.probe(other.p2p))).toBe('unknown')
+    fixture.network.partition([[one.id], [other.id]])
+    expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('unknown')
     expect(one.transport.connected()).toHaveLength(1)
-    await world.until(
+    await fixture.until(
       () => one.transport.connected().length + other.transport.connected().length === 0,
       'cut',
     )
-    world.network.heal()
-    const healedAtMs = world.scheduler.nowMs
-    await world.until(() => one.transport.connected().length === 1, 'healed')
-    expect(world.scheduler.nowMs - healedAtMs).toBeLessThan(6_000)
+    fixture.network.heal()
+    const healedAtMs = fixture.scheduler.nowMs
+    await fixture.until(() => one.transport.connected().length === 1, 'healed')
+    expect(fixture.scheduler.nowMs - healedAtMs).toBeLessThan(6_000)
   })
 
   test('a joining node reconnects when its second handshake gets no response', async () => {
-    const world = new SimulatedFixture(5)
-    const member = await world.node()
-    const joiner = await world.node({ cluster: null })
+    const fixture = new SimulatedFixture(5)
+    const member = await fixture.node()
+    const joiner = await fixture.node({ cluster: null })
     introduce([member, joiner])
     // Longer than the timeout of the first handshake.
-    await world.scheduler.runFor(10_000)
-    expect(await world.settle(joiner.transport.dial(member.p2p, 1_000))).toMatchObject({ id: member.id })
+    await fixture.scheduler.runFor(10_000)
+    expect(await fixture.settle(joiner.transport.dial(member.p2p, 1_000))).toMatchObject({ id: member.id })
     // The member receives the joiner's new cluster id, but its response is lost.
-    world.network.block(member.id, joiner.id)
+    fixture.network.block(member.id, joiner.id)
     joiner.transport.setHello(buildHello(joiner.name))
-    await world.until(() => member.transport.connected().length === 1, 'the member heard of it')
-    await world.scheduler.runFor(50)
+    await fixture.until(() => member.transport.connected().length === 1, 'the member sees the connection')
+    await fixture.scheduler.runFor(50)
     expect(joiner.transport.connected()).toEqual([])
-    world.network.heal()
-    const healedAtMs = world.scheduler.nowMs
-    member.handlers.answer = async () => ({ index: 1 })
-    await world.until(() => joiner.transport.connected().length === 1, 'connected anew')
-    expect(world.scheduler.nowMs - healedAtMs).toBeLessThan(10_000)
-    const asked = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 1_000 })
-    expect(await world.settle(asked)).toEqual({ index: 1 })
+    fixture.network.heal()
+    const healedAtMs = fixture.scheduler.nowMs
+    member.handlers.respond = async () => ({ index: 1 })
+    await fixture.until(() => joiner.transport.connected().length === 1, 'connected anew')
+    expect(fixture.scheduler.nowMs - healedAtMs).toBeLessThan(10_000)
+    const pending = joiner.transport.request(member.id, { kind: 'read-index' }, { timeoutMs: 1_000 })
+    expect(await fixture.settle(pending)).toEqual({ index: 1 })
   })
 
   test('a probe is refused by a dead process, times out on a dead machine, and succeeds on a paused process', async () => {
-    const world = new SimulatedFixture(3)
-    const [one, dead, dark, paused] = await mesh(world, 4)
+    const fixture = new SimulatedFixture(3)
+    const [one, dead, dark, paused] = await mesh(fixture, 4)
     if (!one || !dead || !dark || !paused) throw new Error('four nodes')
-    world.network.crash(dead.id)
-    world.network.crash(dark.id, { dark: true })
-    world.network.pause(paused.id)
-    expect(await world.settle(one.transport.probe(dead.p2p))).toBe('refused')
-    expect(await world.settle(one.transport.probe(dark.p2p))).toBe('unknown')
-    expect(await world.settle(one.transport.probe(paused.p2p))).toBe('open')
+    fixture.network.crash(dead.id)
+    fixture.network.crash(dark.id, { dark: true })
+    fixture.network.pause(paused.id)
+    expect(await fixture.settle(one.transport.probe(dead.p2p))).toBe('refused')
+    expect(await fixture.settle(one.transport.probe(dark.p2p))).toBe('unknown')
+    expect(await fixture.settle(one.transport.probe(paused.p2p))).toBe('open')
     expect(one.handlers.disconnectedFrom).toEqual([dead.id])
     one.transport.send(paused.id, { kind: 'timeout-now', term: 1 })
-    await world.scheduler.runFor(1_000)
+    await fixture.scheduler.runFor(1_000)
     expect(paused.handlers.raftMessages).toHaveLength(0)
-    world.network.resume(paused.id)
-    await world.until(() => paused.handlers.raftMessages.length === 1, 'the message waited')
+    fixture.network.resume(paused.id)
+    await fixture.until(() => paused.handlers.raftMessages.length === 1, 'the message waited')
   })
 
   test('the send queue to a paused node is bounded', async () => {
-    const world = new SimulatedFixture(4)
-    const [one, paused] = await mesh(world, 2)
+    const fixture = new SimulatedFixture(4)
+    const [one, paused] = await mesh(fixture, 2)
     if (!one || !paused) throw new Error('two nodes')
-    world.network.pause(paused.id)
+    fixture.network.pause(paused.id)
     const data = 'x'.repeat(1_000_000)
     for (let index = 1; index <= 40; index += 1) {
       const entries = [{ index, term: 1, kind: 'command' as const, data }]
       const place = { previousIndex: index - 1, previousTerm: 1, commitIndex: 0, round: index }
       one.transport.send(paused.id, { kind: 'append', term: 1, entries, ...place })
     }
-    const asked = one.transport.request(paused.id, { kind: 'read-index' }, { timeoutMs: 100 })
-    await expect(world.settle(asked)).rejects.toMatchObject({ code: 'overloaded', data: { notSent: true } })
-    world.network.resume(paused.id)
-    await world.scheduler.runFor(100)
+    const pending = one.transport.request(paused.id, { kind: 'read-index' }, { timeoutMs: 100 })
+    await expect(fixture.settle(pending)).rejects.toMatchObject({
+      code: 'overloaded',
+      data: { notSent: true },
+    })
+    fixture.network.resume(paused.id)
+    await fixture.scheduler.runFor(100)
     expect(paused.handlers.raftMessages.length).toBeGreaterThan(5)
     expect(paused.handlers.raftMessages.length).toBeLessThan(20)
   })

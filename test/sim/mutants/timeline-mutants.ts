@@ -1,6 +1,6 @@
 /** Mutants that confuse two timelines of a shop, with their scenario. */
 
-import * as timelineRules from '../../../node/core/cluster/timelines/timeline-rules.ts'
+import * as timelineRules from '../../../node/core/cluster/timelines/timeline.ts'
 import { EventTable } from '../../../node/shop/events/events-table.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
 import { restoreTwice } from '../faults/second-restore.ts'

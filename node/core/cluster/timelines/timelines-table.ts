@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { memberIdSchema, nodeNameSchema, text } from '../../../util/id-schemas.ts'
 import type { ClusterId } from '../../../util/ids.ts'
 import type { Meta } from '../../sqlite/meta.ts'
-import type { Timeline } from './timeline-rules.ts'
+import type { Timeline } from './timeline.ts'
 
 /** Bounded, because each is dialed for as long as the shop runs. One live node is enough to find a cluster. */
 const formerMembersMax = 30

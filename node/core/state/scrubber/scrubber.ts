@@ -17,7 +17,7 @@ import { isMajority } from '../../raft/quorum.ts'
 import { scrubRangeRpc, scrubVerifyRpc } from '../messages.ts'
 import type { ShopDatabase } from '../shop.ts'
 import type { RowKey } from './ranges.ts'
-import { evaluateRange, type Round, type Sample, type Verdict } from './verdict-rules.ts'
+import { evaluateRange, type Round, type Sample, type Verdict } from './verdict.ts'
 
 const pollIntervalMs = 1_000
 /** Delay before the first pass and after an incomplete one. */

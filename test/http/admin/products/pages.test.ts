@@ -84,7 +84,7 @@ test('fields, variants and options can be changed, added and removed', async () 
     'option.0': 'Size',
     'value.1.0': 'M',
   })
-  const answer = await post('/admin/products/shirt', {
+  const response = await post('/admin/products/shirt', {
     ...fields,
     title: 'Shirt <b>',
     tags: 'a, b ,, a',
@@ -99,7 +99,7 @@ test('fields, variants and options can be changed, added and removed', async () 
     'price.2': '60',
     'value.2.0': 'L',
   })
-  expect(answer.status).toBe(303)
+  expect(response.status).toBe(303)
   expect(await product('shirt')).toMatchObject({
     title: 'Shirt <b>',
     tags: ['a', 'b'],
@@ -159,12 +159,12 @@ test('validation errors appear in the form, with the input preserved', async () 
     [{ category: 'x'.repeat(300) }, 'category', 'exceeds the maximum'],
     [{ status: 'gone' }, 'status', 'Select a status'],
   ] as const) {
-    const answer = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor', ...wrong })
-    expect([400, 409]).toContain(answer.status)
-    expect(answer.text).toContain('Not saved')
-    expect(answer.text).toContain(reason)
-    expect(answer.text).toContain(`id="error-${input.replace('.', '-')}"`)
-    expect(answer.text).toContain('Typed Vendor')
+    const response = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor', ...wrong })
+    expect([400, 409]).toContain(response.status)
+    expect(response.text).toContain('Not saved')
+    expect(response.text).toContain(reason)
+    expect(response.text).toContain(`id="error-${input.replace('.', '-')}"`)
+    expect(response.text).toContain('Typed Vendor')
   }
   expect((await post('/admin/products/lamp', { ...fields, version: 'x' })).status).toBe(400)
   expect(app.node.catalog.version()).toBe(3)
@@ -297,8 +297,8 @@ test('the form keeps its input when saving fails', async () => {
   const { app, get, post } = await setUp()
   const fields = readFormFields((await get('/admin/products/lamp')).text)
   app.node.catalog.change = () => Promise.reject(new SoukError('no-primary', 'there is no primary now'))
-  const answer = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor' })
-  expect(answer.status).toBe(503)
-  expect(answer.text).toContain('No changes were made. Try again in a moment')
-  expect(readFormFields(answer.text)).toMatchObject({ vendor: 'Typed Vendor', title: 'Brass Lamp' })
+  const response = await post('/admin/products/lamp', { ...fields, vendor: 'Typed Vendor' })
+  expect(response.status).toBe(503)
+  expect(response.text).toContain('No changes were made. Try again in a moment')
+  expect(readFormFields(response.text)).toMatchObject({ vendor: 'Typed Vendor', title: 'Brass Lamp' })
 })

@@ -67,8 +67,8 @@ describe('POST /api/admin/products/bulk', () => {
   test('publishes and archives by filter or list, and records the author in the history', async () => {
     const { app, bulk, product } = await shop()
     const publish = { filter: { status: 'draft' }, change: { kind: 'status', status: 'active' } }
-    const answer = await bulk(publish, '', { 'souk-admin': 'Ada' })
-    expect(answer.json).toMatchObject({
+    const response = await bulk(publish, '', { 'souk-admin': 'Ada' })
+    expect(response.json).toMatchObject({
       matched: 1,
       updated: 1,
       unchanged: 0,

@@ -9,15 +9,15 @@ const type = 'application/x-www-form-urlencoded'
 class Visitor {
   readonly #cookies = new Map<string, string>()
 
-  async ask(app: TestNode, path: string, body?: string): Promise<TestResponse> {
+  async request(app: TestNode, path: string, body?: string): Promise<TestResponse> {
     const cookie = [...this.#cookies].map(([name, value]) => `${name}=${value}`).join('; ')
     const headers = { cookie, accept: 'text/html' }
-    const answer = await fetchFrom(app, path, { headers, ...(body === undefined ? {} : { type, body }) })
-    for (const set of answer.headers.getSetCookie()) {
+    const response = await fetchFrom(app, path, { headers, ...(body === undefined ? {} : { type, body }) })
+    for (const set of response.headers.getSetCookie()) {
       const [, name = '', value = ''] = /^([^=]+)=([^;]*)/.exec(set) ?? []
       this.#cookies.set(name, value)
     }
-    return answer
+    return response
   }
 }
 
@@ -26,14 +26,18 @@ test('a lagging node waits for the version last seen, and serves its own version
   const { primary } = app.node.cluster.view()
   const other = apps.slice(1).find(({ host }) => host.name !== primary?.node) as TestNode
   const visitor = new Visitor()
-  await visitor.ask(app, '/admin/login', `token=${adminToken}`)
-  await visitor.ask(other, '/admin')
+  await visitor.request(app, '/admin/login', `token=${adminToken}`)
+  await visitor.request(other, '/admin')
   cluster.network.partition([cluster.hosts.filter((host) => host !== other.host).map(({ id }) => id)])
-  const made = await visitor.ask(app, '/admin/new', 'handle=cup&title=Cup&sku.0=CUP&price.0=5&status=draft')
+  const made = await visitor.request(
+    app,
+    '/admin/new',
+    'handle=cup&title=Cup&sku.0=CUP&price.0=5&status=draft',
+  )
   expect(made.status).toBe(303)
-  const asked = visitor.ask(other, made.headers.get('location') ?? '')
+  const followed = visitor.request(other, made.headers.get('location') ?? '')
   cluster.network.heal()
-  expect((await asked).status).toBe(200)
+  expect((await followed).status).toBe(200)
   const { app: anew } = await startShop()
-  expect((await visitor.ask(anew, '/admin')).status).toBe(200)
+  expect((await visitor.request(anew, '/admin')).status).toBe(200)
 })

@@ -70,6 +70,6 @@ test('the address API is for accounts only and stores up to 20 addresses by id',
   expect(await list(token)).toHaveLength(20)
   expect((await fetchFrom(app, '/api/account/addresses/home', { method: 'DELETE', token })).status).toBe(204)
   expect(await list(token)).toHaveLength(19)
-  const stranger = await guest(app)
-  expect([(await put('home', stranger.token)).status, await list(stranger.token)]).toEqual([404, []])
+  const otherGuest = await guest(app)
+  expect([(await put('home', otherGuest.token)).status, await list(otherGuest.token)]).toEqual([404, []])
 })

@@ -66,7 +66,7 @@ test('each kind of revocation invalidates exactly its credentials on another nod
     const earlier = await guest(n1)
     // Register like a 0.5 node, which does not revoke the guest's token.
     await n1.node.users.register({ email, password, guest: earlier.user as UserId })
-    const [token, other, stranger] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
+    const [token, other, unrelated] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
     const reset = await requestReset(n1, email)
     const checks = {
       session: () => isAccepted(n2, token),
@@ -75,7 +75,7 @@ test('each kind of revocation invalidates exactly its credentials on another nod
       'earlier guest': () => isAccepted(n2, earlier.token),
       'guest stream': await openStream(n2, earlier.token),
       'reset link': async () => (await fetchFrom(n2, `/new-password?token=${reset}`)).status === 200,
-      stranger: () => isAccepted(n2, stranger.token),
+      stranger: () => isAccepted(n2, unrelated.token),
     }
     const ended = async (): Promise<string[]> => {
       const names = [name]

@@ -27,12 +27,12 @@ async function placeOrders(app: TestNode, notes: readonly string[]): Promise<str
       country: 'DE',
     }
     const json = { hash: '*', note, contact }
-    const answer = await fetchFrom(app, '/api/orders', {
+    const response = await fetchFrom(app, '/api/orders', {
       token,
       json,
       headers: { 'idempotency-key': `k${day}` },
     })
-    expect(answer.status).toBe(201)
+    expect(response.status).toBe(201)
   }
   return token
 }

@@ -146,7 +146,7 @@ describe('an integration', () => {
     expect((await patch(app, id, { status: 'shipped' }, { 'if-match': next })).status).toBe(200)
   })
 
-  test('that pays an already canceled order is told that a refund is due', async () => {
+  test('that pays an already canceled order reports that a refund is due', async () => {
     const { app, id } = await atPayment()
     await patch(app, id, { status: 'cancelled' })
     const late = await patch(app, id, { status: 'paid', reference: 'pi_1' })

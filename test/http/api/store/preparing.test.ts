@@ -24,14 +24,14 @@ test('a list request during indexing waits instead of indexing the rest synchron
       products.put(product(`p${number}`, 1, { variants: [variant(`s${number}`, 1)] }))
   })
   const step = await held.promise
-  const asked = vi.spyOn(app.node.catalog, 'preparingLists')
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
   const listed = vi.spyOn(shop.lists, 'page')
   const responses = Promise.all([
     fetch(`http://127.0.0.1:${server.port}/api/products`).then((response) => response.json()),
     fetchFrom(app, '/api/admin/products', { headers: asAdmin }).then(({ json }) => json),
   ])
   // The socket request checks twice: in the response cache and in its route.
-  await expect.poll(() => asked.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(3)
   expect(listed).not.toHaveBeenCalled()
   defer(step)
   expect(await responses).toMatchObject([{ total: count }, { total: count }])

@@ -62,8 +62,8 @@ describe('the cart', () => {
     const { n1 } = await shop()
     const { token } = await guest(n1)
     const body = `{"sku":"LAMP","quantity":${quantity === Infinity ? '1e400' : JSON.stringify(quantity)}}`
-    const answer = await fetchFrom(n1, '/api/cart/items', { token, body, type: 'application/json' })
-    expect([answer.status, answer.json['errors']?.[0]?.['path']]).toEqual([400, 'quantity'])
+    const response = await fetchFrom(n1, '/api/cart/items', { token, body, type: 'application/json' })
+    expect([response.status, response.json['errors']?.[0]?.['path']]).toEqual([400, 'quantity'])
   })
 
   test('handles unknown SKUs, draft products and idempotency keys', async () => {
@@ -123,11 +123,11 @@ describe('orders', () => {
     const id = String(placed.json['id'])
     expect((await fetchFrom(n1, `/api/orders/${id}`, { token })).json).toEqual(placed.json)
     expect((await fetchFrom(n1, '/api/orders', { token })).json).toEqual({ items: [placed.json], next: null })
-    const stranger = await guest(n1)
+    const otherGuest = await guest(n1)
     for (const path of [`/api/orders/${id}`, '/api/orders/nonsense', `/api/orders/o${'0'.repeat(32)}`])
-      expect((await fetchFrom(n1, path, { token: stranger.token })).status).toBe(404)
+      expect((await fetchFrom(n1, path, { token: otherGuest.token })).status).toBe(404)
     expect(
-      (await fetchFrom(n1, `/api/orders/${id}/cancel`, { method: 'POST', token: stranger.token })).status,
+      (await fetchFrom(n1, `/api/orders/${id}/cancel`, { method: 'POST', token: otherGuest.token })).status,
     ).toBe(404)
     expect((await fetchFrom(n1, `/api/orders/${id}`, { headers: asAdmin })).status).toBe(200)
     const cancelled = await fetchFrom(n1, `/api/orders/${id}/cancel`, { method: 'POST', token })

@@ -67,15 +67,15 @@ test('the announced primary expires, but the announced voters stay until replace
 })
 
 test('a delayed announcement does not override a newer one from the same primary', () => {
-  const heard: number[] = []
+  const received: number[] = []
   const { announcer, receive } = listener(new Scheduler())
-  announcer.received.on(({ configIndex }) => heard.push(configIndex))
+  announcer.received.on(({ configIndex }) => received.push(configIndex))
   expect(receive(3, 9, ['a', 'b', 'c'])).toBe('accept')
   expect(receive(3, 8, ['a'])).toBe('ignore')
   expect(announcer.lastReceived()?.voters).toEqual(['a', 'b', 'c'])
   expect([receive(3, 9, ['a', 'b', 'c']), receive(4, 8, ['a', 'b'])]).toEqual(['accept', 'accept'])
   expect(announcer.lastReceived()?.voters).toEqual(['a', 'b'])
-  expect(heard).toEqual([9, 9, 8])
+  expect(received).toEqual([9, 9, 8])
   // Accepting one absurd term would make every later announcement look stale.
   expect([receive(2 ** 53 - 1, 9, ['b']), receive(5, 9, ['a'])]).toEqual(['reject', 'accept'])
 })

@@ -15,21 +15,21 @@ async function threeVoters(cluster: SimulatedCluster): Promise<{ primary: Host; 
 const getTerm = (host: Host): number => host.parts.raftDriver.raft.term
 
 /** Sends changes to the nodes round-robin until `stop`, which resolves with the failures. */
-function startContinuousChanges(cluster: SimulatedCluster, isAsked: (host: Host) => boolean) {
+function startContinuousChanges(cluster: SimulatedCluster, isRequested: (host: Host) => boolean) {
   const failed: string[] = []
   let done = 0
   let goesOn = true
-  const ask = async (host: Host): Promise<void> => {
+  const read = async (host: Host): Promise<void> => {
     while (goesOn) {
       await cluster.sleep(40)
-      if (!host.isUp || !isAsked(host)) continue
+      if (!host.isUp || !isRequested(host)) continue
       await changeCatalog(host).then(
         () => (done += 1),
         (error: unknown) => failed.push(`${cluster.nowMs} ${host.name}: ${String(error)}`),
       )
     }
   }
-  const all = Promise.all(cluster.hosts.map((host) => ask(host)))
+  const all = Promise.all(cluster.hosts.map((host) => read(host)))
   const stop = async (): Promise<{ done: number; failed: string[] }> => {
     goesOn = false
     await cluster.run(all)
@@ -95,8 +95,8 @@ test('a resumed primary never claims to be primary, whichever event it handles f
   const version = await cluster.run(changeCatalog(next))
   // Immediately after SIGCONT, before any timer or message.
   expect(life.replica.parts.raftDriver.isPrimary()).toBe(false)
-  const { primary: told, leaseRemainingMs } = life.api.cluster.view()
-  expect([told?.node === name, leaseRemainingMs]).toEqual([false, 0])
+  const { primary: reportedPrimary, leaseRemainingMs } = life.api.cluster.view()
+  expect([reportedPrimary?.node === name, leaseRemainingMs]).toEqual([false, 0])
   await expect(
     life.replica.parts.log.proposeLocally('c:late' as never, { kind: 'feed.begin' }, 100),
   ).rejects.toMatchObject({ code: 'no-primary' })

@@ -25,8 +25,8 @@ function cutLinks(cluster: SimulatedCluster, links: string, mode: 'drop' | 'reje
   }
 }
 
-async function expectOrderPlaced(cluster: SimulatedCluster, asked: string, home: string): Promise<void> {
-  const [user, host] = [cluster.findGuestWithServerSet(home), cluster.host(asked)]
+async function expectOrderPlaced(cluster: SimulatedCluster, via: string, home: string): Promise<void> {
+  const [user, host] = [cluster.findGuestWithServerSet(home), cluster.host(via)]
   await cluster.add(user, host)
   const { order } = await cluster.run(host.api.orders.place(user, { key: 'k', hash: '*' }))
   expect(order.status).toBe('placed')

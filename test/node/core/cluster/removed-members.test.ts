@@ -12,9 +12,9 @@ const removalGraceMs = 3_000
 
 const knowsItsRemoval = (host: Host): boolean => host.parts.members.isRemoved(host.id)
 
-async function remove(cluster: SimulatedCluster, asked: Host, host: Host): Promise<void> {
+async function remove(cluster: SimulatedCluster, via: Host, host: Host): Promise<void> {
   host.isRemoved = true
-  await cluster.run(asked.api.cluster.removeMember(host.name))
+  await cluster.run(via.api.cluster.removeMember(host.name))
 }
 
 /** Adds one item directly at `host`, and returns the number of replicas that it reports. */
@@ -25,10 +25,10 @@ async function addAt(cluster: SimulatedCluster, host: Host, user: UserId, sku: S
   return acks
 }
 
-/** Returns the cart's item count as read through `asked`, or null if there is no home server or the cart is incomplete. */
-async function readItemCount(cluster: SimulatedCluster, asked: Host, user: UserId): Promise<number | null> {
+/** Returns the cart's item count as read through `via`, or null if there is no home server or the cart is incomplete. */
+async function readItemCount(cluster: SimulatedCluster, via: Host, user: UserId): Promise<number | null> {
   try {
-    const view = await cluster.run(asked.api.carts.view(user))
+    const view = await cluster.run(via.api.carts.view(user))
     return view.complete ? view.items.reduce((sum, { quantity }) => sum + quantity, 0) : null
   } catch (error) {
     if (error instanceof SoukError) return null
@@ -58,8 +58,8 @@ async function getSku(cluster: SimulatedCluster): Promise<Sku> {
 async function guestWithPair(
   cluster: SimulatedCluster,
 ): Promise<{ user: UserId; pair: [Host, Host]; others: [Host, ...Host[]] }> {
-  const asked = cluster.primary as Host
-  const guest = await cluster.run(asked.api.users.createGuest())
+  const via = cluster.primary as Host
+  const guest = await cluster.run(via.api.users.createGuest())
   const { home, serverSet } = guest.assignment
   const second = serverSet.find(({ node }) => node !== home.node)?.node as NodeName
   const pair: [Host, Host] = [cluster.host(home.node), cluster.host(second)]
@@ -129,5 +129,5 @@ test('member list changes spread even when there are more removed members than a
   expect(await cluster.run(voter.api.cluster.patchMember(voter.name, { capacity: 2 }))).toMatchObject({
     capacity: 2,
   })
-  await cluster.waitFor('it is heard', () => other.parts.members.get(voter.id)?.capacity === 2)
+  await cluster.waitFor('the change arrives', () => other.parts.members.get(voter.id)?.capacity === 2)
 })

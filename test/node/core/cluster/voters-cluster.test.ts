@@ -31,8 +31,8 @@ async function waitForVoters(cluster: SimulatedCluster, count: number): Promise<
 }
 
 async function remove(cluster: SimulatedCluster, host: Host, confirmed = false): Promise<void> {
-  const asked = cluster.hosts.find((other) => other !== host && other.isUp) as Host
-  const control = asked.api.cluster
+  const via = cluster.hosts.find((other) => other !== host && other.isUp) as Host
+  const control = via.api.cluster
   await cluster.run(control.removeMember(host.name, confirmed))
   host.kill({ dark: true })
 }
@@ -59,16 +59,16 @@ test('an action that leaves a single replica of the orders changes nothing until
   await waitForVoters(cluster, 2)
   const both = cluster.voters()
   const [one, other] = cluster.hosts as [Host, Host]
-  const asked = [one, other].flatMap((host) => {
+  const via = [one, other].flatMap((host) => {
     const control = host.api.cluster
     return [
       control.removeMember(other.name),
       control.patchMember(one.name, { eligible: false, draining: true }),
     ]
   })
-  const answers = await cluster.run(Promise.allSettled(asked))
-  for (const answer of answers)
-    expect(answer).toMatchObject({ reason: { code: 'needs-confirmation', data: { confirm: 'one-disk' } } })
+  const results = await cluster.run(Promise.allSettled(via))
+  for (const result of results)
+    expect(result).toMatchObject({ reason: { code: 'needs-confirmation', data: { confirm: 'one-disk' } } })
   await cluster.runFor(1_000)
   expect(cluster.voters()).toEqual(both)
   const members = one.api.cluster.view().members
@@ -86,10 +86,10 @@ test('an action that leaves a single replica of the orders changes nothing until
 test('of two concurrent removals that would leave a single replica, one succeeds and the other needs confirmation', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)
-  const [asked, ...others] = cluster.hosts as [Host, Host, Host]
-  const removals = others.map(({ name }) => asked.api.cluster.removeMember(name))
-  const answers = await cluster.run(Promise.allSettled(removals))
-  expect(answers.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
+  const [via, ...others] = cluster.hosts as [Host, Host, Host]
+  const removals = others.map(({ name }) => via.api.cluster.removeMember(name))
+  const results = await cluster.run(Promise.allSettled(removals))
+  expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected'])
   await waitForVoters(cluster, 2)
 })
 
@@ -137,9 +137,9 @@ test('a voter is not removed while its only replacement is dead, and the error n
   dead.kill()
   await cluster.waitFor('its death is noticed', () => !primary.parts.failureDetector.alive(dead.id))
   const removal = primary.api.cluster.removeMember(leaving.name)
-  const [answer] = await cluster.run(Promise.allSettled([removal]))
+  const [result] = await cluster.run(Promise.allSettled([removal]))
   const message = expect.stringContaining(`start or remove ${dead.name} first`) as string
-  expect(answer).toMatchObject({ reason: { code: 'no-primary', message } })
+  expect(result).toMatchObject({ reason: { code: 'no-primary', message } })
   const { voters } = primary.parts.raftDriver.config
   expect([...voters].sort()).toEqual([primary.id, leaving.id].sort())
   await cluster.run(changeCatalog(primary))
@@ -152,9 +152,9 @@ test('a voter is not removed just after another one has died undetected, and ord
   const [dead, leaving] = cluster.hosts.filter((host) => host !== primary) as [Host, Host]
   dead.kill({ dark: true })
   const removal = primary.api.cluster.removeMember(leaving.name)
-  const [answer] = await cluster.run(Promise.allSettled([removal]))
+  const [result] = await cluster.run(Promise.allSettled([removal]))
   const message = expect.stringContaining(`start or remove ${dead.name} first`) as string
-  expect(answer).toMatchObject({ reason: { code: 'no-primary', message } })
+  expect(result).toMatchObject({ reason: { code: 'no-primary', message } })
   expect(cluster.primary).toBe(primary)
   await cluster.run(changeCatalog(primary))
 })
@@ -167,13 +167,13 @@ test('a voter is replaced before its removal, even if it is the only voter or th
   await cluster.run(control.patchMember(other.name, { eligible: true }))
   const voters = (): readonly string[] => other.parts.raftDriver.config.voters
   const removals = [control.removeMember(only.name, true), control.removeMember(only.name, true)]
-  const answers = removals.map((answer) =>
-    answer.then(
+  const results = removals.map((result) =>
+    result.then(
       () => [...voters(), 'removed'],
       (error: unknown) => [...voters(), error instanceof SoukError ? error.code : error],
     ),
   )
-  const both = await cluster.run(Promise.all(answers))
+  const both = await cluster.run(Promise.all(results))
   expect(both).toEqual([
     [other.id, 'removed'],
     [other.id, 'not-found'],

@@ -26,9 +26,9 @@ describe('a node outside the server set', () => {
   test('returns the home server’s response, and stores no replica', async () => {
     cluster = await stockedCluster(5)
     const { user, home, app } = await shopper()
-    const answer = await cluster.run(app.api.carts.change(user, lamp))
-    expect(answer).toMatchObject({ acks: 2, wanted: 2, cart: { home: { node: home.name }, total: 2_000 } })
-    expect(answer.cart).toEqual(await cluster.run(home.api.carts.view(user)))
+    const result = await cluster.run(app.api.carts.change(user, lamp))
+    expect(result).toMatchObject({ acks: 2, wanted: 2, cart: { home: { node: home.name }, total: 2_000 } })
+    expect(result.cart).toEqual(await cluster.run(home.api.carts.view(user)))
     expect(app.parts.carts.localView(user)).toBeNull()
     const nothing = { kind: 'add', sku: 'NOTHING' as Sku, quantity: 1 } as const
     await expect(cluster.run(app.api.carts.change(user, nothing))).rejects.toMatchObject({
@@ -41,27 +41,27 @@ describe('a node outside the server set', () => {
     const { user, home, app } = await shopper()
     cluster.sent.length = 0
     await cluster.run(app.api.carts.change(user, lamp))
-    const asked = cluster.sent.filter(
+    const requests = cluster.sent.filter(
       ({ from, request }) => from === app.id && request.kind.startsWith('cart-'),
     )
-    expect(asked.map(({ to, request }) => [to, request.kind])).toEqual([[home.id, 'cart-change']])
+    expect(requests.map(({ to, request }) => [to, request.kind])).toEqual([[home.id, 'cart-change']])
   })
 })
 
 describe('a home server that dies', () => {
-  test.each(['before the request', 'with the request on its way', 'after the change, before its answer'])(
+  test.each(['before the request', 'with the request on its way', 'after the change, before its response'])(
     '%s neither loses nor duplicates a change',
     async (when) => {
       cluster = await stockedCluster(5)
       const { user, home, app } = await shopper()
       if (when === 'before the request') home.kill()
-      const answer = app.api.carts.change(user, lamp)
+      const result = app.api.carts.change(user, lamp)
       if (when !== 'before the request') {
         const isDone = (): boolean => (home.parts.carts.localView(user)?.total ?? 0) === 2_000
         await cluster.waitFor('the moment has come', () => !when.startsWith('after') || isDone())
         home.kill()
       }
-      expect((await cluster.run(answer)).cart).toMatchObject({ complete: true, total: 2_000 })
+      expect((await cluster.run(result)).cart).toMatchObject({ complete: true, total: 2_000 })
       home.start()
       await cluster.runFor(10_000)
       for (const node of cluster.hosts) expect(await lamps(user, node)).toBe(2)
@@ -152,10 +152,10 @@ test('an overloaded home server responds with overloaded, and no takeover happen
   const { user, home, app } = await shopper()
   cutFromReplicas(home, app)
   const changes = Array.from({ length: 600 }, () => app.api.carts.change(user, lamp))
-  const answers = await cluster.run(Promise.allSettled(changes))
-  const refused = answers.filter(({ status }) => status === 'rejected')
+  const results = await cluster.run(Promise.allSettled(changes))
+  const refused = results.filter(({ status }) => status === 'rejected')
   expect(refused.length).toBeGreaterThan(50)
-  for (const answer of refused)
-    expect(answer).toMatchObject({ reason: { code: 'overloaded', retryAfterSeconds: 1 } })
+  for (const result of refused)
+    expect(result).toMatchObject({ reason: { code: 'overloaded', retryAfterSeconds: 1 } })
   expect(home.parts.homes.isHome(user)).toBe(true)
 })

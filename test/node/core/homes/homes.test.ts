@@ -123,8 +123,8 @@ describe('selectHome', () => {
 })
 
 describe('the read quorum', () => {
-  const complete = (groups: MemberId[][], answered: MemberId[]): boolean =>
-    hasReadQuorum(groups, new Set(answered), 2)
+  const complete = (groups: MemberId[][], responded: MemberId[]): boolean =>
+    hasReadQuorum(groups, new Set(responded), 2)
 
   test('needs S − W + 1 responses from each server set', () => {
     expect(complete([[a, b, c]], [a])).toBe(false)
@@ -143,7 +143,7 @@ describe('nodes', () => {
     return cluster.hosts.filter((host) => !set.includes(host))
   }
 
-  test('agree on one home server whichever node is asked, and query no other members', async () => {
+  test('agree on one home server whichever node gets the request, and query no other members', async () => {
     cluster = await stockedCluster(5)
     const user = cluster.guest()
     const home = await cluster.findHome(user, cluster.host('n1'))

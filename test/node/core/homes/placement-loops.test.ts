@@ -34,7 +34,7 @@ async function confuse(cluster: SimulatedCluster, seed: number): Promise<UserId>
 
 /** A served request waits for one takeover at most. Any other fails within the client's deadline. */
 const servedWithinMs = 5_000
-const answeredWithinMs = 9_000
+const respondedWithinMs = 9_000
 // Ten rounds during the second of retrying an unreachable set, and a few before.
 const forwardedMax = 14
 
@@ -61,7 +61,7 @@ test(
         ends.set(end, (ends.get(end) ?? 0) + 1)
         const tookMs = cluster.nowMs - beganAtMs
         const where = `seed ${seed} at ${at.name}: ${end}`
-        expect(tookMs, `${where}`).toBeLessThan(end.startsWith('served') ? servedWithinMs : answeredWithinMs)
+        expect(tookMs, `${where}`).toBeLessThan(end.startsWith('served') ? servedWithinMs : respondedWithinMs)
         const passedOn = cluster.sent.filter(({ request }) => request.kind === 'cart-view')
         expect(passedOn.length, `${where}`).toBeLessThanOrEqual(forwardedMax)
         expect(new Set(passedOn.map(({ from }) => from)).size, `${where}`).toBeLessThanOrEqual(1)

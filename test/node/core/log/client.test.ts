@@ -72,11 +72,11 @@ describe('a failed proposal', () => {
   test.each(['overloaded', 'forbidden', 'conflict'] as const)(
     'has an unknown outcome if a second primary responds %s after the first timed out',
     async (refusal) => {
-      const faults = [
+      const errors = [
         new SoukError('outcome-unknown', 'silent'),
         new SoukError(refusal, 'not now, or not from here'),
       ]
-      expect((await client(faults).code(3_000)).code).toBe('outcome-unknown')
+      expect((await client(errors).code(3_000)).code).toBe('outcome-unknown')
     },
   )
 
@@ -91,13 +91,13 @@ describe('a failed proposal', () => {
   test('reports disk-full at once on a sole voter, unless it may already be in the log', async () => {
     const full = new SoukError('disk-full', 'full')
     expect(await client([full], true, ['other']).code(3_000)).toMatchObject({ code: 'disk-full', tookMs: 0 })
-    const faults = [new SoukError('outcome-unknown', 'silent'), full]
-    expect((await client(faults, true, ['other']).code(3_000)).code).toBe('outcome-unknown')
+    const errors = [new SoukError('outcome-unknown', 'silent'), full]
+    expect((await client(errors, true, ['other']).code(3_000)).code).toBe('outcome-unknown')
   })
 
   test('is final for an invalid command, even after an earlier timeout', async () => {
-    const faults = [new SoukError('outcome-unknown', 'silent'), new SoukError('too-large', 'large')]
-    expect((await client(faults).code(3_000)).code).toBe('too-large')
+    const errors = [new SoukError('outcome-unknown', 'silent'), new SoukError('too-large', 'large')]
+    expect((await client(errors).code(3_000)).code).toBe('too-large')
   })
 })
 
@@ -113,7 +113,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
   let primary = 'silent'
-  const asked: string[] = []
+  const requests: string[] = []
   const changed = new Emitter()
   const request = (
     to: string,
@@ -121,7 +121,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     _body: unknown,
     { timeoutMs }: { timeoutMs: number },
   ): Promise<unknown> => {
-    asked.push(to)
+    requests.push(to)
     if (to === 'new') return Promise.resolve({ value: 'the order' })
     return new Promise((_resolve, reject) => {
       clock.timer(timeoutMs, () => reject(new SoukError('internal', 'no answer')))
@@ -149,7 +149,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     changed.emit()
   })
   expect(await scheduler.settle(reading, 5_000)).toBe('the order')
-  expect(asked).toEqual(['silent', 'new'])
+  expect(requests).toEqual(['silent', 'new'])
   expect(scheduler.nowMs).toBeLessThan(300)
 })
 

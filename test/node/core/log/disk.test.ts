@@ -19,21 +19,21 @@ describe('the disk under the primary’s log is full', () => {
   test.each(seeds)(
     'another voter takes over; sent commands are unknown, rejected ones never commit (seed %i)',
     async (seed) => {
-      const world = new DriverCluster(3, seed)
-      const first = await world.elected()
-      expect(await world.propose(first, 'before')).toMatch(/^\d+ \d+$/)
+      const cluster = new DriverCluster(3, seed)
+      const first = await cluster.elected()
+      expect(await cluster.propose(first, 'before')).toMatch(/^\d+ \d+$/)
       first.log = 'full'
       const sentBefore = first.sent.length
-      const fullAtMs = world.scheduler.nowMs
+      const fullAtMs = cluster.scheduler.nowMs
       // The followers received the entry before the primary's own write failed (dissertation 10.2.1).
-      expect(await world.propose(first, 'sent')).toBe('outcome-unknown')
+      expect(await cluster.propose(first, 'sent')).toBe('outcome-unknown')
       // The failover does not wait for an election timeout.
-      const second = await world.elected(400, first)
-      expect(world.scheduler.nowMs - fullAtMs).toBeLessThan(400)
+      const second = await cluster.elected(400, first)
+      expect(cluster.scheduler.nowMs - fullAtMs).toBeLessThan(400)
       expect(first.raftDriver.leaseRemainingMs()).toBe(0)
-      expect(await world.propose(first, 'refused')).toBe('disk-full')
-      expect(await world.propose(second, 'after')).toMatch(/^\d+ \d+$/)
-      await world.scheduler.runFor(10_000)
+      expect(await cluster.propose(first, 'refused')).toBe('disk-full')
+      expect(await cluster.propose(second, 'after')).toMatch(/^\d+ \d+$/)
+      await cluster.scheduler.runFor(10_000)
       // The full node did not vote, acknowledge or campaign, and sent no command that it rejected.
       const lastIndex = first.stores.log.lastIndex()
       const sent = first.sent.slice(sentBefore).map(({ message }) => message)
@@ -44,76 +44,76 @@ describe('the disk under the primary’s log is full', () => {
         message.kind === 'heartbeat-reply' ? [message.lastIndex] : [],
       )
       expect(Math.max(0, ...claimed)).toBeLessThanOrEqual(lastIndex)
-      expect(world.primary()).toBe(second)
+      expect(cluster.primary()).toBe(second)
       expect(second.raftDriver.raft.term).toBe(first.raftDriver.raft.term + 1)
       // The disk is probed repeatedly, with backoff.
       expect(first.refusals).toBeGreaterThan(2)
       expect(first.refusals).toBeLessThan(12)
       first.log = 'fine'
-      await world.until('the log caught up', () => first.commands().length === 3)
-      expectOneHistory(world.nodes)
+      await cluster.until('the log caught up', () => first.commands().length === 3)
+      expectOneHistory(cluster.nodes)
       expect(first.commands()).toEqual(['before', 'sent', 'after'])
       expect(first.failure).toBeNull()
     },
   )
 
   test('its reads and transfers end, and each command gets exactly one outcome', async () => {
-    const world = new DriverCluster(3)
-    const first = await world.elected()
+    const cluster = new DriverCluster(3)
+    const first = await cluster.elected()
     first.log = 'full'
     const read = first.raftDriver.readIndex().then(
       () => 'read',
       (error: { code: string }) => error.code,
     )
-    const proposals = ['a', 'b', 'c'].map((id) => world.propose(first, id))
+    const proposals = ['a', 'b', 'c'].map((id) => cluster.propose(first, id))
     expect(await Promise.all(proposals)).toEqual(Array(3).fill('outcome-unknown'))
-    expect(await world.scheduler.settle(read, 2_000)).toBe('no-primary')
-    expect(await world.scheduler.settle(first.raftDriver.transfer(null), 2_000)).toBe(false)
+    expect(await cluster.scheduler.settle(read, 2_000)).toBe('no-primary')
+    expect(await cluster.scheduler.settle(first.raftDriver.transfer(null), 2_000)).toBe(false)
   })
 
   test('a command that was not yet sent is rejected and never commits', async () => {
-    const world = new DriverCluster(3)
-    const first = await world.elected()
-    for (const { id } of world.nodes.filter((node) => node !== first))
+    const cluster = new DriverCluster(3)
+    const first = await cluster.elected()
+    for (const { id } of cluster.nodes.filter((node) => node !== first))
       first.raftDriver.input({ kind: 'peer-disconnected', member: id })
     first.log = 'full'
-    expect(await world.propose(first, 'refused')).toBe('disk-full')
+    expect(await cluster.propose(first, 'refused')).toBe('disk-full')
     expect(JSON.stringify(first.sent)).not.toContain('refused')
-    await world.elected(5_000, first)
+    await cluster.elected(5_000, first)
     first.log = 'fine'
-    await world.scheduler.runFor(10_000)
-    expectOneHistory(world.nodes)
+    await cluster.scheduler.runFor(10_000)
+    expectOneHistory(cluster.nodes)
     expect(first.commands()).toEqual([])
   })
 
   test('a node that was removed as a voter also recovers when space returns', async () => {
-    const world = new DriverCluster(3)
-    const first = await world.elected()
+    const cluster = new DriverCluster(3)
+    const first = await cluster.elected()
     first.log = 'full'
-    await world.propose(first, 'sent')
-    await world.until('it knows', () => first.raftDriver.isFull)
+    await cluster.propose(first, 'sent')
+    await cluster.until('it knows', () => first.raftDriver.isFull)
     first.stores.shop.setReplicationMode('broadcast')
     // A former voter receives no messages.
     first.isCut = true
     first.log = 'fine'
-    await world.until('it writes again', () => !first.raftDriver.isFull)
+    await cluster.until('it writes again', () => !first.raftDriver.isFull)
     expect(first.raftDriver.diskFull).toBeNull()
   })
 
   test('a sole voter rejects commands, and resumes when space returns', async () => {
-    const world = new DriverCluster(1)
-    const [only] = world.nodes as [DriverNode]
-    await world.elected()
-    await world.propose(only, 'before')
+    const cluster = new DriverCluster(1)
+    const [only] = cluster.nodes as [DriverNode]
+    await cluster.elected()
+    await cluster.propose(only, 'before')
     only.log = 'full'
-    for (const id of ['x', 'y']) expect(await world.propose(only, id)).toBe('disk-full')
-    await world.scheduler.runFor(20_000)
+    for (const id of ['x', 'y']) expect(await cluster.propose(only, id)).toBe('disk-full')
+    await cluster.scheduler.runFor(20_000)
     expect(only.isPrimary).toBe(false)
     expect(only.raftDriver.diskFull?.code).toBe('disk-full')
     only.log = 'fine'
-    await world.elected(7_000)
-    expect(await world.propose(only, 'after')).toMatch(/^\d+ \d+$/)
-    await world.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
+    await cluster.elected(7_000)
+    expect(await cluster.propose(only, 'after')).toMatch(/^\d+ \d+$/)
+    await cluster.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
     expect(only.commands()).toEqual(['before', 'after'])
     expect(only.metrics.value('log_disk_full_total')).toBe(1)
   })
@@ -121,61 +121,61 @@ describe('the disk under the primary’s log is full', () => {
 
 describe('the disk under a follower’s log is full', () => {
   test.each(seeds)('it acknowledges no entries and does not disrupt the cluster (seed %i)', async (seed) => {
-    const world = new DriverCluster(3, seed)
-    const primary = await world.elected()
+    const cluster = new DriverCluster(3, seed)
+    const primary = await cluster.elected()
     const { term } = primary.raftDriver.raft
-    const follower = world.nodes.find((node) => node !== primary) as DriverNode
+    const follower = cluster.nodes.find((node) => node !== primary) as DriverNode
     follower.log = 'full'
     const lastIndex = follower.stores.log.lastIndex()
     const sentBefore = follower.sent.length
     for (let n = 0; n < 30; n += 1) {
-      expect(await world.propose(primary, `c${n}`)).toMatch(/^\d+ \d+$/)
-      await world.scheduler.runFor(300)
+      expect(await cluster.propose(primary, `c${n}`)).toMatch(/^\d+ \d+$/)
+      await cluster.scheduler.runFor(300)
     }
     const kinds = new Set(follower.sent.slice(sentBefore).map(({ message }) => message.kind))
     // It still acknowledges heartbeats, which confirm the lease and reads.
     expect([...kinds].sort()).toEqual(['heartbeat-reply'])
     expect(follower.stores.log.lastIndex()).toBe(lastIndex)
-    expect([world.primary(), primary.raftDriver.raft.term]).toEqual([primary, term])
+    expect([cluster.primary(), primary.raftDriver.raft.term]).toEqual([primary, term])
     follower.log = 'fine'
-    await world.until('the log caught up', () => follower.commands().length === 30)
+    await cluster.until('the log caught up', () => follower.commands().length === 30)
     expect(primary.raftDriver.raft.term).toBe(term)
-    expectOneHistory(world.nodes)
+    expectOneHistory(cluster.nodes)
   })
 
   test('on two of three nodes, commits stop but reads work, until one has space again', async () => {
-    const world = new DriverCluster(3)
-    const primary = await world.elected()
-    const [one, two] = world.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
+    const cluster = new DriverCluster(3)
+    const primary = await cluster.elected()
+    const [one, two] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
     one.log = 'full'
     two.log = 'full'
     const committed = primary.raftDriver.raft.commitIndex
-    expect(await world.propose(primary, 'waits')).toMatch(/^\d+ \d+$/)
-    await world.scheduler.runFor(5_000)
+    expect(await cluster.propose(primary, 'waits')).toMatch(/^\d+ \d+$/)
+    await cluster.scheduler.runFor(5_000)
     expect([primary.isPrimary, primary.raftDriver.raft.commitIndex]).toEqual([true, committed])
-    expect(await world.scheduler.settle(primary.raftDriver.readIndex(), 1_000)).toBe(committed)
+    expect(await cluster.scheduler.settle(primary.raftDriver.readIndex(), 1_000)).toBe(committed)
     two.log = 'fine'
-    await world.until('it is committed', () => primary.raftDriver.raft.commitIndex === committed + 1)
+    await cluster.until('it is committed', () => primary.raftDriver.raft.commitIndex === committed + 1)
     expect(two.commands()).toEqual(['waits'])
   })
 
   test.each(seeds)('it does not vote and does not campaign when the primary dies (seed %i)', async (seed) => {
-    const world = new DriverCluster(3, seed)
-    const primary = await world.elected()
-    const [full, other] = world.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
+    const cluster = new DriverCluster(3, seed)
+    const primary = await cluster.elected()
+    const [full, other] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
     full.log = 'full'
-    await world.propose(primary, 'one')
-    await world.scheduler.runFor(200)
+    await cluster.propose(primary, 'one')
+    await cluster.scheduler.runFor(200)
     primary.isCut = true
     const before = full.raftDriver.raft.term
-    await world.scheduler.runFor(8_000)
+    await cluster.scheduler.runFor(8_000)
     expect([full.raftDriver.raft.term, full.stores.log.hardState().term]).toEqual([before, before])
-    expect(world.primary()).toBeNull()
+    expect(cluster.primary()).toBeNull()
     // Pre-vote keeps the others from raising their terms while they cannot win.
     expect(other.raftDriver.raft.term).toBe(before)
     full.log = 'fine'
-    expect(await world.elected(8_000)).toBe(other)
-    await world.until('the log caught up', () => full.commands().length === 1)
+    expect(await cluster.elected(8_000)).toBe(other)
+    await cluster.until('the log caught up', () => full.commands().length === 1)
   })
 })
 
@@ -183,19 +183,19 @@ describe('the disk under the log is slow for a moment', () => {
   test.each(seeds)(
     'a follower does not start an election because of its own slow fsync (seed %i)',
     async (seed) => {
-      const world = new DriverCluster(3, seed)
-      const primary = await world.elected()
-      const follower = world.nodes.find((node) => node !== primary) as DriverNode
+      const cluster = new DriverCluster(3, seed)
+      const primary = await cluster.elected()
+      const follower = cluster.nodes.find((node) => node !== primary) as DriverNode
       const before = follower.metrics.value('elections_started_total')
       follower.flushMs = 2_000
-      await world.propose(primary, 'slow')
-      await world.scheduler.runFor(1_000)
+      await cluster.propose(primary, 'slow')
+      await cluster.scheduler.runFor(1_000)
       follower.flushMs = 0
-      await world.until(
+      await cluster.until(
         'it is written',
         () => follower.commands().length === 1 && follower.raftDriver.appliedIndex > 1,
       )
-      await world.scheduler.runFor(2_000)
+      await cluster.scheduler.runFor(2_000)
       expect(follower.metrics.value('elections_started_total')).toBe(before)
       expect(follower.raftDriver.raft.primary).toBe(primary.id)
     },
@@ -204,19 +204,19 @@ describe('the disk under the log is slow for a moment', () => {
 
 describe('the disk under shop.db is full', () => {
   test('committed entries are applied exactly once when space returns', async () => {
-    const world = new DriverCluster(1)
-    const [only] = world.nodes as [DriverNode]
-    await world.elected()
+    const cluster = new DriverCluster(1)
+    const [only] = cluster.nodes as [DriverNode]
+    await cluster.elected()
     only.shop = 'full'
-    for (const id of ['a', 'b']) expect(await world.propose(only, id)).toMatch(/^\d+ \d+$/)
-    await world.scheduler.runFor(3_000)
+    for (const id of ['a', 'b']) expect(await cluster.propose(only, id)).toMatch(/^\d+ \d+$/)
+    await cluster.scheduler.runFor(3_000)
     expect(only.raftDriver.appliedIndex).toBeLessThan(only.raftDriver.raft.commitIndex)
     expect(only.isPrimary).toBe(true)
     // Attempts are throttled, because each applies and rolls back a batch.
     expect(only.refusals).toBeGreaterThan(4)
     expect(only.refusals).toBeLessThan(9)
     only.shop = 'fine'
-    await world.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
+    await cluster.until('all is applied', () => only.raftDriver.appliedIndex === only.stores.log.lastIndex())
     expect(only.metrics.value('commands_applied_total')).toBe(only.stores.log.lastIndex())
     expect(only.failure).toBeNull()
   })
@@ -226,14 +226,14 @@ describe('an I/O error on the log', () => {
   test.each(['primary', 'follower'])(
     'stops the %s, which sends no further votes or acknowledgments',
     async (which) => {
-      const world = new DriverCluster(3)
-      const primary = await world.elected()
+      const cluster = new DriverCluster(3)
+      const primary = await cluster.elected()
       const node =
-        which === 'primary' ? primary : (world.nodes.find((other) => other !== primary) as DriverNode)
+        which === 'primary' ? primary : (cluster.nodes.find((other) => other !== primary) as DriverNode)
       node.log = 'failing'
       const sentBefore = node.sent.length
-      const outcome = await world.propose(primary, 'c')
-      await world.until('it said so', () => node.failure !== null)
+      const outcome = await cluster.propose(primary, 'c')
+      await cluster.until('it said so', () => node.failure !== null)
       expect(node.failure).toBeInstanceOf(StorageError)
       // Heartbeats continued until the failure, and a primary sends appends before its own write.
       const harmless = ['heartbeat', 'heartbeat-reply', ...(which === 'primary' ? ['append'] : [])]
@@ -242,7 +242,7 @@ describe('an I/O error on the log', () => {
       const sentUntilThen = node.sent.length
       // If the primary failed, the outcome is unknown. If a follower failed, the others commit the entry.
       expect(outcome).toMatch(which === 'primary' ? /^outcome-unknown$/ : /^\d+ \d+$/)
-      await world.scheduler.runFor(5_000)
+      await cluster.scheduler.runFor(5_000)
       expect(node.sent.length).toBe(sentUntilThen)
       expect(node.raftDriver.leaseRemainingMs()).toBe(0)
     },

@@ -48,12 +48,12 @@ export class DriverNode {
   /** The number of writes to `log.db` that failed on a full disk. */
   refusals = 0
   readonly sent: { to: MemberId; message: RaftMessage }[] = []
-  readonly #world: DriverCluster
+  readonly #cluster: DriverCluster
 
-  constructor(world: DriverCluster, id: MemberId, voters: readonly MemberId[]) {
-    this.#world = world
+  constructor(cluster: DriverCluster, id: MemberId, voters: readonly MemberId[]) {
+    this.#cluster = cluster
     this.id = id
-    this.clock = new SimClock(world.scheduler)
+    this.clock = new SimClock(cluster.scheduler)
     const opened = openStores({ memory: {} }, options())
     setCluster(opened)
     opened.log.resetTo(0, 0, { voters: [...voters], learners: [] })
@@ -70,7 +70,7 @@ export class DriverNode {
     const transport = {
       send: (to: MemberId, message: RaftMessage) => {
         this.sent.push({ to, message })
-        this.#world.deliver(this, to, message)
+        this.#cluster.deliver(this, to, message)
       },
       flush: () => undefined,
     } as unknown as Transport
@@ -85,7 +85,7 @@ export class DriverNode {
       limits: productionLimits,
       selfId: this.id,
       clock: this.clock,
-      random: this.#world.random.fork(this.id),
+      random: this.#cluster.random.fork(this.id),
       transport,
       stores: this.stores,
       logger: silent,

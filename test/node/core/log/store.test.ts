@@ -33,15 +33,15 @@ function entry(index: number, term: number, data = `{"n":${index}}`): LogEntry {
 const noWrite = { hardState: null, truncateFrom: null, append: [] }
 const config = { voters: ['m1' as MemberId], learners: ['m2' as MemberId] }
 
-describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
+describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
   test('persists the identity and counts starts', () => {
-    const world = makeWorld()
-    const first = world.open()
+    const backend = createBackend()
+    const first = backend.open()
     const identity = first.log.identity()
     expect(identity).toMatchObject({ clusterId: null })
     expect(first.log.incarnation().starts).toBe(1)
     setCluster(first)
-    const second = world.reopen(first)
+    const second = backend.reopen(first)
     expect(second.log.identity()).toEqual({ ...identity, clusterId })
     expect(second.log.incarnation().starts).toBe(2)
     expect(second.shop.clusterId()).toBe(clusterId)
@@ -51,7 +51,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('reports whether anything was written', () => {
-    const { log } = makeWorld().open()
+    const { log } = createBackend().open()
     const before = log.writtenRows()
     expect(log.hardState()).toBeDefined()
     expect(log.writtenRows()).toBe(before)
@@ -60,13 +60,13 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('persists hard state, entries and truncation together', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     expect(stores.log.hardState()).toEqual({ term: 0, vote: null })
     stores.log.persist({ ...noWrite, hardState: { term: 3, vote: 'm1' as MemberId } })
     stores.log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1), entry(3, 2)] })
     stores.log.persist({ ...noWrite, truncateFrom: 2, append: [entry(2, 3), entry(3, 3, 'é'), entry(4, 3)] })
-    for (const log of [stores.log, world.reopen(stores).log]) {
+    for (const log of [stores.log, backend.reopen(stores).log]) {
       expect(log.hardState()).toEqual({ term: 3, vote: 'm1' })
       expect(log.lastIndex()).toBe(4)
       expect([0, 1, 2, 4, 5].map((index) => log.termAt(index))).toEqual([0, 1, 3, 3, undefined])
@@ -75,7 +75,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('limits entries by size, but returns at least one', () => {
-    const stores = makeWorld().open()
+    const stores = createBackend().open()
     stores.log.persist({ ...noWrite, append: [1, 2, 3, 4].map((index) => entry(index, 1, 'x'.repeat(100))) })
     expect(stores.log.entries(2, 4, 250).map((one) => one.index)).toEqual([2, 3])
     expect(stores.log.entries(2, 4, 1).map((one) => one.index)).toEqual([2])
@@ -84,7 +84,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('rejects gaps, duplicate entries and a decreasing term', () => {
-    const stores = makeWorld().open()
+    const stores = createBackend().open()
     stores.log.persist({ ...noWrite, hardState: { term: 2, vote: null }, append: [entry(1, 2)] })
     for (const append of [[entry(3, 2)], [entry(1, 2)], [entry(2, 2), entry(2, 2)]])
       expect(() => stores.log.persist({ ...noWrite, append })).toThrow(InvariantError)
@@ -96,8 +96,8 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('compacts, and resets after a snapshot', () => {
-    const world = makeWorld()
-    let stores = world.open()
+    const backend = createBackend()
+    let stores = backend.open()
     stores.log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1), entry(3, 2), entry(4, 2)] })
     stores.log.compact(2, 1, config)
     for (let life = 1; life <= 2; life += 1) {
@@ -106,13 +106,13 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
       expect(log.snapshotConfig()).toEqual(config)
       expect([1, 2, 3].map((index) => log.termAt(index))).toEqual([undefined, 1, 2])
       expect(log.entries(1, 4, 1_000).map((one) => one.index)).toEqual([3, 4])
-      if (life === 1) stores = world.reopen(stores)
+      if (life === 1) stores = backend.reopen(stores)
     }
     stores.log.compact(1, 1, config)
     expect(stores.log.snapshotIndex()).toBe(2)
     expect(() => stores.log.persist({ ...noWrite, truncateFrom: 2 })).toThrow(InvariantError)
     stores.log.resetTo(9, 4, config)
-    stores = world.reopen(stores)
+    stores = backend.reopen(stores)
     expect([stores.log.snapshotIndex(), stores.log.lastIndex(), stores.log.termAt(9)]).toEqual([9, 9, 4])
     // The snapshot is this node's first evidence of term 4, so it has not voted in it.
     expect(stores.log.hardState()).toEqual({ term: 4, vote: null })
@@ -122,7 +122,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('a reset that hits a full disk leaves the log unchanged', () => {
-    const { log, connections } = makeWorld().open()
+    const { log, connections } = createBackend().open()
     log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1)] })
     const run = connections.log.run.bind(connections.log)
     connections.log.run = (sql, ...values) => {
@@ -134,7 +134,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('serves entries that are no longer in memory', () => {
-    const stores = makeWorld().open()
+    const stores = createBackend().open()
     const data = 'x'.repeat(1024 * 1024)
     for (let index = 1; index <= 20; index += 1)
       stores.log.persist({ ...noWrite, append: [entry(index, index, data)] })
@@ -147,8 +147,8 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('stores the incarnations of peers, and its own with their age', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const peer = 'peer1' as MemberId
     const first = stores.log.incarnation()
     expect(stores.log.peerIncarnation(peer)).toBeNull()
@@ -156,7 +156,7 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
     stores.log.saveIncarnations(false, new Map([[peer, { ...known, age: 2 }]]))
     stores.log.saveIncarnations(true, new Map([[peer, known]]))
     expect(stores.log.incarnation()).toEqual({ ...first, age: 1 })
-    const later = world.reopen(stores)
+    const later = backend.reopen(stores)
     expect(later.log.peerIncarnation(peer)).toEqual(known)
     expect(later.log.incarnation()).toEqual({ starts: 2, id: expect.not.stringMatching(first.id), age: 0 })
     const hasLived = [0, 1, 2].map((age) => later.log.hasIncarnation({ id: first.id, age }))
@@ -166,10 +166,10 @@ describe.each(storageBackends)('LogStore in %s', (_kind, makeWorld) => {
   })
 
   test('permanently records why its directory is stale', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     stores.log.markStale('another one goes on')
-    expect(() => world.reopen(stores)).toThrow('another one goes on')
+    expect(() => backend.reopen(stores)).toThrow('another one goes on')
   })
 })
 
@@ -186,10 +186,10 @@ function cartRow(of: UserId, more: Partial<CartRow> = {}): CartRow {
 
 const users = ['1', '2', '3'].map((digit) => `a${digit.repeat(32)}` as UserId)
 
-describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
+describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => {
   test('stores carts', () => {
-    const world = makeWorld()
-    const first = world.open()
+    const backend = createBackend()
+    const first = backend.open()
     for (const one of users) first.local.carts.put(cartRow(one))
     const state = new Uint8Array([9, 0, 9])
     first.local.carts.put(cartRow(user, { hash: 'h2', state }))
@@ -197,7 +197,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
     for (const edit of edits) first.local.carts.append(user, edit, 'h4', true)
     first.local.carts.setDelivered(user, { m2: 'h2' })
     first.local.carts.setDelivered('a' as UserId, {})
-    const { local } = world.reopen(first)
+    const { local } = backend.reopen(first)
     const head = { user, hash: 'h4', delivered: { m2: 'h2' }, isUnfinished: true, editsSizeBytes: 311 }
     expect(local.carts.head(user)).toEqual(head)
     expect(local.carts.content(user)).toEqual({ state, edits, hash: 'h4' })
@@ -211,7 +211,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
   })
 
   test('keeps its counts correct after a rollback', () => {
-    const { local } = makeWorld().open()
+    const { local } = createBackend().open()
     const home = 'm1' as MemberId
     const session = { record: { epoch: 1, home }, lastActiveAtMs: 7 }
     const counts = (): number[] => [local.carts.count(), local.records.count(home)]
@@ -237,7 +237,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
   })
 
   test('stores home assignments', () => {
-    const { local } = makeWorld().open()
+    const { local } = createBackend().open()
     const row = (of: UserId, epoch: number, home: string) => ({
       user: of,
       record: { epoch, home: home as MemberId },
@@ -254,8 +254,8 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
   })
 
   test('counts carts and assignments per home server exactly, across writes, rollbacks and erasure', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const homes = ['m1', 'm2', 'm3'] as MemberId[]
     const random = seededRandom(7)
     const all = Array.from({ length: 12 }, (_, number) => createAccountId(new Uint8Array(16).fill(number)))
@@ -287,13 +287,13 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
       expect(() => stores.local.transaction(() => several(true))).toThrow('undone')
       expect(counted(stores)).toEqual(there(stores))
     }
-    const reopened = world.reopen(stores)
+    const reopened = backend.reopen(stores)
     expect(counted(reopened)).toEqual(there(reopened))
   })
 
   test('stores the outbox, revoked tokens and the watermark', () => {
-    const world = makeWorld()
-    const first = world.open()
+    const backend = createBackend()
+    const first = backend.open()
     const row: OutboxRow = { order: orderId(1), user, intent: intent(), createdAtMs: 2 }
     first.local.outbox.put(row)
     first.local.outbox.put({ ...row, order: orderId(2), createdAtMs: 1 })
@@ -306,7 +306,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
     first.local.revocations.revoke([t1], { isInLog: true })
     first.local.revocations.revoke([t1], { isInLog: false })
     first.local.carts.setSoldWatermark(12)
-    const { local } = world.reopen(first)
+    const { local } = backend.reopen(first)
     expect(local.outbox.all().map((one) => one.order)).toEqual([orderId(2), orderId(1)])
     expect(local.outbox.get(orderId(1))).toEqual(row)
     local.outbox.delete(orderId(1))
@@ -328,8 +328,8 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
   })
 
   test('finds guests by creation day in carts and assignments, and reports whether anything was written', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const guests = [3, 1, 2].map((day) => createGuestId((20_000 + day) * 86_400_000, new Uint8Array(12)))
     const [newest, oldest, middle] = guests as [UserId, UserId, UserId]
     const record = { epoch: 1, home: 'm1' as MemberId }
@@ -340,7 +340,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
     stores.local.revocations.setWatermark(9)
     stores.local.reserve(10_000)
     expect(stores.local.writtenRows()).toBeGreaterThan(before)
-    const { local } = world.reopen(stores)
+    const { local } = backend.reopen(stores)
     expect([local.carts.guestsBefore(20_003, 9), local.carts.guestsBefore(20_004, 1)]).toEqual([
       [oldest, middle],
       [oldest],
@@ -349,7 +349,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, makeWorld) => {
   })
 
   test('rolls a failed transaction back, cached values included', () => {
-    const { local } = makeWorld().open()
+    const { local } = createBackend().open()
     local.carts.setSoldWatermark(1)
     const failing = (): void =>
       local.transaction(() => {

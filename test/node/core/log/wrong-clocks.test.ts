@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { clusterTimePersistIntervalMs } from '../../../../node/core/log/cluster-clock.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
-import { fetchFrom as askDoor, createTestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { fetchFrom, createTestNode, type TestResponse } from '../../../fixtures/shop.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
@@ -20,7 +20,7 @@ async function request(
   token = '',
 ): Promise<TestResponse> {
   return await cluster.run(
-    askDoor(createTestNode(host), path, { method, ...(token === '' ? {} : { token }) }),
+    fetchFrom(createTestNode(host), path, { method, ...(token === '' ? {} : { token }) }),
   )
 }
 
@@ -40,10 +40,10 @@ async function guestWithCart(cluster: SimulatedCluster, host: Host): Promise<Gue
 
 /** Returns each node's HTTP status for this guest's session. */
 async function statuses(cluster: SimulatedCluster, { token }: Guest): Promise<number[]> {
-  const answers: number[] = []
+  const statuses: number[] = []
   for (const host of cluster.hosts)
-    answers.push((await request(cluster, host, 'GET', '/api/session', token)).status)
-  return answers
+    statuses.push((await request(cluster, host, 'GET', '/api/session', token)).status)
+  return statuses
 }
 
 async function shop(task: (cluster: SimulatedCluster) => Promise<void>): Promise<void> {

@@ -25,10 +25,10 @@ test.each([
 })
 
 test('hanging DNS lookups are limited and do not delay a cached name', async () => {
-  const asked: string[] = []
+  const lookups: string[] = []
   const waiting: (() => void)[] = []
   const names = new DnsResolver(noTimers, async (host, options) => {
-    asked.push(host)
+    lookups.push(host)
     if (host.startsWith('gone')) await new Promise<void>((resolve) => waiting.push(resolve))
     return await lookUp(host, options)
   })
@@ -36,10 +36,10 @@ test('hanging DNS lookups are limited and do not delay a cached name', async () 
     for (const host of ['gone1', 'gone2']) void names.resolve(host)
   const found = names.resolve('one')
   // The remaining libuv threads stay free for password hashing and file I/O.
-  expect(asked).toEqual(['gone1', 'gone2'])
+  expect(lookups).toEqual(['gone1', 'gone2'])
   waiting[0]?.()
   expect(await found).toEqual(['10.0.0.1', 'fd00::1'])
   // The result is cached.
   expect(await names.resolve('one')).toEqual(['10.0.0.1', 'fd00::1'])
-  expect(asked).toEqual(['gone1', 'gone2', 'one'])
+  expect(lookups).toEqual(['gone1', 'gone2', 'one'])
 })

@@ -34,7 +34,7 @@ afterEach(async () => {
 /** Returns a raw peer that records the yamux window updates on its main lane. */
 async function connectRecordingPeer(): Promise<{ node: TestNode; lane: RawLane; updates: number[] }> {
   const node = await fixture.node()
-  node.handlers.answer = async () => ({ bytes: 'AAAA' })
+  node.handlers.respond = async () => ({ bytes: 'AAAA' })
   peer = await RawPeer.start(`127.0.0.1:${await freePort()}`, fixture.secretText)
   const { main: lane } = await peer.greet(node)
   await fixture.until(() => node.transport.connected().length === 1, 'greeted')
@@ -51,13 +51,13 @@ async function connectRecordingPeer(): Promise<{ node: TestNode; lane: RawLane; 
 
 /** Sends `count` requests of the given size, sequentially. */
 async function sendRequests(lane: RawLane, count: number, sizeBytes: number): Promise<void> {
-  const answers = (): number => lane.frames.filter(({ kind }) => kind === 'answer').length
+  const countResponses = (): number => lane.frames.filter(({ kind }) => kind === 'answer').length
   for (let id = 0; id < count; id += 1) {
-    const answered = answers() + 1
+    const expectedResponses = countResponses() + 1
     const padding = 'p'.repeat(sizeBytes)
     const request = { kind: 'snapshot-read', snapshot: 's', offset: id, sizeBytesMax: 10, padding } as const
     lane.send({ kind: 'request', id, request })
-    await fixture.until(() => answers() >= answered, 'answered')
+    await fixture.until(() => countResponses() >= expectedResponses, 'the response arrives')
   }
 }
 
@@ -74,13 +74,13 @@ test('a window update is sent when half of the window is used, not after each me
 test('a message larger than the window gets through', async () => {
   const { node, lane } = await connectRecordingPeer()
   await sendRequests(lane, 3, windowSizeBytes * 5)
-  expect(node.handlers.asked.length).toBe(3)
+  expect(node.handlers.requests.length).toBe(3)
 })
 
 test('a message is sent in a single write', async () => {
   const [one, other] = await mesh(fixture, 2)
   if (one === undefined || other === undefined) throw new Error('two nodes')
-  other.handlers.answer = async () => ({ index: 1 })
+  other.handlers.respond = async () => ({ index: 1 })
   const writes = vi.spyOn(Socket.prototype, 'write')
   const requests = 100
   for (let count = 0; count < requests; count += 1)
@@ -93,7 +93,7 @@ test('a message is sent in a single write', async () => {
 test('decoding an incomplete message throws no exception', async () => {
   const [one, other] = await mesh(fixture, 2)
   if (one === undefined || other === undefined) throw new Error('two nodes')
-  other.handlers.answer = async () => ({ index: 1 })
+  other.handlers.respond = async () => ({ index: 1 })
   let errors = 0
   const Original = RangeError
   vi.stubGlobal(
@@ -133,22 +133,22 @@ describe('a ping', () => {
     const [one, other] = nodes
     one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
     await fixture.until(() => nodes.every(({ transport }) => transport.connected().length === 1), 'connected')
-    for (const { handlers } of nodes) handlers.answer = async () => ({ index: 1 })
+    for (const { handlers } of nodes) handlers.respond = async () => ({ index: 1 })
     return [one, other]
   }
 
   test('is sent only to an idle peer', async () => {
     const [one, other] = await two()
     const pings = vi.mocked(ping)
-    const asked = async (): Promise<unknown> =>
+    const sendRequest = async (): Promise<unknown> =>
       await one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: minuteMs })
     pings.mockClear()
     await fixture.until(() => pings.mock.calls.length > 4, 'silent peers are pinged')
     expect(one.handlers.disconnectedFrom).toEqual([])
-    await asked()
+    await sendRequest()
     pings.mockClear()
     const beganMs = performance.now()
-    while (performance.now() - beganMs < 1_000) await asked()
+    while (performance.now() - beganMs < 1_000) await sendRequest()
     expect(pings.mock.calls.length).toBeLessThan(3)
     expect(one.transport.connected().length).toBe(1)
   })
@@ -171,7 +171,7 @@ describe('gossip', () => {
     return said
   }
 
-  const hasHeard = (node: TestNode, word: number): boolean =>
+  const hasReceived = (node: TestNode, word: number): boolean =>
     node.handlers.gossiped.some(
       ({ message }) => (message as MessageOf<typeof revocationsTopic>).tokens[0]?.expiresAtMs === word,
     )
@@ -181,8 +181,8 @@ describe('gossip', () => {
     for (let count = 0; count < words; count += 1) {
       const author = nodes[count % nodes.length] as TestNode
       const word = say(author)
-      const heard = (): boolean => nodes.every((node) => node === author || hasHeard(node, word))
-      await fixture.until(heard, `word ${word} is heard`)
+      const isDelivered = (): boolean => nodes.every((node) => node === author || hasReceived(node, word))
+      await fixture.until(isDelivered, `word ${word} is delivered`)
     }
   }
 
@@ -193,9 +193,9 @@ describe('gossip', () => {
     await fixture.until(() => {
       round += 1
       if (round % 50 === 1) for (const node of nodes) say(node)
-      const heardFrom = (node: TestNode): number =>
+      const receivedFrom = (node: TestNode): number =>
         new Set(node.handlers.gossiped.map(({ from }) => from)).size
-      return nodes.every((node) => heardFrom(node) === count - 1)
+      return nodes.every((node) => receivedFrom(node) === count - 1)
     }, 'everybody hears everybody')
     return nodes
   }
@@ -211,7 +211,7 @@ describe('gossip', () => {
     const [one, other] = (await mesh(fixture, 2)) as [TestNode, TestNode]
     const message = { tokens: Array.from({ length: 20 }, (_, at) => ({ id: `token-${at}`, expiresAtMs: 1 })) }
     for (let count = 0; count < words; count += 1) one.transport.publish('revocations', message)
-    await fixture.until(() => other.handlers.gossiped.length === words, 'all is heard')
+    await fixture.until(() => other.handlers.gossiped.length === words, 'all messages are delivered')
     const sizeBytes = words * JSON.stringify(message).length
     expect(one.transport.gossipTraffic().sentBytes).toBeGreaterThan(sizeBytes)
     expect(other.transport.gossipTraffic().receivedBytes).toBeGreaterThan(sizeBytes)

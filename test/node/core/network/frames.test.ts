@@ -66,10 +66,10 @@ describe('frames', () => {
   })
 
   test('a SoukError keeps its code, data and retry delay; other errors reveal no details', () => {
-    const fault = new SoukError('behind', 'wait', { version: 3 }, { retryAfterSeconds: 1 })
-    const parsed = parseFrame(JSON.stringify({ kind: 'fault', id: 1, fault: errorToWire(fault) }))
+    const error = new SoukError('behind', 'wait', { version: 3 }, { retryAfterSeconds: 1 })
+    const parsed = parseFrame(JSON.stringify({ kind: 'fault', id: 1, fault: errorToWire(error) }))
     if (!parsed.ok || parsed.frame.kind !== 'fault') throw new Error('a fault')
-    expect(errorFromWire(parsed.frame.fault)).toEqual(fault)
+    expect(errorFromWire(parsed.frame.fault)).toEqual(error)
     expect(errorToWire(new Error('password'))).toMatchObject({ code: 'internal' })
     expect(JSON.stringify(errorToWire(new Error('password')))).not.toContain('password')
   })

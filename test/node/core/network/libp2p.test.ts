@@ -28,12 +28,12 @@ async function rawPeer(): Promise<RawPeer> {
 
 /** Returns whether the node still serves an honest peer. */
 async function isAlive(node: TestNode): Promise<boolean> {
-  node.handlers.answer = async () => ({ index: 1 })
+  node.handlers.respond = async () => ({ index: 1 })
   const honest = await fixture.node()
   await honest.transport.dial(node.p2p, 5_000)
   await fixture.until(() => honest.transport.connected().length > 0, 'an honest peer gets in')
-  const answer = await honest.transport.request(node.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
-  return (answer as { index: number }).index === 1
+  const response = await honest.transport.request(node.id, { kind: 'read-index' }, { timeoutMs: 5_000 })
+  return (response as { index: number }).index === 1
 }
 
 test('a port in use is reported in one line', async () => {
@@ -52,24 +52,27 @@ test('a message sent right after connecting arrives, even before the other laneâ
       transport.publish('revocations', { tokens: [{ id: 'first-word', expiresAtMs: 1 }] }, peer)
     }
   introduce(nodes)
-  const heard = (): number[] =>
+  const received = (): number[] =>
     nodes.flatMap(({ handlers }) => [handlers.raftMessages.length, handlers.gossiped.length])
-  await fixture.until(() => heard().every((count) => count >= 3), 'everybody has heard the three others')
-  expect(new Set(heard())).toEqual(new Set([3]))
+  await fixture.until(
+    () => received().every((count) => count >= 3),
+    'every node has received from the three others',
+  )
+  expect(new Set(received())).toEqual(new Set([3]))
 })
 
 describe('secrets', () => {
   test('a node with a different secret is rejected, and both sides log one line', async () => {
     const member = await fixture.node()
-    const stranger = await fixture.node({ secret: secret(), cluster: null })
+    const nonMember = await fixture.node({ secret: secret(), cluster: null })
     const lines = (node: TestNode): number =>
       node.log.filter(
         ({ level, data }) => level === 'warn' && String(data['reason']).includes("this cluster's secret"),
       ).length
     const beganAtMs = performance.now()
     for (let attempt = 0; attempt < 4; attempt += 1)
-      await expect(stranger.transport.dial(member.p2p, 5_000)).rejects.toMatchObject({ code: 'forbidden' })
-    await fixture.until(() => lines(member) === 1 && lines(stranger) === 1, 'one line each')
+      await expect(nonMember.transport.dial(member.p2p, 5_000)).rejects.toMatchObject({ code: 'forbidden' })
+    await fixture.until(() => lines(member) === 1 && lines(nonMember) === 1, 'one line each')
     expect(performance.now() - beganAtMs).toBeLessThan(3_000)
     expect(member.handlers.connectedTo).toEqual([])
     expect(await isAlive(member)).toBe(true)
@@ -99,7 +102,7 @@ describe('malicious input', () => {
     lane.send({ kind: 'request', id: 1, request: { kind: 'members' } })
     await fixture.until(() => lane.frames.some(({ kind }) => kind === 'refused'), 'refused')
     await fixture.until(() => peer.connection?.status !== 'open', 'closed')
-    expect(member.handlers.asked).toEqual([])
+    expect(member.handlers.requests).toEqual([])
     expect(await isAlive(member)).toBe(true)
   })
 
@@ -114,7 +117,7 @@ describe('malicious input', () => {
 
   test('malformed frames are dropped, malformed requests get an error, and the link survives', async () => {
     const member = await fixture.node()
-    member.handlers.answer = async () => ({ index: 5 })
+    member.handlers.respond = async () => ({ index: 5 })
     const peer = await rawPeer()
     const { main } = await peer.greet(member)
     await fixture.until(() => member.transport.connected().length === 1, 'the raw peer is in')
@@ -128,10 +131,10 @@ describe('malicious input', () => {
     main.send({ kind: 'request', id: 3, request: { kind: 'read-index' } })
     await fixture.until(
       () => main.frames.some((frame) => frame.kind === 'answer' && frame.id === 3),
-      'answered',
+      'the response arrives',
     )
-    const faults = main.frames.filter((frame) => frame.kind === 'fault')
-    expect(faults.map(({ id, fault }) => [id, fault.code])).toEqual([
+    const errorFrames = main.frames.filter((frame) => frame.kind === 'fault')
+    expect(errorFrames.map(({ id, fault }) => [id, fault.code])).toEqual([
       [1, 'invalid-request'],
       [2, 'invalid-request'],
     ])
@@ -289,7 +292,7 @@ describe('many nodes on one host', () => {
       return nodes.every(
         (node) => new Set(node.handlers.gossiped.map(({ from }) => from)).size === nodes.length - 1,
       )
-    }, 'everybody heard everybody')
+    }, 'every node has received from every other')
     const warnings = nodes.flatMap((node) =>
       node.log.filter(({ level }) => level === 'warn' || level === 'error'),
     )

@@ -21,13 +21,13 @@ const gossip = ['/meshsub/1.2.0', '/meshsub/1.1.0', '/meshsub/1.0.0']
 const others = ['/ipfs/id/1.0.0', '/ipfs/id/push/1.0.0', '/ipfs/ping/1.0.0', '/floodsub/1.0.0']
 
 let fixture: Libp2pFixture
-let stranger: Libp2p
+let unauthenticated: Libp2p
 let member: TestNode
 const sockets = new Set<Socket>()
 beforeEach(async () => {
   fixture = new Libp2pFixture()
   member = await fixture.node()
-  stranger = await createLibp2p({
+  unauthenticated = await createLibp2p({
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
@@ -38,22 +38,22 @@ beforeEach(async () => {
 afterEach(async () => {
   for (const socket of sockets) socket.destroy()
   sockets.clear()
-  await stranger.stop()
+  await unauthenticated.stop()
   await fixture.close()
 })
 
 /** Opens a stream from the unauthenticated peer and records what it receives. */
-async function open(protocol: string): Promise<{ stream: Stream; heard: () => string }> {
-  const connection = await stranger.dial(toMultiaddr(member.p2p))
+async function open(protocol: string): Promise<{ stream: Stream; received: () => string }> {
+  const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
   const stream = await connection.newStream(protocol)
   const pieces: Buffer[] = []
   stream.addEventListener('message', ({ data }) => pieces.push(Buffer.from(data.subarray())))
-  return { stream, heard: () => Buffer.concat(pieces).toString('latin1') }
+  return { stream, received: () => Buffer.concat(pieces).toString('latin1') }
 }
 
 describe('a libp2p peer without the secret', () => {
   test.each(lanes)('receives only a proof and a rejection on %s', async (protocol) => {
-    const connection = await stranger.dial(toMultiaddr(member.p2p))
+    const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
     const lane = new RawLane(await connection.newStream(protocol))
     const frames: Frame[] = [
       { kind: 'proof', proof: { protocol: 2, signatures: ['x'.repeat(43)] } },
@@ -64,16 +64,16 @@ describe('a libp2p peer without the secret', () => {
     for (const frame of frames) lane.stream.send(encodeFrame(frame) as Buffer)
     await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
     expect(lane.frames.map(({ kind }) => kind)).toEqual(['proof', 'refused'])
-    const heard = JSON.stringify(lane.frames)
-    for (const word of [clusterA, `"${member.name}"`]) expect(heard).not.toContain(word)
-    expect(member.handlers.asked).toEqual([])
+    const received = JSON.stringify(lane.frames)
+    for (const word of [clusterA, `"${member.name}"`]) expect(received).not.toContain(word)
+    expect(member.handlers.requests).toEqual([])
     expect(member.handlers.raftMessages).toEqual([])
   })
 
   test.each(gossip)('is not served %s', async (protocol) => {
-    const { stream, heard } = await open(protocol)
+    const { stream, received } = await open(protocol)
     await fixture.until(() => stream.status !== 'open', 'the stream is ended')
-    expect(heard()).toBe('')
+    expect(received()).toBe('')
   })
 
   test.each(others)('does not find %s', async (protocol) => {
@@ -82,8 +82,8 @@ describe('a libp2p peer without the secret', () => {
 
   test('receives no gossip subscriptions', async () => {
     const greeted: string[] = []
-    for (const protocol of gossip) await stranger.handle(protocol, () => void greeted.push(protocol))
-    const connection = await stranger.dial(toMultiaddr(member.p2p))
+    for (const protocol of gossip) await unauthenticated.handle(protocol, () => void greeted.push(protocol))
+    const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
     await fixture.until(() => connection.status !== 'open', 'the node ends the connection')
     expect(greeted).toEqual([])
   })
@@ -118,17 +118,17 @@ describe('unauthenticated connections', () => {
 
   test('the host with the most connections loses its oldest', () => {
     const aborted: string[] = []
-    const strangers = new PendingConnections(3)
+    const pending = new PendingConnections(3)
     const come = (host: string, port: number): void => {
       const address = `${host}:${port}`
-      strangers.add(address, { host, abort: () => void aborted.push(address) })
+      pending.add(address, { host, abort: () => void aborted.push(address) })
     }
     come('member', 1)
     for (let port = 1; port <= 4; port += 1) come('flood', port)
     expect(aborted).toEqual(['flood:1', 'flood:2'])
-    strangers.remove('flood:3')
+    pending.remove('flood:3')
     come('other', 1)
     expect(aborted).toHaveLength(2)
-    expect(strangers.count).toBe(3)
+    expect(pending.count).toBe(3)
   })
 })

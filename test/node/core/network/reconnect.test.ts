@@ -14,12 +14,12 @@ function setUp(selfId: MemberId): {
   redialer: Reconnector
   dialsAtMs: number[]
   connected: Set<MemberId>
-  answers: { accepts: boolean }
+  remote: { accepts: boolean }
 } {
   const scheduler = new Scheduler()
   const dialsAtMs: number[] = []
   const connected = new Set<MemberId>()
-  const answers = { accepts: false }
+  const remote = { accepts: false }
   const redialer = new Reconnector({
     selfId,
     clock: new SimClock(scheduler),
@@ -27,7 +27,7 @@ function setUp(selfId: MemberId): {
     logger: collectingLogger([]),
     dial: async (peer) => {
       dialsAtMs.push(scheduler.nowMs)
-      if (!answers.accepts) throw new Error('refused')
+      if (!remote.accepts) throw new Error('refused')
       connected.add(peer.id)
     },
     hasConnection: (peer) => connected.has(peer),
@@ -37,7 +37,7 @@ function setUp(selfId: MemberId): {
     { id: high, p2p: 'high:1' },
   ])
   redialer.start()
-  return { scheduler, redialer, dialsAtMs, connected, answers }
+  return { scheduler, redialer, dialsAtMs, connected, remote }
 }
 
 test('a node that has just started dials at once, whichever id is lower', async () => {
@@ -62,8 +62,8 @@ test('after a disconnect the lower id dials first, and the higher id only if tha
     [low, high, 0],
     [high, low, 1_500],
   ] as const) {
-    const { scheduler, redialer, dialsAtMs, connected, answers } = setUp(selfId)
-    answers.accepts = true
+    const { scheduler, redialer, dialsAtMs, connected, remote } = setUp(selfId)
+    remote.accepts = true
     await scheduler.runFor(1_000)
     redialer.onConnected(other)
     dialsAtMs.length = 0

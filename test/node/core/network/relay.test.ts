@@ -48,7 +48,7 @@ test.each([3_100, 3_600, 4_100])('after a pause of %i ms, requests take the dire
   const [one, slow] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
   const runFor = (durationMs: number): Promise<boolean> => fixture.scheduler.runUntil(() => false, durationMs)
   const response = Promise.withResolvers<unknown>()
-  slow.handlers.answer = () => response.promise
+  slow.handlers.respond = () => response.promise
   await runFor(1_000)
   fixture.network.pause(slow.id)
   await runFor(pauseMs)

@@ -58,10 +58,10 @@ export class RecordingHandlers implements TransportHandlers {
   readonly disconnectedFrom: MemberId[] = []
   readonly raftMessages: { from: MemberId; message: RaftMessage }[] = []
   readonly protocol = application
-  readonly asked: { from: MemberId; request: PeerRequest }[] = []
+  readonly requests: { from: MemberId; request: PeerRequest }[] = []
   readonly gossiped: { topic: string; message: unknown; from: MemberId }[] = []
-  answer: (from: MemberId, request: PeerRequest) => Promise<unknown> = async () => {
-    throw new SoukError('not-found', 'no answer was prepared')
+  respond: (from: MemberId, request: PeerRequest) => Promise<unknown> = async () => {
+    throw new SoukError('not-found', 'no response was stubbed')
   }
   verdict: (from: MemberId) => GossipVerdict = () => 'accept'
   refuse: (peer: PeerInfo) => SoukError | null = () => null
@@ -79,8 +79,8 @@ export class RecordingHandlers implements TransportHandlers {
   }
   request(from: MemberId, kind: string, body: unknown): Promise<unknown> {
     const request = { kind, ...(body as object) }
-    this.asked.push({ from, request })
-    return this.answer(from, request)
+    this.requests.push({ from, request })
+    return this.respond(from, request)
   }
   gossip(topic: string, message: unknown, from: MemberId): GossipVerdict {
     this.gossiped.push({ topic, message, from })
@@ -90,8 +90,8 @@ export class RecordingHandlers implements TransportHandlers {
     return null
   }
   admit(peer: PeerInfo): void {
-    const fault = this.refuse(peer)
-    if (fault !== null) throw fault
+    const error = this.refuse(peer)
+    if (error !== null) throw error
   }
 }
 

@@ -106,19 +106,19 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('requests work on both lanes and in both directions', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = async (_from, request) => ({ index: request.kind === 'read-index' ? 42 : 0 })
-    one.handlers.answer = async () => ({ bytes: 'AAAA' })
+    other.handlers.respond = async (_from, request) => ({ index: request.kind === 'read-index' ? 42 : 0 })
+    one.handlers.respond = async () => ({ bytes: 'AAAA' })
     const pending = readIndex(one, other)
     expect(await fixture.settle(pending)).toEqual({ index: 42 })
     const chunk = { kind: 'snapshot-read', snapshot: 's', offset: 0, sizeBytesMax: 10 } as const
     const read = other.transport.request(one.id, chunk, { timeoutMs: 5_000, lane: 'bulk' })
     expect(await fixture.settle(read)).toEqual({ bytes: 'AAAA' })
-    expect(one.handlers.asked).toEqual([{ from: other.id, request: chunk }])
+    expect(one.handlers.requests).toEqual([{ from: other.id, request: chunk }])
   })
 
   test('concurrent requests each get their own response', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = async (_from, request) => ({
+    other.handlers.respond = async (_from, request) => ({
       bytes: request.kind === 'snapshot-read' ? request.snapshot : '',
     })
     const pending = Array.from({ length: 500 }, (_, number) =>
@@ -134,7 +134,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('a SoukError reaches the requester intact; other errors become internal', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = async () => {
+    other.handlers.respond = async () => {
       throw new SoukError('no-primary', 'ask n3', { primary: 'n3' }, { retryAfterSeconds: 2 })
     }
     const error = await catchError(fixture, readIndex(one, other))
@@ -144,7 +144,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
       data: { primary: 'n3' },
       retryAfterSeconds: 2,
     })
-    other.handlers.answer = () => {
+    other.handlers.respond = () => {
       throw new TypeError('secret insides')
     }
     const bug = await catchError(fixture, readIndex(one, other))
@@ -155,25 +155,25 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('a timeout or a malformed response gives outcome-unknown', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = () => new Promise(() => undefined)
+    other.handlers.respond = () => new Promise(() => undefined)
     const send = (): Promise<unknown> => readIndex(one, other, 50)
     expect(await catchErrorCode(fixture, send())).toBe('outcome-unknown')
-    other.handlers.answer = async () => ({ index: 'many' })
+    other.handlers.respond = async () => ({ index: 'many' })
     expect(await catchErrorCode(fixture, send())).toBe('outcome-unknown')
   })
 
   test('an invalid request is rejected, and unknown fields are stripped', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = async () => ({ index: 1 })
+    other.handlers.respond = async () => ({ index: 1 })
     const send = (request: object): Promise<unknown> =>
       one.transport.request(other.id, request as never, { timeoutMs: 5_000 })
     const unknown = await catchError(fixture, send({ kind: 'constructor' }))
     expect([unknown.code, unknown.message]).toEqual(['invalid-request', expect.stringContaining('know')])
     const wrong = await catchError(fixture, send({ kind: 'snapshot-read', snapshot: 's', offset: 'x' }))
     expect([wrong.code, wrong.message]).toEqual(['invalid-request', expect.stringContaining('offset')])
-    expect(other.handlers.asked).toEqual([])
+    expect(other.handlers.requests).toEqual([])
     await fixture.settle(send({ kind: 'read-index', extra: 1 }))
-    expect(other.handlers.asked).toEqual([{ from: one.id, request: { kind: 'read-index' } }])
+    expect(other.handlers.requests).toEqual([{ from: one.id, request: { kind: 'read-index' } }])
   })
 
   test('a request to a disconnected peer fails as not sent', async () => {
@@ -185,9 +185,9 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('a killed peer is reported, its pending requests fail, and its port refuses', async () => {
     const [one, other] = await pair()
-    other.handlers.answer = () => new Promise(() => undefined)
+    other.handlers.respond = () => new Promise(() => undefined)
     const pending = catchErrorCode(fixture, readIndex(one, other, 50_000))
-    await fixture.until(() => other.handlers.asked.length === 1, 'the request arrived')
+    await fixture.until(() => other.handlers.requests.length === 1, 'the request arrived')
     expect(await fixture.settle(one.transport.probe(other.p2p))).toBe('open')
     expect(await fixture.settle(one.transport.resolve(other.p2p))).toEqual([other.p2p])
     await fixture.kill(other)
@@ -205,7 +205,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     introduce([one, again])
     await fixture.until(() => one.handlers.connectedTo.length === 2, 'connected again')
     expect(one.handlers.connectedTo[1]).toMatchObject({ id: other.id, hello: { starts: 2 } })
-    again.handlers.answer = async () => ({ index: 1 })
+    again.handlers.respond = async () => ({ index: 1 })
     const pending = readIndex(one, again)
     expect(await fixture.settle(pending)).toEqual({ index: 1 })
   })
@@ -254,7 +254,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     expect(other.handlers.connectedTo).toEqual([])
   })
 
-  test('a peer that `admit` rejects is told the reason', async () => {
+  test('a peer that `admit` rejects receives the reason', async () => {
     fresh()
     const one = await fixture.node()
     const other = await fixture.node()
@@ -283,7 +283,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     fresh()
     const member = await fixture.node()
     const joiner = await fixture.node({ cluster: null })
-    member.handlers.answer = async (_from, request) => {
+    member.handlers.respond = async (_from, request) => {
       if (request.kind === 'join') throw new SoukError('conflict', 'heard you')
       return { index: 1 }
     }
@@ -312,7 +312,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     fresh()
     const one = await fixture.node({ cluster: null })
     const other = await fixture.node({ cluster: null })
-    other.handlers.answer = async () => ({ refusal: 'not yet' })
+    other.handlers.respond = async () => ({ refusal: 'not yet' })
     await fixture.settle(one.transport.dial(other.p2p, 5_000))
     const proposal = { kind: 'may-begin', nodes: [one.id, other.id], currency: 'USD' } as const
     const pending = one.transport.request(
@@ -329,7 +329,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const [one, other] = [await fresh().node(), await fixture.node()]
     await fixture.settle(other.transport.dial(one.p2p, 3_000))
     await fixture.until(() => one.transport.connected().length === 1, 'they have met')
-    one.handlers.answer = async () => ({ index: 1 })
+    one.handlers.respond = async () => ({ index: 1 })
     one.transport.setRemoved([other.id])
     const isCutOff = ({ handlers }: TestNode): boolean => handlers.disconnectedFrom.length === 1
     await fixture.until(() => isCutOff(one) && isCutOff(other), 'cut off')
@@ -351,7 +351,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
 
   test('keys can rotate while connected; peers without a common key disconnect until they have one again', async () => {
     const [one, other] = await pair()
-    for (const { handlers } of [one, other]) handlers.answer = async () => ({ index: 1 })
+    for (const { handlers } of [one, other]) handlers.respond = async () => ({ index: 1 })
     // A response on a lane shows that the new proof has arrived there.
     const change = async (node: TestNode, keys: readonly ('first' | 'next')[]): Promise<void> => {
       fixture.changeKeys(node, keys)

@@ -20,7 +20,7 @@ const member = fc.integer({ min: 1, max: 9 }).map((number) => memberId(`n${numbe
 const voterList = fc.uniqueArray(member, { maxLength: 7 })
 /** The index that each member has reached; it is unknown for some, and some are not voters. */
 const reached = fc.dictionary(member, fc.nat({ max: indexMax }))
-const answers = fc.dictionary(member, fc.boolean())
+const votes = fc.dictionary(member, fc.boolean())
 
 function toVotes(given: { [member: string]: boolean }): Map<MemberId, boolean> {
   return new Map(Object.entries(given).map(([name, vote]) => [memberId(name), vote]))
@@ -66,7 +66,7 @@ test('the index that a majority reached is the largest that more than half of th
 
 test('a vote is decided exactly when no outstanding reply can change it', () => {
   fc.assert(
-    fc.property(fc.uniqueArray(member, { minLength: 1, maxLength: 7 }), answers, (voters, given) => {
+    fc.property(fc.uniqueArray(member, { minLength: 1, maxLength: 7 }), votes, (voters, given) => {
       const votes = toVotes(given)
       const granted = (missing: boolean): number =>
         voters.filter((voter) => votes.get(voter) ?? missing).length

@@ -88,12 +88,12 @@ describe('the primary', () => {
     const before = solo.raft.lastIndex
     solo.raft.step([propose()], 0)
     const reply = { ok: true, matchIndex: before + 1, conflictIndex: 0, conflictTerm: 0, round: 1 }
-    const answer = {
+    const response = {
       kind: 'message',
       from: memberId('n2'),
       message: { kind: 'append-reply', term: 1, ...reply },
     } as const
-    expect(solo.raft.step([answer], 0).commitIndex).toBe(before)
+    expect(solo.raft.step([response], 0).commitIndex).toBe(before)
     expect(solo.raft.step([{ kind: 'persisted', index: before + 1, term: 1 }], 0).commitIndex).toBe(
       before + 1,
     )
@@ -287,8 +287,8 @@ describe('snapshots', () => {
     const solo = behind()
     const failed = { kind: 'snapshot-sent', to: memberId('n3'), ok: false, index: 3 } as const
     expect(solo.step(failed).snapshotsWanted).toEqual([])
-    const answer: RaftMessage = { kind: 'heartbeat-reply', term: 2, round: 1, lastIndex: 0 }
-    expect(solo.receive('n3', answer).snapshotsWanted).toEqual(['n3'])
+    const response: RaftMessage = { kind: 'heartbeat-reply', term: 2, round: 1, lastIndex: 0 }
+    expect(solo.receive('n3', response).snapshotsWanted).toEqual(['n3'])
   })
 
   test('installing resets the log and the configuration', () => {

@@ -43,10 +43,10 @@ describe('disk errors', () => {
     writeFileSync(path, readFileSync(path).fill(0xa5, 8_192))
     const read = (): unknown => connection.all('SELECT count(*), max(length(b)) FROM a')
     // The listener runs before the throw, so that the process can exit before a caller catches the error.
-    const told: string[] = []
-    connection.onFailure(({ message }) => told.push(message))
+    const received: string[] = []
+    connection.onFailure(({ message }) => received.push(message))
     expect(read).toThrow(StorageError)
-    expect(told).toEqual([expect.stringContaining('SQLITE_CORRUPT')])
+    expect(received).toEqual([expect.stringContaining('SQLITE_CORRUPT')])
     expect(read).toThrow(path)
     connection.close()
   })

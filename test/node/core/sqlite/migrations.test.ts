@@ -40,8 +40,8 @@ describe('format versions', () => {
     ])
     again.close()
     openFile(path, schema(step1, { additive: '' }, 'DROP TABLE a'), false).close()
-    for (const program of [schema(step1), newer])
-      expect(() => openFile(path, program, false)).toThrow('format 3 is newer than this release')
+    for (const release of [schema(step1), newer])
+      expect(() => openFile(path, release, false)).toThrow('format 3 is newer than this release')
   })
 
   test('a failed migration leaves the previous version', () => {

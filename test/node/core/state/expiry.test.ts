@@ -5,10 +5,10 @@ import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import type { CommandId, UserId } from '../../../../node/util/ids.ts'
 import { otherUser, user, storageBackends } from '../../../fixtures/stores.ts'
 
-describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, makeWorld) => {
+describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBackend) => {
   test('revokes sessions in log order: all of an account, or single tokens until they expire', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const account = (id: UserId, sessionsSince: number): AccountRecord =>
       ({ id, email: `${id}@x`, passwordHash: 'h', createdAt: 'now', sessionsSince }) as AccountRecord
     const notice = (index: number) => ({ index, tokens: [{ id: `t${index}`, expiresAtMs: index * 10 }] })
@@ -18,7 +18,7 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, makeWorld) 
       for (const index of [4, 5, 6]) tables.accounts.appendRevoked(notice(index))
       tables.accounts.dropRevokedBefore(45)
     })
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     expect(shop.accounts.loggedOutSince(0, 9)).toEqual([
       { index: 3, user: otherUser },
       { index: 7, user },
@@ -33,8 +33,8 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, makeWorld) 
   })
 
   test('retains results for a day of cluster time, and a savepoint rolls back only its own', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const dayMs = 86_400_000
     const [first, second, third] = ['c1', 'c2', 'c3'] as CommandId[] as [CommandId, CommandId, CommandId]
     stores.shop.transaction((tables) => {
@@ -46,7 +46,7 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, makeWorld) 
       }
       expect(() => tables.transaction(failing)).toThrow('undone')
     })
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     expect([shop.logTimeMs(), shop.results.hasDayCapacity(shop.logTimeMs())]).toEqual([dayMs, true])
     expect([shop.results.get(first), shop.results.get(second)]).toEqual([{ ok: true, value: 1 }, null])
     shop.transaction((tables) => {

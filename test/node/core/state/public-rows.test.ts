@@ -14,8 +14,8 @@ import {
 
 test.each(storageBackends)(
   'an undeclared table or key leaves no byte in a catalog snapshot (%s)',
-  async (_, makeWorld) => {
-    const { shop } = makeWorld().open()
+  async (_, createBackend) => {
+    const { shop } = createBackend().open()
     new TestStateMachine(shop).begin().change(replace('lamp'))
     shop['connection'].database.exec(`
     CREATE TABLE gift_cards (code TEXT PRIMARY KEY);
@@ -33,8 +33,8 @@ test.each(storageBackends)(
 )
 
 test('a catalog snapshot reads no page of the orders and accounts, and its search index works', async () => {
-  const world = fileBackend()
-  const from = world.open()
+  const backend = fileBackend()
+  const from = backend.open()
   setCluster(from)
   const applying = new TestStateMachine(from.shop).begin()
   applying.change(replace('lamp'), replace('chair'))

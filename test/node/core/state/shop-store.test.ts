@@ -84,10 +84,10 @@ const filterSets: Partial<ProductQuery>[] = [
   { minPrice: 500, maxPrice: 100 },
 ]
 
-describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
+describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) => {
   const sorts = ['title', 'price', '-price', 'newest'] as const
   test.each(sorts)('by %s: every filter, every page', (sort) => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, ...many)
     for (const filters of filterSets) {
       const query = { ...filters, sort, limit: 4 }
@@ -98,7 +98,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('pages stay stable while the catalog changes', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, ...many)
     const expected = naiveList({ sort: 'title', limit: 5 })
     let added = 0
@@ -113,7 +113,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('counts follow changes, deletions and rollbacks', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, ...many)
     const total = (more: Partial<ProductQuery>): number =>
       shop.lists.page({ sort: 'title', limit: 1, ...more }).total
@@ -145,7 +145,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('the generation increases with every change and every rollback', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const seen = [shop.products.generation]
     const note = (): number => seen.push(shop.products.generation)
     put(shop, product('a', 1, {}))
@@ -167,7 +167,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('facets: every count is the total with that choice', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, ...many)
     const names = { category: ['lights', 'seats'], vendor: ['acme', 'brio'], tag: ['new', 'sale'] }
     const check = (filters: Partial<ProductQuery>): void => {
@@ -176,8 +176,8 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
         shop.lists.page({ ...more, sort: 'title', limit: 1 }).total
       const facets = shop.facets.compute({ ...filters, sort: 'title', limit: 1 })
       for (const name of ['category', 'vendor', 'tag'] as const) {
-        const told = facets[name].map((choice) => choice.name)
-        const expected = [...new Set([...names[name], ...told])]
+        const received = facets[name].map((choice) => choice.name)
+        const expected = [...new Set([...names[name], ...received])]
           .map((choice) => ({ name: choice, count: total({ ...filters, [name]: choice }) }))
           .filter((choice) => choice.count > 0 || choice.name === filters[name])
           .toSorted((one, other) => other.count - one.count || (one.name < other.name ? -1 : 1))
@@ -217,15 +217,15 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('facets include the selected values and those with the most products', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const tags = Array.from({ length: 80 }, (_, number) => `t${String(number).padStart(2, '0')}`)
     put(shop, ...tags.map((_, number) => product(`p${number}`, 1, { tags: tags.slice(number) })))
-    const told = shop.facets.compute({ sort: 'title', limit: 1, tag: 't03' }).tag
-    expect(told.slice(0, 2)).toEqual([
+    const names = shop.facets.compute({ sort: 'title', limit: 1, tag: 't03' }).tag
+    expect(names.slice(0, 2)).toEqual([
       { name: 't79', count: 80 },
       { name: 't78', count: 79 },
     ])
-    expect([told.length, told.at(-1)]).toEqual([51, { name: 't03', count: 4 }])
+    expect([names.length, names.at(-1)]).toEqual([51, { name: 't03', count: 4 }])
     expect(shop.facets.compute({ sort: 'title', limit: 1, tag: 'x' }).tag.at(-1)).toEqual({
       name: 'x',
       count: 0,
@@ -233,7 +233,7 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 
   test('rejects cursors of another list', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, ...many)
     const next = shop.lists.page({ sort: 'title', limit: 2 }).next ?? ''
     const bad = [
@@ -252,8 +252,8 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, makeWorld) => {
   })
 })
 
-describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
-  const shelf = [
+describe.each(storageBackends)('ShopStore search in %s', (_kind, createBackend) => {
+  const products = [
     product('a', 1, { title: 'Crème brûlée torch', description: '<p>for the kitchen</p>' }),
     product('b', 1, { title: 'Torch', vendor: 'Lux', category: 'lights', tags: ['camping'] }),
     product('c', 1, {
@@ -268,8 +268,8 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
     walk(shop, { q, sort: 'relevance', limit: 1, ...more })
 
   test('finds prefixes, several words and folded accents, best first', () => {
-    const { shop } = makeWorld().open()
-    put(shop, ...shelf)
+    const { shop } = createBackend().open()
+    put(shop, ...products)
     expect(search(shop, 'torch')).toEqual(['b', 'a', 'd'])
     expect(search(shop, 'crem bru')).toEqual(['a'])
     expect(search(shop, 'TOR')).toEqual(['b', 'a', 'd'])
@@ -288,7 +288,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
   })
 
   test('matches in the title rank highest, then labels, then the description', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(
       shop,
       product('in-text', 1, { title: 'Aaa', description: 'a lamp, the lamp, lamp lamp lamp' }),
@@ -306,7 +306,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
   test.each(['relevance', 'price', 'newest'] as const)(
     'by %s: pages stay stable while the matches and term frequencies change',
     (sort) => {
-      const { shop } = makeWorld().open()
+      const { shop } = createBackend().open()
       const lamps = Array.from({ length: 40 }, (_, number) =>
         product(`lamp-${number * 37}`, 1 + (number % 3), {
           title: `${'very '.repeat(number % 4)}${number % 2 === 0 ? 'lamp' : 'thing'}`,
@@ -331,7 +331,7 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
   )
 
   test('all pages are returned when there are more matches than are kept sorted at once', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const count = 5_100
     shop.transaction((tables) => {
       for (let number = 0; number < count; number += 1)
@@ -352,8 +352,8 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
   })
 
   test('no input is a syntax error', () => {
-    const { shop } = makeWorld().open()
-    put(shop, ...shelf)
+    const { shop } = createBackend().open()
+    put(shop, ...products)
     const typed = [
       '"',
       "'",
@@ -374,8 +374,8 @@ describe.each(storageBackends)('ShopStore search in %s', (_kind, makeWorld) => {
   })
 
   test('follows changes', () => {
-    const { shop } = makeWorld().open()
-    put(shop, ...shelf)
+    const { shop } = createBackend().open()
+    put(shop, ...products)
     expect(search(shop, 'tent')).toEqual(['c'])
     put(shop, product('c', 2, { title: 'Hammock' }))
     expect([search(shop, 'tent'), search(shop, 'hammock')]).toEqual([[], ['c']])

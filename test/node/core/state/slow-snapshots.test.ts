@@ -52,9 +52,9 @@ test('the versions after a catalog snapshot are retained while it is made and in
 
 test('a snapshot arrives over a link that is too slow for a chunk of the largest size', async () => {
   const { cluster, from, to } = await startVoterAndNonVoter()
-  const { snapshotStore: shelf } = from.parts.snapshots
+  const { snapshotStore } = from.parts.snapshots
   const sizeBytes = 600_000
-  shelf.read = async (_member, _id, offset, sizeBytesMax) => {
+  snapshotStore.read = async (_member, _id, offset, sizeBytesMax) => {
     const bytes = new Uint8Array(Math.min(sizeBytesMax, sizeBytes - offset))
     // 50 kB a second.
     await pause(from.parts.clock, bytes.length / 50)

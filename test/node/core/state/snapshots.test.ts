@@ -38,8 +38,8 @@ const pairs: [string, () => StorageBackend, () => StorageBackend][] = [
 ]
 
 /** A shop with products, an account and an order that carries personal data. */
-function busyShop(world: StorageBackend): { stores: OpenedStores; applying: TestStateMachine } {
-  const stores = world.open()
+function busyShop(backend: StorageBackend): { stores: OpenedStores; applying: TestStateMachine } {
+  const stores = backend.open()
   setCluster(stores)
   const applying = new TestStateMachine(stores.shop).begin()
   applying.change(replace('lamp', { category: 'lights', tags: ['new'] }), replace('chair'))
@@ -60,11 +60,11 @@ async function readAllBytes(making: Promise<SnapshotSource>): Promise<Buffer> {
 describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
   test('full: everything, and the log goes on from there', async () => {
     const from = busyShop(makeFrom())
-    const toWorld = makeTo()
-    let to = toWorld.open()
+    const toBackend = makeTo()
+    let to = toBackend.open()
     setCluster(to)
     await copySnapshot(from.stores.shop, to.shop, 'full')
-    to = toWorld.reopen(to)
+    to = toBackend.reopen(to)
     expect(to.shop.applied()).toEqual(from.stores.shop.applied())
     expect([to.shop.replicationMode(), to.shop.clusterId()]).toEqual(['log', from.stores.shop.clusterId()])
     const next = new TestStateMachine(to.shop)
@@ -129,8 +129,8 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
   test('is rejected if truncated, foreign, older or corrupt', async () => {
     const from = busyShop(makeFrom())
     const good = await readAllBytes(from.stores.shop.snapshot('full'))
-    const toWorld = makeTo()
-    let to = toWorld.open()
+    const toBackend = makeTo()
+    let to = toBackend.open()
     setCluster(to)
     const own = new TestStateMachine(to.shop).begin()
     own.change(replace('own'))
@@ -156,15 +156,15 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
     for (let n = 1; n < 9; n += 1) own.change(replace(`own-${n}`))
     await expect(install(good)).rejects.toThrow('older')
     await expect(install(good, 'catalog')).rejects.toThrow('older')
-    const stranger = makeFrom().open()
-    setCluster(stranger, otherClusterId)
-    await expect(install(await readAllBytes(stranger.shop.snapshot('full')))).rejects.toThrow(
+    const unrelated = makeFrom().open()
+    setCluster(unrelated, otherClusterId)
+    await expect(install(await readAllBytes(unrelated.shop.snapshot('full')))).rejects.toThrow(
       'another cluster',
     )
     const abandoned = to.shop.receive('full')
     await abandoned.write(good)
     await abandoned.abandon()
-    to = toWorld.reopen(to)
+    to = toBackend.reopen(to)
     expect([...to.shop.products.texts()].slice(0, before.length)).toEqual(before)
     expect(to.shop.replicationMode()).toBe('log')
   })

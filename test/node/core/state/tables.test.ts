@@ -21,9 +21,9 @@ import {
   storageBackends,
 } from '../../../fixtures/stores.ts'
 
-describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
+describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) => {
   test('keeps products exactly, with variants by SKU', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const one = product('lamp', 1, {
       title: 'Lamp',
       images: [{ src: 'a.jpg', alt: '' }],
@@ -43,14 +43,14 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('a SKU that moves within one version belongs to its new product', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     put(shop, product('a', 1, { variants: [variant('s1')] }))
     put(shop, product('b', 2, { variants: [variant('s1')] }), product('a', 2, { variants: [variant('s2')] }))
     expect([shop.products.skuOwner(sku('s1')), shop.products.skuOwner(sku('s2'))]).toEqual(['b', 'a'])
   })
 
   test('retains a bounded number of versions for lagging members', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     const record = (version: number, text = '') => ({
       version,
@@ -78,7 +78,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('retains the versions that a snapshot reader needs', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     shop.versions.oldestNeeded = () => 5
     shop.transaction((tables) => {
@@ -90,8 +90,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('keeps the history of the catalog, newest first, in pages, also of one product', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const entry = (version: number, name: string): CatalogHistoryEntry => ({
       version,
       at: '2026-01-01T00:00:00.000Z',
@@ -103,7 +103,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     })
     stores.shop.transaction((tables) => tables.history.append([entry(1, 'a'), entry(1, 'b')]))
     stores.shop.transaction((tables) => tables.history.append([entry(2, 'a')]))
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     const first = shop.history.page({ limit: 2 })
     expect(first.items).toEqual([entry(2, 'a'), entry(1, 'b')])
     expect(shop.history.page({ limit: 2, cursor: first.next as string })).toEqual({
@@ -115,8 +115,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('keeps orders, sold tags, notices and erasable contacts', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const order = (number: number, of: UserId, more: Partial<OrderRecord> = {}): OrderRecord => ({
       id: orderId(number),
       number: `S-${number}`,
@@ -142,7 +142,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       tables.orders.update(order(2, otherUser, { status: 'shipped' }), 20)
       tables.orders.setState({ count: 5, digest: '1'.repeat(64) as Digest })
     })
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user, private_))
     expect(shop.orders.soldTo(tag('t1'))).toBe(orderId(1))
     expect(shop.orders.soldTo(tag('t9'))).toBeNull()
@@ -180,7 +180,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('finds orders by number, words and time, in pages that neither skip nor repeat', () => {
-    const { shop } = makeWorld().open()
+    const { shop } = createBackend().open()
     const at = (number: number): string => new Date(Date.UTC(2026, 0, 1) + (number % 7) * 1_000).toISOString()
     const order = (number: number): OrderRecord => ({
       id: orderId(number),
@@ -251,8 +251,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('keeps accounts, members, results and single values', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const account: AccountRecord = { id: user, email: 'Ada@Example.com', passwordHash: 'h', createdAt: 'now' }
     const member = (id: string, joinedIndex: number): MemberRecord =>
       ({
@@ -281,7 +281,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     })
     stores.shop.setReplicationMode('log')
     stores.shop.setApplied({ index: 5, term: 2, config: { voters: ['m1' as MemberId], learners: [] } })
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     expect(shop.accounts.byEmail('ADA@example.COM ')).toEqual(account)
     expect(shop.members.all().map((one) => one.id)).toEqual(['m1', 'm2'])
     expect([shop.members.removed(), shop.members.version(), shop.currency.code()]).toEqual([['m3'], 4, 'EUR'])
@@ -297,8 +297,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('an erased account is gone for good, and is reported in log order', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const account = (id: UserId): AccountRecord => ({
       id,
       email: `${id}@example.com`,
@@ -312,7 +312,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
       tables.setStateDigests([{ index: 6, digest: 'cd'.repeat(32) as Digest }])
     })
     stores.shop.transaction((tables) => tables.accounts.delete(otherUser, 9))
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     expect([shop.accounts.get(user), shop.accounts.byEmail(`${user}@example.com`)]).toEqual([null, null])
     expect([user, 'u-else' as UserId].map((id) => shop.accounts.isErased(id))).toEqual([true, false])
     expect([shop.accounts.erasedIndex(), shop.accounts.newestIndex()]).toEqual([9, 9])
@@ -329,8 +329,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('only a tombstone and pending orders of an erased user stay in local.db', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     const { local } = stores
     for (const one of [user, otherUser]) {
       local.carts.put({
@@ -353,7 +353,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     local.revocations.revoke([{ id: 't', expiresAtMs: 50 }], { isInLog: true })
     local.eraseUser(user)
     local.eraseUser(user)
-    const again = world.reopen(stores).local
+    const again = backend.reopen(stores).local
     expect([again.carts.head(user), again.records.get(user), again.isErased(user)]).toEqual([
       null,
       null,
@@ -376,8 +376,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
   })
 
   test('following the log from its first entry starts from empty rows', () => {
-    const world = makeWorld()
-    const stores = world.open()
+    const backend = createBackend()
+    const stores = backend.open()
     stores.shop.transaction((tables) => {
       tables.currency.set('EUR')
       tables.members.setVersion(4)
@@ -385,7 +385,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, makeWorld) => {
     })
     stores.shop.setReplicationMode('broadcast')
     stores.shop.startFromLog()
-    const { shop } = world.reopen(stores)
+    const { shop } = backend.reopen(stores)
     const { members } = shop
     const state = [shop.replicationMode(), shop.currency.code(), members.version(), members.removed()]
     expect(state).toEqual(['log', null, 0, []])

@@ -44,17 +44,17 @@ describe('guests', () => {
   test('get an id whose server set has a live member, in a bounded number of attempts', async () => {
     const nodeConfig = { serverSetSize: 1 }
     const cluster = await stockedCluster(2, { hasOwnVoters: true, nodeConfig })
-    const [dead, alive, asked] = cluster.hosts as [Host, Host, Host]
+    const [dead, alive, via] = cluster.hosts as [Host, Host, Host]
     dead.kill()
-    await cluster.waitFor('its death is known', () => !asked.parts.failureDetector.alive(dead.id))
+    await cluster.waitFor('its death is known', () => !via.parts.failureDetector.alive(dead.id))
     for (let count = 0; count < 20; count += 1) {
-      const { assignment } = await cluster.run(asked.api.users.createGuest())
+      const { assignment } = await cluster.run(via.api.users.createGuest())
       expect(assignment.home.node).toBe(alive.name)
     }
     alive.kill()
-    const { homes } = asked.parts
+    const { homes } = via.parts
     const draw = vi.spyOn(homes, 'serverSet')
-    await expect(cluster.run(asked.api.users.createGuest())).rejects.toMatchObject({ code: 'no-home' })
+    await expect(cluster.run(via.api.users.createGuest())).rejects.toMatchObject({ code: 'no-home' })
     expect(draw.mock.calls.length).toBeGreaterThan(1)
     expect(draw.mock.calls.length).toBeLessThan(200)
   })
@@ -282,7 +282,7 @@ describe('logout', () => {
     const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
     for (const voter of voters) voter.kill()
     for (const id of ids) one.api.users.revoke(id, wallStartMs + dayMs)
-    await cluster.waitFor('all are told', () => ids.every((id) => isRevoked(two.api.users, id)))
+    await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
     for (const host of [one, two]) host.kill()
     one.start()
     const run = vi.spyOn(one.parts.log, 'propose')
@@ -333,32 +333,32 @@ describe('events', () => {
     const cluster = await startCluster({ nodes: 1 })
     const [ada, bob] = [cluster.guest(), cluster.guest()]
     const { userEvents: events } = cluster.host('n1').parts
-    const heard: string[] = []
-    const listener = (): void => void heard.push('ada')
+    const received: string[] = []
+    const listener = (): void => void received.push('ada')
     const stops = [events.subscribe(ada, listener), events.subscribe(ada, listener)]
-    events.subscribe(bob, () => heard.push('bob'))
+    events.subscribe(bob, () => received.push('bob'))
     const event = { kind: 'order', data: { id: 'o' } }
     events.emit(ada, event)
-    expect(heard).toEqual(['ada', 'ada'])
+    expect(received).toEqual(['ada', 'ada'])
     for (const stop of [...stops, ...stops]) stop()
     expect(events.hasListener(ada)).toBe(false)
     events.emit(ada, event)
     events.stop()
     events.emit(bob, event)
-    expect(heard).toEqual(['ada', 'ada'])
+    expect(received).toEqual(['ada', 'ada'])
   })
 
   test('a throwing listener does not block the others, and its error surfaces', async () => {
     const { userEvents: events } = (await startCluster({ nodes: 1 })).host('n1').parts
-    const heard: string[] = []
+    const received: string[] = []
     const ada = 'gada' as UserId
     events.subscribe(ada, () => {
       throw new Error('a bug')
     })
-    const stop = events.subscribe(ada, ({ kind }) => heard.push(kind))
+    const stop = events.subscribe(ada, ({ kind }) => received.push(kind))
     const event = { kind: 'order', data: { id: 'o' } }
     expect(() => events.emit(ada, event)).toThrow('a bug')
-    expect(heard).toEqual(['order'])
+    expect(received).toEqual(['order'])
     stop()
   })
 })

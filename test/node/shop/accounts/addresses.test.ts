@@ -29,9 +29,9 @@ const guest = `g1-${'0'.repeat(24)}` as UserId
 
 describe('commands', () => {
   test('addresses are saved, replaced and deleted, and erased with the account', () => {
-    const world = createStateMachine()
-    const { shop } = world
-    const run = (body: CommandBody) => world.run(body)
+    const backend = createStateMachine()
+    const { shop } = backend
+    const run = (body: CommandBody) => backend.run(body)
     const save = (id: string, more: Address = {}): CommandBody => ({
       kind: 'address.save',
       user,
@@ -60,17 +60,17 @@ describe('commands', () => {
   })
 
   test('a guest’s orders, including later ones, belong to the first linked account', () => {
-    const world = createStateMachine()
-    const { shop } = world
-    const run = (body: CommandBody) => world.run(body)
-    world.change(replace('lamp', { variants: [variant('lamp-sku')] }))
+    const backend = createStateMachine()
+    const { shop } = backend
+    const run = (body: CommandBody) => backend.run(body)
+    backend.change(replace('lamp', { variants: [variant('lamp-sku')] }))
     const contact = { name: 'Ada' }
-    world.place({ user: guest, contact })
+    backend.place({ user: guest, contact })
     run({ kind: 'account.create', account })
     run({ kind: 'account.create', account: { ...account, id: otherUser, email: 'eve@example.test' } })
     run({ kind: 'guest.adopt', guest, account: user })
     run({ kind: 'guest.adopt', guest, account: otherUser })
-    world.place({ id: orderId(2), tags: ['k:late' as never], user: guest, contact })
+    backend.place({ id: orderId(2), tags: ['k:late' as never], user: guest, contact })
     const ordersOf = (owner: UserId): string[] =>
       shop.orders.page({ user: owner, limit: 9 }).items.map(({ id }) => id)
     expect([ordersOf(user), ordersOf(otherUser)]).toEqual([[orderId(2), orderId(1)], []])

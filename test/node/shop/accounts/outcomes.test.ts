@@ -11,12 +11,12 @@ const password = 'correct horse'
 test('a password change succeeds on a node whose disk is too full to apply it', async () => {
   const cluster = await startCluster({ nodes: 3 })
   const primary = cluster.primary as Host
-  const asked = cluster.hosts.find((host) => host !== primary) as Host
+  const via = cluster.hosts.find((host) => host !== primary) as Host
   const elsewhere = primary.api.users
   const { user } = await cluster.run(elsewhere.register({ email, password }))
-  asked.running.disk.fill(['shop'])
+  via.running.disk.fill(['shop'])
   const next = 'battery staple'
-  const change = asked.api.users.changePassword({
+  const change = via.api.users.changePassword({
     user: user.id,
     current: password,
     password: next,
@@ -28,16 +28,16 @@ test('a password change succeeds on a node whose disk is too full to apply it', 
 
 test('a gossiped logout reaches all nodes even if its origin never returns', async () => {
   const cluster = await startCluster({ nodes: 6, eligible: 3 })
-  const [a, b, c, asked, other, away] = cluster.hosts as [Host, Host, Host, Host, Host, Host]
+  const [a, b, c, via, other, away] = cluster.hosts as [Host, Host, Host, Host, Host, Host]
   const session = { id: 'stolen', user: 'gx' as UserId, since: 0 }
   const isOverAt = (host: Host): boolean => host.api.users.isRevoked(session)
   const primary = cluster.primary as Host
   const second = [a, b, c].find((host) => host !== primary) as Host
   for (const host of [away, primary, second]) host.kill()
-  asked.api.users.revoke('stolen', asked.running.clock.wallMs() + 30 * dayMs)
-  await cluster.waitFor('it is heard of', () => isOverAt(other))
-  asked.kill()
+  via.api.users.revoke('stolen', via.running.clock.wallMs() + 30 * dayMs)
+  await cluster.waitFor('the revocation arrives', () => isOverAt(other))
+  via.kill()
   for (const host of [primary, second, away]) host.start()
   await cluster.waitFor('all know it', () => [a, b, c, other, away].every(isOverAt))
-  expect(asked.isUp).toBe(false)
+  expect(via.isUp).toBe(false)
 })

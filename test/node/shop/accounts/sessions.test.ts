@@ -29,18 +29,18 @@ async function expectRefused(
   hosts: readonly Host[],
   session: Session,
 ): Promise<void> {
-  const askedAtMs = cluster.nowMs
+  const requestedAtMs = cluster.nowMs
   await cluster.waitFor(`${session.id} is refused`, () => hosts.every((host) => isRevoked(host, session)))
-  expect(cluster.nowMs - askedAtMs).toBeLessThanOrEqual(refusedWithinMs)
+  expect(cluster.nowMs - requestedAtMs).toBeLessThanOrEqual(refusedWithinMs)
 }
 
 test('a password change, a logout everywhere and an erasure each revoke a stolen session, despite many other logouts', async () => {
   const cluster = await startCluster({ nodes: 5, eligible: 3 })
-  const [asked, , other, , away] = cluster.hosts as [Host, Host, Host, Host, Host]
-  const { users, erasures } = asked.api
+  const [via, , other, , away] = cluster.hosts as [Host, Host, Host, Host, Host]
+  const { users, erasures } = via.api
   await cluster.run(users.register({ email, password }))
   const stolen = await logIn(cluster, other, 'stolen')
-  const untilMs = asked.running.clock.wallMs() + 30 * dayMs
+  const untilMs = via.running.clock.wallMs() + 30 * dayMs
   for (let number = 0; number < guestsLoggedOut; number += 1) users.revoke(`guest-${number}`, untilMs)
   await cluster.runFor(5_000)
   away.kill()
@@ -50,7 +50,7 @@ test('a password change, a logout everywhere and an erasure each revoke a stolen
   const change = users.changePassword({ user: stolen.user, current: password, password: 'battery staple' })
   const since = await cluster.run(change)
   const fresh = { ...stolen, id: 'fresh', since }
-  expect([isRevoked(asked, stolen), isRevoked(asked, fresh)]).toEqual([true, false])
+  expect([isRevoked(via, stolen), isRevoked(via, fresh)]).toEqual([true, false])
   await expectRefused(cluster, connected, stolen)
   const later = await logIn(cluster, other, 'later', 'battery staple')
   const { api } = away.start()
@@ -65,10 +65,10 @@ test('a password change, a logout everywhere and an erasure each revoke a stolen
   away.kill()
   await cluster.run(other.api.users.logOutEverywhere(stolen.user))
   for (const session of [fresh, later]) await expectRefused(cluster, connected, session)
-  const last = await logIn(cluster, asked, 'last', 'battery staple')
+  const last = await logIn(cluster, via, 'last', 'battery staple')
   expect(connected.filter((host) => isRevoked(host, last))).toEqual([])
   await cluster.run(erasures.deleteAccount({ user: stolen.user, password: 'battery staple' }))
-  expect(isRevoked(asked, last)).toBe(true)
+  expect(isRevoked(via, last)).toBe(true)
   await expectRefused(cluster, connected, last)
   away.start()
   await cluster.waitFor('who was away refuses all', () =>
@@ -79,20 +79,20 @@ test('a password change, a logout everywhere and an erasure each revoke a stolen
 
 test('no revocation is lost, however many there are, even on a node that was down', async () => {
   const cluster = await startCluster({ nodes: 5, eligible: 3 })
-  const [asked, other, , , away] = cluster.hosts as [Host, Host, Host, Host, Host]
+  const [via, other, , , away] = cluster.hosts as [Host, Host, Host, Host, Host]
   away.kill()
-  const expiresAtMs = asked.running.clock.wallMs() + 30 * dayMs
+  const expiresAtMs = via.running.clock.wallMs() + 30 * dayMs
   const user = createGuestId(0, new Uint8Array(12))
   const sessions: Session[] = []
   for (let number = 0; number < guestsLoggedOut; number += 1) {
     const session = { id: `guest-${number}`, user, since: 0 }
     sessions.push(session)
-    const at = number % 2 === 0 ? asked : other
+    const at = number % 2 === 0 ? via : other
     at.api.users.revoke(session.id, expiresAtMs)
   }
   const last = { id: 'last', user, since: 0 }
   await cluster.runFor(5_000)
-  asked.api.users.revoke(last.id, expiresAtMs)
+  via.api.users.revoke(last.id, expiresAtMs)
   await expectRefused(
     cluster,
     cluster.hosts.filter((host) => host !== away),

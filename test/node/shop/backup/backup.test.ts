@@ -75,10 +75,10 @@ async function takeAround(
   work: () => Promise<unknown>,
 ): Promise<Buffer> {
   const { rpc } = host.parts
-  const ask = rpc.request.bind(rpc)
+  const original = rpc.request.bind(rpc)
   rpc.request = async (to, called, request, options) => {
     if (called.kind === 'backup-open') await work()
-    return await ask(to, called, request, options)
+    return await original(to, called, request, options)
   }
   return await cluster.run(takeBackup(host))
 }
@@ -92,7 +92,9 @@ test('an order placed between cart export and snapshot appears once; a later ord
   const file = await takeAround(cluster, n1, () => place(early))
   await cluster.run(place(late))
   const restored = await restoredCluster(file)
-  await restored.waitFor('the cart has heard of the order', () => restored.quantities(early).includes(0))
+  await restored.waitFor('the cart has the outcome of the order', () =>
+    restored.quantities(early).includes(0),
+  )
   expect([await getLines(restored, early), await getLines(restored, late)]).toEqual([[], ['2 LAMP']])
   const { orders } = (restored.hosts[0] as Host).api
   expect(orders.listLocal({ limit: 9 }).items.map(({ user }) => user)).toEqual([early])
@@ -112,8 +114,8 @@ test('a lagging voter refuses to open a snapshot', async () => {
   const cluster = await stockedCluster(3)
   const [n1, n2] = cluster.hosts as [Host, Host]
   const index = n2.parts.raftDriver.appliedIndex + 100
-  const asked = n1.parts.rpc.request(n2.id, backupOpenRpc, { index }, { timeoutMs: 10_000 })
-  await expect(cluster.run(asked)).rejects.toMatchObject({ code: 'behind' })
+  const pending = n1.parts.rpc.request(n2.id, backupOpenRpc, { index }, { timeoutMs: 10_000 })
+  await expect(cluster.run(pending)).rejects.toMatchObject({ code: 'behind' })
 })
 
 test('diverged cart replicas are merged, and unreachable members are listed', async () => {

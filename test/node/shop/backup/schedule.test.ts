@@ -47,8 +47,8 @@ test('on a full disk the next member takes over; if all are full, each retries e
   first.isFull = true
   await cluster.runFor(everyMs)
   expect([first.attempts, countAttempts(disks)]).toEqual([2, 3])
-  const told = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
-  expect(told.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
+  const kinds = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
+  expect(kinds.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
   for (const disk of disks) disk.isFull = true
   const before = disks.map(({ files }) => [...files])
   await cluster.runFor(12 * 60_000)

@@ -81,14 +81,14 @@ describe('acknowledgement', () => {
 
   test('stores newer home assignments from an ack in parallel', async () => {
     cluster = await stockedCluster(2)
-    const [asked, home] = cluster.hosts as [Host, Host]
+    const [via, home] = cluster.hosts as [Host, Host]
     const users = Array.from({ length: 20 }, () => cluster.guest())
-    await cluster.run(Promise.all(users.map((user) => cluster.add(user, asked))))
+    await cluster.run(Promise.all(users.map((user) => cluster.add(user, via))))
     await cluster.waitFor('all are delivered', settled)
     const served = users.filter((user) => home.parts.homes.isHome(user))
     expect(served.length).toBeGreaterThan(15)
-    const record = { epoch: 9, home: asked.id }
-    await cluster.run(Promise.all(served.map((user) => asked.parts.homes.adopt(user, record))))
+    const record = { epoch: 9, home: via.id }
+    await cluster.run(Promise.all(served.map((user) => via.parts.homes.adopt(user, record))))
     slowDown(cluster, home, 60)
     const beganAtMs = cluster.nowMs
     await cluster.run(Promise.all(served.map((user) => cluster.add(user, home))))
@@ -134,8 +134,8 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     for (const [dead, other] of others.entries()) {
       other.kill()
       const left = 2 - dead
-      const answer = await cluster.add(user, node)
-      expect(answer.acks).toBe(Math.min(left, cartAcks))
+      const response = await cluster.add(user, node)
+      expect(response.acks).toBe(Math.min(left, cartAcks))
       expect(node.parts.carts.counts().underReplicated).toBe(left < cartAcks ? 1 : 0)
     }
     expect(node.parts.metrics.value('cart_changes_under_replicated_total')).toBe(cartAcks - 1)
@@ -195,8 +195,8 @@ test('a takeover does not need a previous home server from before the cluster gr
   ).toBe(true)
   await cluster.runFor(10_000)
   first.kill()
-  for (const asked of [second, third]) {
-    const node = await cluster.findHome(user, asked)
+  for (const via of [second, third]) {
+    const node = await cluster.findHome(user, via)
     expect(await cluster.run(node.parts.carts.viewAtHome(user))).toMatchObject({
       total: 3_000,
       complete: true,

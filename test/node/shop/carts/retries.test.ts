@@ -26,13 +26,13 @@ test.each<[string, CartChange]>([
   next.start()
   cluster.cut(next, third)
   await cluster.findHome(user, next)
-  const ask = async (key: string): Promise<CartView> =>
+  const request = async (key: string): Promise<CartView> =>
     (await cluster.run(next.parts.carts.changeAtHome(user, change, key))).cart
-  expect((await ask('first')).complete).toBe(false)
+  expect((await request('first')).complete).toBe(false)
   cluster.heal()
   expect(await cluster.until(() => next.parts.carts.localView(user)?.complete === true, 20_000)).toBe(true)
   const wanted = change.kind === 'set' ? 5_000 : 0
-  expect(await ask('first')).toMatchObject({ complete: false, total: wanted + 1_000 })
-  expect(await ask('second')).toMatchObject({ complete: true, total: wanted })
-  expect(await ask('second')).toMatchObject({ complete: true, total: wanted })
+  expect(await request('first')).toMatchObject({ complete: false, total: wanted + 1_000 })
+  expect(await request('second')).toMatchObject({ complete: true, total: wanted })
+  expect(await request('second')).toMatchObject({ complete: true, total: wanted })
 })

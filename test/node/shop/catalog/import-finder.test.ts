@@ -22,9 +22,9 @@ function nodes(...names: string[]): Node[] {
         {
           publish: () => undefined,
           request: async (to, { kind, ...request }) => {
-            const asked = all.find(({ id, isUp }) => id === to && isUp)
-            if (asked === undefined) throw new SoukError('internal', 'not connected')
-            return await asked.rpc.dispatch(name as MemberId, kind, request)
+            const target = all.find(({ id, isUp }) => id === to && isUp)
+            if (target === undefined) throw new SoukError('internal', 'not connected')
+            return await target.rpc.dispatch(name as MemberId, kind, request)
           },
         },
         logger,

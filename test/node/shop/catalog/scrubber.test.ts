@@ -85,9 +85,9 @@ describe('a corrupt catalog', () => {
     await restart(cluster, victim, () => corruptRow(victim))
     const { snapshots, clock } = victim.parts
     const read = snapshots.read.bind(snapshots)
-    snapshots.read = async function* (...asked) {
+    snapshots.read = async function* (...args) {
       await pause(clock, 8_000)
-      yield* read(...asked)
+      yield* read(...args)
     }
     await cluster.waitFor('it has stopped applying', () => victim.parts.raftDriver.halted !== null)
     expect(count(victim, 'catalog_repairs_total')).toBe(0)

@@ -68,9 +68,9 @@ test('an unreadable file does not block the replication of other images', async 
   const { name } = await cluster.run(first.api.images.add(createSizes(2)))
   second.images.files.clear()
   const read = second.images.read.bind(second.images)
-  second.images.read = async (asked, ...part) => {
-    if (asked === broken.name) throw new Error('EIO: i/o error, read')
-    return await read(asked, ...part)
+  second.images.read = async (requested, ...part) => {
+    if (requested === broken.name) throw new Error('EIO: i/o error, read')
+    return await read(requested, ...part)
   }
   await setProductImages(cluster, broken.name, name)
   expect(await cluster.until(() => second.images.files.has(name))).toBe(true)
@@ -82,8 +82,8 @@ test('concurrent requests for a missing image share one transfer', async () => {
   const { name } = await cluster.run(first.api.images.add(createSizes(1)))
   second.images.files.clear()
   cluster.sent.length = 0
-  const asked = Array.from({ length: 50 }, async () => await second.api.images.size(name, 160))
-  expect((await cluster.run(Promise.all(asked))).every((size) => size?.width === 160)).toBe(true)
+  const requests = Array.from({ length: 50 }, async () => await second.api.images.size(name, 160))
+  expect((await cluster.run(Promise.all(requests))).every((size) => size?.width === 160)).toBe(true)
   expect(cluster.sent.filter(({ request }) => request.kind === 'picture-get')).toHaveLength(1)
 })
 
@@ -93,9 +93,9 @@ test('requests for unknown images do not starve replication', async () => {
   const { name } = await cluster.run(first.api.images.add(createSizes(1)))
   second.images.files.clear()
   const strange = Array.from({ length: 50 }, (_, place) => String(place).padStart(32, '0') as ImageName)
-  const asked = Promise.allSettled(strange.map((one) => second.api.images.size(one, 160)))
+  const requests = Promise.allSettled(strange.map((one) => second.api.images.size(one, 160)))
   expect(await cluster.run(second.parts.images.file(name))).not.toBeNull()
-  expect((await cluster.run(asked)).map(({ status }) => status)).toContain('rejected')
+  expect((await cluster.run(requests)).map(({ status }) => status)).toContain('rejected')
 })
 
 test('a corrupt image is fetched again, and a file with a wrong hash is rejected', async () => {

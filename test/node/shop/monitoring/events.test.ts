@@ -12,8 +12,8 @@ import type { Host } from '../../../sim/machines/host.ts'
 const getEventSentences = (host: Host): string[] =>
   host.api.clusterEvents.after().map(({ sentence }) => sentence)
 
-async function expectEvent(cluster: SimulatedCluster, isTold: () => boolean): Promise<void> {
-  expect(await cluster.until(isTold)).toBe(true)
+async function expectEvent(cluster: SimulatedCluster, isNotified: () => boolean): Promise<void> {
+  expect(await cluster.until(isNotified)).toBe(true)
 }
 
 async function threeVoters(): Promise<{ cluster: SimulatedCluster; primary: Host; others: Host[] }> {
@@ -52,12 +52,12 @@ test.each<[string, Ending]>([
 ])('the other nodes report a new primary because the last one %s', async (why, end) => {
   const { cluster, primary, others } = await threeVoters()
   const ended = end(cluster, primary)
-  const isTold = (host: Host): boolean =>
+  const isNotified = (host: Host): boolean =>
     getEventSentences(host)
       // The measured stall is approximate, because the node may have been idle just before it.
       .map((sentence) => sentence.replace(/ 2\.[3-5] s/, ' 2.5 s'))
       .some((sentence) => sentence.endsWith(`is the primary: ${primary.name} ${why}.`))
-  for (const host of others) await expectEvent(cluster, () => isTold(host))
+  for (const host of others) await expectEvent(cluster, () => isNotified(host))
   if (ended !== undefined) await cluster.run(ended)
 })
 

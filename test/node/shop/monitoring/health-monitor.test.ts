@@ -31,8 +31,8 @@ test.each([
     const cluster = await startCluster({ nodes: 4, eligible: 3 })
     await cluster.waitFor('three voters', () => cluster.voters().length === 3)
     const member = cluster.hosts[3] as Host
-    const heard = (): number => member.parts.primaryTracker.voters().length
-    await cluster.waitFor('the other member has heard who votes', () => heard() === 3)
+    const countVoters = (): number => member.parts.primaryTracker.voters().length
+    await cluster.waitFor('the other member knows the voters', () => countVoters() === 3)
     const { survivor, lost } = loseMajority(cluster, dark)
     const sentence = `Orders are waiting: 1 of 3 voters is alive. Start ${lost[0]?.name} or ${lost[1]?.name}.`
     for (const host of [survivor, member])
@@ -118,8 +118,8 @@ test('removing the dead one of two voters fails with the remedy', async () => {
   other.kill()
   await cluster.waitFor('it is noticed', () => getSummary(one).includes('waiting'))
   const removal = one.api.cluster.removeMember(other.name, true)
-  const [answer] = await cluster.run(Promise.allSettled([removal]))
-  expect(answer).toMatchObject({
+  const [result] = await cluster.run(Promise.allSettled([removal]))
+  expect(result).toMatchObject({
     reason: {
       code: 'no-primary',
       message: expect.stringMatching(/1 of 2 voters is alive. Start n2\..*souk recover/),

@@ -151,12 +151,12 @@ describe('the outbox', () => {
     while ((await cluster.findHome(customer.user, home)) !== home) customer = new Customer(cluster, 3)
     await customer.add('LAMP', 1, home)
     const { rpc } = home.parts
-    const ask = rpc.request.bind(rpc)
+    const original = rpc.request.bind(rpc)
     // The primary's responses are lost, but log replication continues.
     rpc.request = async (to, called, request, options) => {
-      const answer = await ask(to, called, request, options)
+      const response = await original(to, called, request, options)
       if (called.kind === 'propose') throw outcomeUnknown()
-      return answer
+      return response
     }
     const { order } = await customer.place('key-1', {}, home)
     expect(order.status).toBe('placed')

@@ -85,9 +85,9 @@ export class Customer {
 
   /** Collects the order events that this customer gets at the node. */
   listen(at = this.home): OrderRecord[] {
-    const told: OrderRecord[] = []
-    at.api.cartSubscriptions.listen(this.user, (event) => orderEvent.is(event) && told.push(event.data))
-    return told
+    const received: OrderRecord[] = []
+    at.api.cartSubscriptions.listen(this.user, (event) => orderEvent.is(event) && received.push(event.data))
+    return received
   }
 
   /** Drops all messages from the voters to the home server. */

@@ -28,11 +28,11 @@ describe('placing', () => {
 
   test('emits one event, with the contact', async () => {
     const customer = await newCustomer()
-    const told = customer.listen()
+    const received = customer.listen()
     await customer.add('LAMP')
     const { order } = await customer.place('key-1', { note: 'n' })
     await customer.cluster.runFor(10_000)
-    expect(told).toEqual([order])
+    expect(received).toEqual([order])
   })
 
   test('costs the home server one write-behind, and succeeds on a full disk', async () => {
@@ -191,10 +191,10 @@ describe('one key, one order', () => {
   test('concurrent requests with one key all get the same order', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
-    const answers = await customer.cluster.run(
+    const results = await customer.cluster.run(
       Promise.all(Array.from({ length: 10 }, () => customer.order('key-1'))),
     )
-    expect(new Set(answers.map(({ order }) => `${order.status} ${order.number}`))).toEqual(
+    expect(new Set(results.map(({ order }) => `${order.status} ${order.number}`))).toEqual(
       new Set(['placed S-000001']),
     )
     expect(customer.decided()).toHaveLength(1)
@@ -204,8 +204,8 @@ describe('one key, one order', () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
     const both = Promise.all([customer.order('one'), customer.order('two')])
-    const answers = await customer.cluster.run(both)
-    expect(answers.map(({ order }) => order.reason ?? order.status)).toEqual(['placed', 'empty-cart'])
+    const results = await customer.cluster.run(both)
+    expect(results.map(({ order }) => order.reason ?? order.status)).toEqual(['placed', 'empty-cart'])
   })
 
   test.each(['while it is decided', 'afterwards', 'while it is pending'])(
@@ -232,10 +232,10 @@ describe('one key, one order', () => {
     const [one, two] = await customer.separateHomes()
     await customer.add('SHADE', 1, two)
     const both = Promise.all([customer.order('key-1', {}, one), customer.order('key-1', {}, two)])
-    const answers = await customer.cluster.run(both)
-    expect(new Set(answers.map(({ order }) => order.number))).toEqual(new Set(['S-000001']))
+    const results = await customer.cluster.run(both)
+    expect(new Set(results.map(({ order }) => order.number))).toEqual(new Set(['S-000001']))
     // Either order may commit first.
-    const sold = answers[0].order.total === 1_000 ? { SHADE: 1 } : {}
+    const sold = results[0].order.total === 1_000 ? { SHADE: 1 } : {}
     expect([customer.items(one), customer.items(two)]).toEqual([{}, sold])
     expect(customer.decided()).toHaveLength(1)
   })

@@ -84,15 +84,15 @@ test('the outcomes of many large orders are split into messages that fit a frame
     for (let number = 1; number <= 400; number += 1)
       orders.insert({ ...order, id: orderId(number) }, begin + number, tags)
   })
-  let heard = 0
+  let notifications = 0
   for (let afterIndex = begin; afterIndex < begin + 400;) {
     const page = await cluster.request(node, node, orderOutcomesRpc, { afterIndex, limit: 500 })
     expect(JSON.stringify(page).length).toBeLessThan(frameSizeBytesMax)
     expect(page.throughIndex).toBeGreaterThan(afterIndex)
-    heard += page.items.length
+    notifications += page.items.length
     afterIndex = page.throughIndex
   }
-  expect(heard).toBe(400)
+  expect(notifications).toBe(400)
 })
 
 test('a corrupt cart does not block the outcomes of other orders', async () => {

@@ -75,8 +75,8 @@ describe('reading', () => {
     for (const voter of voters) cluster.cut(voter, home)
     const { order } = await customer.place('key-1', { note: 'later' }, home)
     expect(order).toMatchObject({ status: 'pending', note: 'later' })
-    const strangers = cluster.run(other.api.orders.get(order.id, cluster.guest()))
-    await expect(strangers).rejects.toMatchObject({ code: 'not-found' })
+    const asOtherGuest = cluster.run(other.api.orders.get(order.id, cluster.guest()))
+    await expect(asOtherGuest).rejects.toMatchObject({ code: 'not-found' })
     for (const stale of [false, true]) {
       if (stale) customer.loseVoters()
       expect(await cluster.run(other.api.orders.get(order.id, user))).toEqual({ order, stale })
@@ -202,7 +202,7 @@ describe('cancelling', () => {
     const customer = await newCustomer()
     const { cluster } = customer
     const { orders } = customer.home.api
-    const told = customer.listen()
+    const received = customer.listen()
     await customer.add()
     const { order } = await customer.place('key-1', { contact: { address: 'Lane 1' } })
     const shipped = await cluster.run(orders.change(order.id, { to: 'shipped' }))
@@ -212,6 +212,6 @@ describe('cancelling', () => {
     const unknown = cluster.run(orders.change(orderId(9), { to: 'cancelled' }))
     await expect(unknown).rejects.toMatchObject({ code: 'not-found' })
     await cluster.runFor(5_000)
-    expect(told.map(({ status }) => status)).toEqual(['placed', 'shipped'])
+    expect(received.map(({ status }) => status)).toEqual(['placed', 'shipped'])
   })
 })

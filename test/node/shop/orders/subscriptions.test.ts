@@ -7,26 +7,26 @@ import type { Host } from '../../../sim/machines/host.ts'
 import { Customer, newCustomer } from './customer.ts'
 
 /** Subscribes on one home server and orders on the other. */
-async function orderedElsewhere(): Promise<{ customer: Customer; other: Host; told: OrderRecord[] }> {
+async function orderedElsewhere(): Promise<{ customer: Customer; other: Host; received: OrderRecord[] }> {
   const customer = await newCustomer(2)
   const other = customer.homes[1] as Host
-  const told = customer.listen(other)
+  const received = customer.listen(other)
   await customer.add()
   await customer.place('key-1', { note: 'ring' })
-  return { customer, other, told }
+  return { customer, other, received }
 }
 
-const statuses = (told: readonly OrderRecord[]): string[] => told.map(({ status }) => status)
+const statuses = (received: readonly OrderRecord[]): string[] => received.map(({ status }) => status)
 
 describe('order events', () => {
   test('each status is emitted once, with the committed order', async () => {
-    const { customer, told } = await orderedElsewhere()
+    const { customer, received } = await orderedElsewhere()
     const { cluster, home } = customer
-    await cluster.waitFor('it is told', () => told.length > 0)
-    expect(told).toMatchObject([{ status: 'placed', note: 'ring' }])
-    await cluster.run(home.api.orders.change((told[0] as OrderRecord).id, { to: 'shipped' }))
+    await cluster.waitFor('the subscriber is notified', () => received.length > 0)
+    expect(received).toMatchObject([{ status: 'placed', note: 'ring' }])
+    await cluster.run(home.api.orders.change((received[0] as OrderRecord).id, { to: 'shipped' }))
     await cluster.runFor(5_000)
-    expect(statuses(told)).toEqual(['placed', 'shipped'])
+    expect(statuses(received)).toEqual(['placed', 'shipped'])
   })
 
   test('reach a listener on a node without the cart, even after the home server crashes', async () => {
@@ -35,19 +35,19 @@ describe('order events', () => {
     const app = homes.find((host) => !cluster.serverSet(user).includes(host)) as Host
     const { home } = await cluster.add(user, cluster.serverSet(user)[0] as Host)
     expect(home).not.toBe(app)
-    const told = customer.listen(app)
+    const received = customer.listen(app)
     await customer.place('key-1', {}, home)
-    await cluster.waitFor('the order is told', () => told.length > 0)
+    await cluster.waitFor('the order is emitted', () => received.length > 0)
     home.kill()
     const next = (): Host | undefined => cluster.up.find(({ parts }) => parts.homes.isHome(user))
     await cluster.waitFor('there is another home', () => next() !== undefined)
-    await cluster.run((next() as Host).api.orders.cancel(user, (told[0] as OrderRecord).id))
-    await cluster.waitFor('its end is told', () => told.length > 1)
+    await cluster.run((next() as Host).api.orders.cancel(user, (received[0] as OrderRecord).id))
+    await cluster.waitFor('its outcome is emitted', () => received.length > 1)
     await customer.add('LAMP', 1, next())
     await customer.place('key-2', { note: 'again' }, next())
-    await cluster.waitFor('the next order is told', () => told.length > 2)
-    expect(statuses(told)).toEqual(['placed', 'cancelled', 'placed'])
-    expect(told.at(-1)).toMatchObject({ note: 'again' })
+    await cluster.waitFor('the next order is emitted', () => received.length > 2)
+    expect(statuses(received)).toEqual(['placed', 'cancelled', 'placed'])
+    expect(received.at(-1)).toMatchObject({ note: 'again' })
   })
 
   test('no order is read for a user without a listener', async () => {
@@ -60,22 +60,22 @@ describe('order events', () => {
   })
 
   test('reads are retried without a quorum, and never emit an outdated status', async () => {
-    const { customer, other, told } = await orderedElsewhere()
+    const { customer, other, received } = await orderedElsewhere()
     const { cluster, home, user } = customer
-    await cluster.waitFor('it is told', () => told.length > 0)
+    await cluster.waitFor('the subscriber is notified', () => received.length > 0)
     const reads = other.parts.log
     const query = reads.query.bind(reads)
     // The node learns of the change, but linearizable reads fail.
     reads.query = async ({ response }, _request, options) => {
       if (options?.current !== false) throw new SoukError('no-primary', 'there is no primary')
-      return await response.parseAsync(told[0])
+      return await response.parseAsync(received[0])
     }
-    await cluster.run(home.api.orders.cancel(user, (told[0] as OrderRecord).id))
+    await cluster.run(home.api.orders.cancel(user, (received[0] as OrderRecord).id))
     await cluster.runFor(10_000)
-    expect(statuses(told)).toEqual(['placed'])
+    expect(statuses(received)).toEqual(['placed'])
     reads.query = query
-    await cluster.waitFor('the next is told', () => told.length > 1)
-    expect(statuses(told)).toEqual(['placed', 'cancelled'])
+    await cluster.waitFor('the next is emitted', () => received.length > 1)
+    expect(statuses(received)).toEqual(['placed', 'cancelled'])
   })
 
   test('many concurrent changes are read with bounded concurrency, and all are emitted', async () => {
@@ -86,15 +86,15 @@ describe('order events', () => {
     const query = log.query.bind(log)
     let now = 0
     let most = 0
-    log.query = async (...asked) => {
+    log.query = async (...args) => {
       now += 1
       most = Math.max(most, now)
-      return await query(...asked).finally(() => (now -= 1))
+      return await query(...args).finally(() => (now -= 1))
     }
-    const told = customers.map((customer) => customer.listen(other))
+    const received = customers.map((customer) => customer.listen(other))
     for (const customer of customers) await customer.add()
     await cluster.run(Promise.all(customers.map((customer) => customer.order('key-1'))))
-    await cluster.waitFor('all are told', () => told.every((orders) => orders.length === 1))
+    await cluster.waitFor('all are notified', () => received.every((orders) => orders.length === 1))
     expect(most).toBeGreaterThan(1)
     expect(most).toBeLessThanOrEqual(8)
   })

@@ -17,8 +17,8 @@ test('a setting written on any node reaches voters, non-voters and a returning m
   const [voter, , , follower, away] = cluster.hosts as [Host, Host, Host, Host, Host]
   expect(follower.api.settings.read(greeting)).toEqual({ value: { text: 'hello' }, revision: 0 })
   away.kill()
-  let heard = 0
-  voter.api.settings.onChange(() => (heard += 1))
+  let notifications = 0
+  voter.api.settings.onChange(() => (notifications += 1))
   const revision = await cluster.run(follower.api.settings.write(greeting, { text: 'moin' }, 0))
   expect(follower.api.settings.read(greeting)).toEqual({ value: { text: 'moin' }, revision })
   // This delay bounds how long a revoked API key stays valid.
@@ -29,7 +29,7 @@ test('a setting written on any node reaches voters, non-voters and a returning m
   await cluster.waitFor('all have it', () =>
     cluster.hosts.every(({ api }) => api.settings.read(greeting).revision === revision),
   )
-  expect(heard).toBe(1)
+  expect(notifications).toBe(1)
 })
 
 test('the second of two conflicting writes is rejected with the current revision', async () => {

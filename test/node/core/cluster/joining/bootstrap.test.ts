@@ -11,11 +11,11 @@ const addresses = ['a:1', 'b:1', 'c:1']
 
 function createBootstrap(
   self: string,
-  answers: { readonly [address: string]: DialResult },
+  dialResults: { readonly [address: string]: DialResult },
   more = {},
 ): Bootstrap {
   const made = new Bootstrap({ self: id(self), expect: 3, eligible: true, ...more })
-  made.observe(new Map(Object.entries(answers)))
+  made.observe(new Map(Object.entries(dialResults)))
   return made
 }
 
@@ -39,7 +39,7 @@ describe('an empty node', () => {
   })
 
   test.each([
-    ['one address that does not answer', { ...all, 'c:1': silent }, {}, 'no response from c:1'],
+    ['one address that does not respond', { ...all, 'c:1': silent }, {}, 'no response from c:1'],
     ['the same with enough others', { ...all, 'd:1': silent }, {}, 'no response from d:1'],
     ['fewer than it expects', all, { expect: 4 }, '4 nodes without data: 3 met'],
     [
@@ -50,8 +50,8 @@ describe('an empty node', () => {
     ],
     ['no --expect', all, { expect: null }, 'waiting for a cluster member'],
     ['no right to vote', all, { eligible: false }, 'an eligible node'],
-  ])('waits and gives the reason: %s', (_what, answers, more, reason) => {
-    const step = createBootstrap('a', answers, more).next()
+  ])('waits and gives the reason: %s', (_what, dialResults, more, reason) => {
+    const step = createBootstrap('a', dialResults, more).next()
     expect(step).toMatchObject({ kind: 'wait', reason: expect.stringContaining(reason) })
   })
 
@@ -62,11 +62,11 @@ describe('an empty node', () => {
 
   test('consents to a node that has met the same nodes unless a module objects', () => {
     const proposal = ['a', 'b', 'c'].map(id)
-    const asked = (answers: { readonly [address: string]: DialResult }): string | null =>
-      createBootstrap('a', answers).refusal(id('b'), proposal)
-    expect(asked(all)).toBeNull()
-    expect(asked({ ...all, 'c:1': silent })).toContain('has not reached all nodes')
-    expect(asked({ ...all, 'd:1': empty('d') })).toContain('the same --join')
+    const findRefusal = (dialResults: { readonly [address: string]: DialResult }): string | null =>
+      createBootstrap('a', dialResults).refusal(id('b'), proposal)
+    expect(findRefusal(all)).toBeNull()
+    expect(findRefusal({ ...all, 'c:1': silent })).toContain('has not reached all nodes')
+    expect(findRefusal({ ...all, 'd:1': empty('d') })).toContain('the same --join')
     expect(createBootstrap('a', all).refusal(id('b'), proposal, 'other flags')).toBe('other flags')
   })
 })
@@ -79,7 +79,7 @@ type Message = {
   readonly life: Bootstrap
   readonly attempt: object
   readonly proposal: readonly MemberId[]
-  answer?: string | null
+  response?: string | null
 }
 
 /** One host: a disk with an identity and perhaps a cluster id, and a process. */
@@ -108,7 +108,7 @@ class Machine {
 /** Simulates any interleaving of network, scheduler and operator actions, drawn from `choices`. */
 class Simulation {
   readonly machines = addresses.map((address) => new Machine(address))
-  readonly answers = new Map<Machine, Map<string, DialResult>>()
+  readonly dialResults = new Map<Machine, Map<string, DialResult>>()
   readonly #cuts = new Set<string>()
   #messages: Message[] = []
   begun = 0
@@ -123,7 +123,7 @@ class Simulation {
 
   #restart(machine: Machine): void {
     machine.start()
-    this.answers.set(machine, new Map(addresses.map((address) => [address, silent])))
+    this.dialResults.set(machine, new Map(addresses.map((address) => [address, silent])))
   }
 
   #isCut(one: Machine, other: Machine): boolean {
@@ -137,9 +137,9 @@ class Simulation {
     const isThere = to.life !== null && !this.#isCut(from, to)
     const there: DialResult =
       to.cluster === null ? { kind: 'empty', id: to.id } : { kind: 'member', id: to.id }
-    const answer = from === to ? self : isThere ? there : silent
-    const known = this.answers.get(from) as Map<string, DialResult>
-    known.set(to.address, answer)
+    const response = from === to ? self : isThere ? there : silent
+    const known = this.dialResults.get(from) as Map<string, DialResult>
+    known.set(to.address, response)
     from.life.observe(known)
   }
 
@@ -168,14 +168,14 @@ class Simulation {
   #deliver(position: number, isLost: boolean): void {
     const [message] = this.#messages.splice(position % Math.max(1, this.#messages.length), 1)
     if (message === undefined) return
-    const { from, to, life, attempt, proposal, answer } = message
+    const { from, to, life, attempt, proposal, response } = message
     if (isLost || this.#isCut(from, to)) return from.life?.abandon(attempt)
-    if (answer === undefined) {
+    if (response === undefined) {
       if (to.life !== life) return from.life?.abandon(attempt)
-      this.#messages.push({ ...message, answer: life.refusal(from.id, proposal) })
+      this.#messages.push({ ...message, response: life.refusal(from.id, proposal) })
       return
     }
-    if (answer !== null) return from.life?.abandon(attempt)
+    if (response !== null) return from.life?.abandon(attempt)
     if (from.life?.isCurrent(attempt) !== true) return
     from.agreed.add(to)
     if (from.agreed.size < proposal.length - 1) return
@@ -222,15 +222,16 @@ describe('several empty nodes', () => {
     const event = fc.tuple(fc.nat(99), fc.nat(2), fc.nat(8))
     fc.assert(
       fc.property(fc.array(event, { minLength: 50, maxLength: 300, size: 'max' }), (events) => {
-        const world = new Simulation()
+        const simulation = new Simulation()
         for (const [what, one, other] of events) {
-          world.happen(what, one, other)
-          if (world.clusters.size > 1) throw new Error(`two clusters: ${[...world.clusters].join()}`)
+          simulation.happen(what, one, other)
+          if (simulation.clusters.size > 1)
+            throw new Error(`two clusters: ${[...simulation.clusters].join()}`)
         }
-        begun += world.begun
-        world.settle()
-        expect(world.clusters.size).toBe(1)
-        expect(world.machines.every(({ cluster }) => cluster !== null)).toBe(true)
+        begun += simulation.begun
+        simulation.settle()
+        expect(simulation.clusters.size).toBe(1)
+        expect(simulation.machines.every(({ cluster }) => cluster !== null)).toBe(true)
       }),
       { numRuns: runs },
     )

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { expect, test } from 'vitest'
-import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline-rules.ts'
+import { skipAhead } from '../../../../../node/core/cluster/timelines/timeline.ts'
 import type { SerializedStores } from '../../../../../node/core/state/storage.ts'
 import type { ClusterId } from '../../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../../fixtures/backups.ts'

@@ -62,8 +62,8 @@ export class GoldenCluster {
 
   run(line: string): string[] {
     this.#lines = []
-    const [verb = '', ...words] = line.trim().split(/\s+/)
-    const command = this.#commands.get(verb)
+    const [name = '', ...words] = line.trim().split(/\s+/)
+    const command = this.#commands.get(name)
     if (command === undefined) throw new Error(`unknown command: ${line}`)
     command(words)
     return this.#lines

@@ -2,11 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { RowKey } from '../../../../../node/core/state/scrubber/ranges.ts'
-import {
-  evaluateRange,
-  type Round,
-  type Sample,
-} from '../../../../../node/core/state/scrubber/verdict-rules.ts'
+import { evaluateRange, type Round, type Sample } from '../../../../../node/core/state/scrubber/verdict.ts'
 import type { Digest, MemberId } from '../../../../../node/util/ids.ts'
 import { memoryStores } from '../../../../fixtures/stores.ts'
 

@@ -235,8 +235,8 @@ describe('members', () => {
       items: [item],
       membersVersion,
     })
-    const answer = await cluster.run(push)
-    expect(answer).toEqual({ acks: [], records: [], membersVersion })
+    const response = await cluster.run(push)
+    expect(response).toEqual({ acks: [], records: [], membersVersion })
     expect(holders(user)).not.toContain('n4')
     const pull = cluster.request(cluster.host('n5'), node, cartPullRpc, { user, membersVersion })
     await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })

@@ -28,9 +28,9 @@ async function upload(app: TestNode, bytes: Uint8Array, type = 'image/jpeg'): Pr
 }
 
 async function served(app: TestNode, address: string): Promise<{ bytes: Buffer; headers: Headers }> {
-  const answer = await app.app.fetch(new Request(`${app.url}${address}`))
-  expect(answer.status).toBe(200)
-  return { bytes: Buffer.from(await answer.arrayBuffer()), headers: answer.headers }
+  const response = await app.app.fetch(new Request(`${app.url}${address}`))
+  expect(response.status).toBe(200)
+  return { bytes: Buffer.from(await response.arrayBuffer()), headers: response.headers }
 }
 
 test('every node serves a photo in all widths, rotated upright and without EXIF metadata', async () => {

@@ -23,9 +23,9 @@ export const clusterFlags = {
 
 /** Default token paths: that of the local cluster launcher, then that of a production installation. */
 const tokenFiles = ['.souk/admin-token', '/etc/souk/admin-token']
-/** Nodes serve reads from local state, normally within milliseconds. */
+/** The default request timeout. It is short because nodes serve reads from local state, normally in milliseconds. */
 const readTimeoutMs = 5_000
-/** A write commits one or two log entries and may have to wait for an election. */
+/** The timeout of one write attempt, which commits one or two log entries and may have to wait for an election. */
 const changeTimeoutMs = 30_000
 /** Total time for which a write is retried while the cluster is unavailable. */
 const changeRetryMs = 60_000
@@ -228,7 +228,7 @@ export class ClusterClient {
     }
   }
 
-  /** Fails fast, with the remedy, if the cluster has lost its quorum: retries would not help. */
+  /** Throws an error that says how to recover if the cluster has lost its quorum, because retries would not help. */
   async #checkQuorum(): Promise<void> {
     const view = await fetchClusterStatus(this.url)
     if (view === null) return

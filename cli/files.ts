@@ -6,7 +6,7 @@ import { isNetworkError } from './client.ts'
 import { getErrorCode, CliError, getErrorMessage } from './errors.ts'
 import { Progress, formatSize, standardOutput } from './terminal.ts'
 
-/** Downloads may contain personal data (orders and accounts). */
+/** The file mode of downloads. Only the owner may read them, because they can contain orders and accounts. */
 const ownerOnly = 0o600
 
 /** Passes a stream through and shows the number of bytes transferred on the terminal. */

@@ -3,10 +3,13 @@ import type { ClusterEvent } from '../node/shop/monitoring/event.ts'
 import { isNetworkError, type ClusterClient } from './client.ts'
 import { CliError } from './errors.ts'
 
-/** Nodes send a keep-alive comment every 15 seconds. */
+/** A stream that is silent for this long is treated as lost. Nodes send a keep-alive comment every 15 seconds. */
 const idleTimeoutMs = 40_000
 const retryPauseMs = 1_000
-/** Identical events within this window are duplicates: each node timestamps its own observation. */
+/**
+ * Events with the same text within this window are shown once. After a failover, the next node reports the same event with
+ * its own timestamp.
+ */
 const deduplicationWindowMs = 10_000
 
 /** Yields each message of a server-sent event stream, until the stream ends or the idle timeout expires. */

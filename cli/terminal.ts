@@ -4,7 +4,10 @@ import type { Writable } from 'node:stream'
 
 let hasErrorHandler = false
 
-/** Returns stdout, set up to exit on a write error. A node must not use it, because a closed log pipe would stop it. */
+/**
+ * Returns stdout, set up to exit the process on a write error. A running server must not call this, because a closed log
+ * pipe would then stop it.
+ */
 export function standardOutput(): Writable {
   if (!hasErrorHandler) {
     hasErrorHandler = true

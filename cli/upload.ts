@@ -16,9 +16,9 @@ import { withProgress } from './files.ts'
 import { Progress, formatSize } from './terminal.ts'
 import { slowPollIntervalMs } from './wait.ts'
 
-/** Matches the server's time limit for an upload. */
+/** The timeout of one upload. It matches the server's own limit. */
 const uploadTimeoutMs = 3_600_000
-/** Retries share an idempotency key, so each attempt resumes where the previous attempt stopped. */
+/** The most attempts at one import. They share an idempotency key, so each resumes where the previous one stopped. */
 const attemptsMax = 10
 /** How long to retry while no node responds. It is long enough for a node to restart. */
 const unreachableTimeoutMs = 60_000

@@ -1,6 +1,6 @@
 /**
- * The cart CRDT is deterministic: callers supply all randomness. Pass a fresh random 32-bit `clientId` each time a document
- * is opened, and a random `lineage` to create or compact one.
+ * The shopping cart CRDT. It is deterministic, so callers supply all randomness: a fresh 32-bit Yjs `clientId` each time a
+ * document is opened, and a `lineage` (an id that lasts until the next compaction) to create or compact one.
  */
 
 import * as Y from 'yjs'
@@ -85,7 +85,7 @@ export class CartDocument {
     this.state = state
   }
 
-  /** Creates an empty cart of generation 0. */
+  /** Creates an empty cart. Its generation (the number of compactions so far) is 0. */
   static create(options: Origin): CartDocument {
     return new CartDocument(emptyState(options, 0))
   }
@@ -106,7 +106,10 @@ export class CartDocument {
     return document
   }
 
-  /** Replays a delta. Its author had the same content but maybe other Yjs structs; then its operations are rewritten. */
+  /**
+   * Applies a stored delta. If it does not directly follow this document's Yjs history, its operations are written again as
+   * local changes.
+   */
   private replay(edit: Uint8Array): void {
     const { lineage, update } = decodeFrame(edit)
     const checked = checkUpdate(update)
@@ -123,7 +126,7 @@ export class CartDocument {
     return this.state.lineage
   }
 
-  /** Encodes the full state, for storage or as the reply to `need-full`. */
+  /** Encodes the full state, for storage or for a peer that could not apply a delta. */
   encode(): Uint8Array {
     return encodeFull(this.state)
   }
@@ -215,7 +218,10 @@ export class CartDocument {
     return this.applyLocal(createOutcomeOperations(this.state.operations, id, outcome))
   }
 
-  /** Marks tags as sold to an order. Their cart entries need not have arrived yet. */
+  /**
+   * Marks the cart entries with these tags (ids of the shopper's edits) as sold to an order, even if they have not been
+   * replicated here yet.
+   */
   markSold(order: OrderId, tags: readonly Tag[]): Uint8Array | null {
     return this.applyLocal(createSoldOperations(this.state.operations, order, tags))
   }
@@ -237,7 +243,10 @@ export class CartDocument {
     return this.mergeOtherLineage(openState(frame, sizeBytes, this.state.doc.clientID))
   }
 
-  /** Returns whether this replica has the content `hash` and the lineage of `incoming`, so that a merge can be skipped. */
+  /**
+   * Returns whether merging `incoming`, whose content hash is `hash`, can be skipped: this replica has the same content and
+   * stems from the same creation or compaction.
+   */
   isUpToDate(hash: string, incoming: Uint8Array): boolean {
     return this.contentHash() === hash && peekLineage(incoming) === this.state.lineage
   }
@@ -255,7 +264,7 @@ export class CartDocument {
     const estimate = this.state.sizeBytes + frame.update.byteLength
     const fits = frame.kind === 'delta' && estimate <= cartDocumentSizeBytesMax
     const isNew = checked.operations.every(({ map, key }) => operations.getValue(map, key) === undefined)
-    // Fast path for nearly every edit: merging on a scratch copy of the cart costs ten times as much.
+    // Fast path, taken by nearly every edit: apply the update in place. Trying it on a copy first costs ten times as much.
     if (fits && isNew && isAppending(doc, checked)) return this.mergeAppended(checked, estimate)
     const scratch = applyToScratch(doc, checked)
     if (scratch === null) {
@@ -266,7 +275,8 @@ export class CartDocument {
     checkPresent(scratch, checked.operations)
     checkPresent(scratch, operations.values())
     if (isKnown) return unchanged
-    // A full state overlaps with this one, so the sum of sizes is a usable estimate only for a delta.
+    // Encode to get the exact size after merging a full state: it overlaps with the local state, so adding the two sizes
+    // would overestimate.
     const isExact = frame.kind === 'full' || estimate > cartDocumentSizeBytesMax
     const sizeBytes = isExact ? encodeFull({ ...this.state, doc: scratch }).byteLength : estimate
     if (sizeBytes > cartDocumentSizeBytesMax) throw tooLarge()
@@ -301,13 +311,15 @@ export class CartDocument {
     return { kind: 'merged', changed: update !== null, lineageChanged: false, additions }
   }
 
-  /** Returns the lines of the visible entries whose dot and tag are not in `known`. */
+  /** Returns the cart lines that a merge added: those of the visible entries whose ids were not `known` before it. */
   private additionsSince(known: ReadonlySet<string>): readonly CartLine[] {
     const isNew = (entry: CartEntry): boolean => !known.has(entry.dot) && !known.has(entry.tag)
     return toLines(this.state.operations.visible().filter(isNew))
   }
 
-  /** Merges a guest's cart into this account's cart at login, keeping the tags. Idempotent, so it can be repeated. */
+  /**
+   * Merges a guest's cart into this account's cart at login. Entries keep their ids, so repeating the merge adds nothing.
+   */
   mergeGuest(guest: CartDocument): Uint8Array | null {
     return this.applyLocal(
       findMissingOperations(this.state.operations, guest.state.operations, { forwarded: false }),
@@ -325,7 +337,7 @@ export class CartDocument {
 
   needsCompaction(): boolean {
     const { sizeBytes, restSizeBytes } = this.state
-    // Compact a large cart before it reaches the edit limit.
+    // Compact a large cart early, about halfway to the size at which additions are rejected.
     const headroomSizeBytes = Math.max(compactionSizeBytesMin, (cartEditSizeBytesMax - restSizeBytes) / 2)
     const grownSizeBytes = Math.min(compactionGrowthFactor * restSizeBytes, restSizeBytes + headroomSizeBytes)
     return sizeBytes > Math.max(compactionSizeBytesMin, grownSizeBytes)

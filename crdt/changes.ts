@@ -23,7 +23,10 @@ function checkEdit(edit: CartEdit): void {
     throw new SoukError('invalid-request', `quantity must be a whole number from ${least} to ${quantityMax}`)
 }
 
-/** Returns the tag for an edit with an idempotency key, or null for a retry. @throws `key-reused` */
+/**
+ * Returns the tag (request id) for an edit with an idempotency key, or null if the edit is a retry.
+ * @throws `key-reused` if the key was used for another edit
+ */
 function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null {
   assert(key.operationHash === hashEdit(edit), 'a request key must have been made from its own edit')
   const seen = set.getEditHashes(key.keyHash)
@@ -33,7 +36,10 @@ function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null 
   return `k:${key.keyHash}${key.operationHash}` as Tag
 }
 
-/** Writes tombstones for both the dot and the tag of each observed entry: a retry on another node has another dot. */
+/**
+ * Returns the tombstones for the entries that an edit removes or replaces. Both the entry id (dot) and the request id (tag)
+ * get one, because a retry on another node re-creates the entry with a new dot but the same tag.
+ */
 function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
   const seen = set.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
@@ -66,8 +72,8 @@ export function createEditOperations(
 }
 
 /**
- * Returns the operations that record an order's outcome. If placed, its tags are marked sold and their dots removed. If
- * refused, only tags that other orders bought are marked sold; the other entries become visible again.
+ * Returns the operations that record an order's outcome. A placed order's cart entries are marked sold and removed. A
+ * refused order's entries become visible again, except those that other orders bought.
  */
 export function createOutcomeOperations(
   set: OperationSet,
@@ -99,7 +105,10 @@ export function createOutcomeOperations(
   }
 }
 
-/** Returns the operations that mark tags as sold. Skips tags that a summary covers, so redelivery adds nothing. */
+/**
+ * Returns the operations that mark cart entries as sold, by request id (tag). Skips entries that compaction has already
+ * dropped, so that a redelivered sale adds nothing.
+ */
 export function createSoldOperations(set: OperationSet, order: OrderId, tags: readonly Tag[]): Operation[] {
   const isCompacted = (tag: Tag): boolean =>
     !set.removed.has(tag) && !set.sold.has(tag) && (set.isTagRemoved(tag) || isRemovedUnkeyedTag(set, tag))

@@ -1,4 +1,4 @@
-/** Compaction of a cart document, and merging across lineages. */
+/** Compaction of a cart document, and merging of replicas that were compacted at different points. */
 
 import { SoukError } from '../node/util/errors.ts'
 import type { Tag } from '../node/util/ids.ts'
@@ -15,7 +15,9 @@ import {
 import { shortenHash, type Summary } from './summaries.ts'
 import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts'
 
-/** Returns the dots that have an explicit tombstone or sale, whether or not their entry has arrived. */
+/**
+ * Returns the entry ids (dots) that have a tombstone or a sale, even if the entry itself has not been replicated here yet.
+ */
 function explicitlyRemovedDots(set: OperationSet): Set<string> {
   const names = [...set.removed, ...set.sold.keys()].filter((name) => !isKeyedTag(name))
   for (const summary of set.summaries.values()) names.push(...summary.removedDots)
@@ -23,8 +25,8 @@ function explicitlyRemovedDots(set: OperationSet): Set<string> {
 }
 
 /**
- * Returns the counter up to which every dot of the writer was observed. Stops at the first gap: a writer's updates can
- * arrive out of order, and a dot that is still in flight must not count as removed.
+ * Returns the highest `n` such that all of the writer's cart entries 1 to `n` were observed. It stops at the first gap,
+ * because updates can arrive out of order and compaction must not treat an entry still in flight as removed.
  */
 function contiguousCounter(set: OperationSet, writer: string): number {
   let n = 0
@@ -37,7 +39,10 @@ function contiguousCounter(set: OperationSet, writer: string): number {
   return n
 }
 
-/** A summary is written atomically with its live entries. If one is missing, its version vector can't be trusted. */
+/**
+ * Returns whether the set knows every entry of `writer` that a compaction's summary lists as live. They are written
+ * together with the summary, so if one is missing, the summary's version vector can't be trusted.
+ */
 function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): boolean {
   for (const dot of summary.live) {
     if (splitDot(dot).writer === writer && !set.entries.has(dot) && !set.isDotRemoved(dot)) return false
@@ -46,24 +51,24 @@ function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): bo
 }
 
 /**
- * Returns the tombstones of keyed tags to retain, oldest first, each with the hour of its compaction: at most
- * `retainedKeysMax`, from the last `requestKeyHours` hours.
+ * Returns the tombstones of idempotency keys that compaction keeps, so that a late retry can't re-add a removed entry. At
+ * most `retainedKeysMax` from the last `requestKeyHours` hours, oldest first, each with the hour of its compaction.
  */
 function retainedTagTombstones(set: OperationSet, hour: number): Map<string, number> {
   const hours = new Map<string, number>()
   for (const summary of set.summaries.values()) {
     for (const [tag, compactedHour] of summary.removedTags) {
-      // Clamp to the current hour, so that a fast clock can't extend the retention.
+      // Clamp to the current hour, so that a node whose clock is ahead can't make tombstones last longer.
       hours.set(tag, Math.max(hours.get(tag) ?? 0, Math.min(compactedHour, hour)))
     }
   }
   for (const name of [...set.removed, ...set.sold.keys()]) {
     if (!isKeyedTag(name)) continue
-    // Re-insert, so that the tag counts among the newest.
+    // Delete and set again to move this tombstone to the end of the map, where it is evicted last.
     hours.delete(name)
     hours.set(name, hour)
   }
-  // Inclusive bound: the tag may have been removed at the very end of its hour.
+  // Times are rounded down to the hour, so `<=` is needed to keep each tombstone for the full retention period.
   const recent = [...hours].filter(([, compactedHour]) => hour - compactedHour <= requestKeyHours)
   recent.sort(([, hourA], [, hourB]) => hourA - hourB)
   return new Map(recent.slice(-retainedKeysMax))
@@ -74,8 +79,9 @@ function limitHashes(names: readonly string[]): string[] {
 }
 
 /**
- * Returns the operations of the compacted document: a summary, the live entries, pending intents and guest forwards.
- * `before` is the old lineage, and `earlier` lists the document's previous content hashes.
+ * Returns the operations of the compacted document: a summary of what was dropped, the live entries, pending order intents,
+ * and the accounts that a guest's cart was merged into. `before` and `lineage` are the document's old and new ids, and
+ * `earlier` lists its previous content hashes.
  */
 export function createCompactedOperations(
   set: OperationSet,
@@ -109,8 +115,8 @@ export function createCompactedOperations(
 }
 
 /**
- * Returns whether the lineage's summary already covers all of `other`. Merging is then skipped; otherwise a stale replica
- * would reintroduce everything that compaction dropped.
+ * Returns whether `other` is one of the earlier states that were compacted into `target`. Merging it is then skipped,
+ * because a stale replica would reintroduce everything that compaction dropped.
  */
 export function isCoveredBySummary(target: OperationSet, lineage: string, other: OperationSet): boolean {
   return target.summaries.get(lineage)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
@@ -124,7 +130,10 @@ function isRedundantTombstone(target: OperationSet, operation: Operation): boole
     : target.isDotRemoved(operation.name)
 }
 
-/** @throws `invalid-request` if `target` has another value for the key, which no correct replica can cause. */
+/**
+ * Returns whether `target` lacks the operation.
+ * @throws `invalid-request` if `target` has another value for its key, which no correct replica can cause.
+ */
 function isUnknown(target: OperationSet, operation: Operation): boolean {
   const value = target.getValue(operation.map, operation.key)
   if (value !== undefined && value !== operation.value) {
@@ -134,9 +143,9 @@ function isUnknown(target: OperationSet, operation: Operation): boolean {
 }
 
 /**
- * Returns the operations of `source` that `target` lacks, without removed entries. An entry removed only by its tag leaves
- * a tombstone for its dot; otherwise the dot could be reused, or the entry could reappear once the tag expires. Set
- * `forwarded` for replicas of one cart, not for merging a guest into an account.
+ * Returns the operations of `source` that `target` lacks, without removed entries. An entry that was removed only by its
+ * request id (tag) yields a tombstone for its entry id (dot), so that it can't reappear when the tag's tombstone expires.
+ * Set `forwarded` to also copy a guest cart's "merged into this account" marker, as between replicas of one cart.
  */
 export function findMissingOperations(
   target: OperationSet,

@@ -26,7 +26,7 @@ const magic = 0xc5
 const versionYjs1 = 1
 const fixedSizeBytes = 12
 const checksumSizeBytes = 8
-/** The highest generation. Each compaction adds one, so this lasts a century at one per second. */
+/** The highest allowed generation (number of compactions of a cart). It lasts a century at one compaction per second. */
 export const generationMax = 0xffff_fffe
 
 /** Creates the error for a document with an invalid part. */
@@ -56,7 +56,10 @@ export function encodeFrame(frame: Frame): Uint8Array {
   return new Uint8Array(Buffer.concat([head, checksum(head, frame.update), frame.update]))
 }
 
-/** Reads a frame's lineage without verifying the checksum. Returns null if the bytes are not a frame. */
+/**
+ * Reads a frame's lineage (the document's id since its last compaction) without verifying the checksum. Returns null if the
+ * bytes are not a frame.
+ */
 export function peekLineage(bytes: Uint8Array): string | null {
   if (bytes.length < fixedSizeBytes || bytes[0] !== magic) return null
   const end = fixedSizeBytes + (bytes[fixedSizeBytes - 1] ?? 0)

@@ -2,9 +2,9 @@ import { hash } from 'node:crypto'
 import type { UserId } from '../node/util/ids.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 
-/** Characters of a writer id (72 bits), enough to make dots (`writer.n`) unique across all carts of a shop. */
+/** The length of a writer id (72 bits), enough to make entry ids (`writer.counter`) unique across all carts of a shop. */
 export const writerLength = 12
-/** Characters of an idempotency key's hash (96 bits), enough to make keyed tags unique across all carts. */
+/** The length of an idempotency key's hash (96 bits), enough to avoid collisions across all carts. */
 export const keyHashLength = 16
 /** Characters of an edit's hash (48 bits). It only distinguishes edits that were sent with the same key. */
 export const editHashLength = 8
@@ -14,14 +14,15 @@ function hashText(purpose: string, parts: readonly (string | number)[], length: 
 }
 
 /**
- * Returns the id under which one incarnation of a node writes to one user's cart. `nonce` must change after a failed write.
- * The incarnation id must be random: a restored disk would repeat a counter, and with it a dot.
+ * Returns the id under which one run (`incarnation`) of a node writes to one user's cart. Cart entries are numbered per
+ * writer id, so to avoid duplicate numbers, `nonce` must change after a failed write, and `incarnation` must be random: a
+ * counter would repeat after a disk restore.
  */
 export function writerId(user: UserId, incarnation: string, nonce: number | string): string {
   return hashText('writer', [user, incarnation, String(nonce)], writerLength)
 }
 
-/** Hashes an edit. A keyed tag includes this hash, which exposes a key that is reused for another edit. */
+/** Hashes an edit. The hash is stored with the edit's idempotency key, to detect reuse of the key for another edit. */
 export function hashEdit(edit: CartEdit): string {
   const sku = edit.kind === 'clear' ? '' : edit.sku
   const quantity = edit.kind === 'add' || edit.kind === 'set' ? edit.quantity : 0
@@ -33,7 +34,7 @@ export function requestKey(user: UserId, key: string, edit: CartEdit): RequestKe
   return { keyHash: hashText('request', [user, key], keyHashLength), operationHash: hashEdit(edit) }
 }
 
-/** Creates a lineage id from at least 12 random bytes. */
+/** Creates a lineage id, which names a cart document until its next compaction, from at least 12 random bytes. */
 export function newLineage(random: Uint8Array): string {
   return Buffer.from(random.subarray(0, 12)).toString('base64url')
 }

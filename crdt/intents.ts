@@ -6,7 +6,7 @@ import { dotPattern, tagPattern } from './names.ts'
 import { contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
 import type { IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 
-/** An order outcome as the cart stores it. The tags of a placed order are stored separately, as sales. */
+/** An order outcome as the cart stores it. The entries that a placed order bought are stored as separate operations. */
 export type RecordedOutcome = { readonly status: 'placed' } | Exclude<OrderOutcome, { status: 'placed' }>
 
 /** Longest list in an intent: a cart of `cartEntriesMax` entries with many concurrent duplicates. */
@@ -58,7 +58,7 @@ function parseLine(value: unknown): IntentLine {
 /** The fields of a contact, in canonical order. */
 const contactFields = new Set(['name', 'email', ...contactSchema.keyof().options])
 
-/** Parses those of the fields that are present. All are texts, except for `contact`. */
+/** Parses the named checkout fields, skipping absent ones. All are strings, except for `contact`. */
 function parseDetails(raw: Raw, fields: Iterable<string>): OrderDetails {
   const details: { [field: string]: unknown } = {}
   for (const field of fields) {

@@ -79,7 +79,9 @@ export class OperationSet {
     }
   }
 
-  /** Indexes a dot (to number the next one) or a keyed tag (to detect retries). */
+  /**
+   * Indexes an id: an entry id updates its writer's highest counter, and an idempotency key is recorded to detect retries.
+   */
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
@@ -102,7 +104,7 @@ export class OperationSet {
     for (const name of mapNames) yield* this.getMap(name).values()
   }
 
-  /** Returns the dots and tags of all cart entries, including removed ones. */
+  /** Returns the entry ids (dots) and request ids (tags) of all cart entries, including removed ones. */
   dotsAndTags(): Set<string> {
     return new Set([...this.entries.values()].flatMap((entry) => [entry.dot, entry.tag]))
   }
@@ -119,7 +121,7 @@ export class OperationSet {
     return `${writer}.${(this.counters.get(writer) ?? 0) + 1}`
   }
 
-  /** Returns every known writer with its highest counter. */
+  /** Returns the id of every node run that wrote to this cart, with the highest entry counter seen from it. */
   writers(): Iterable<[string, number]> {
     return this.counters
   }
@@ -140,7 +142,7 @@ export class OperationSet {
     return this.isDotRemoved(entry.dot) || (entry.tag !== entry.dot && this.isTagRemoved(entry.tag))
   }
 
-  /** Returns the entries that are neither removed nor sold, including reserved ones, sorted by dot. */
+  /** Returns the entries that are neither removed nor sold, sorted by id. Includes those reserved by a pending order. */
   live(): readonly CartEntry[] {
     this.liveCache ??= [...this.entries.values()]
       .filter((entry) => !this.isRemoved(entry))
@@ -174,13 +176,18 @@ export class OperationSet {
       .sort()
   }
 
-  /** Only pending intents with the verdict `agreed` reserve entries; the log refuses all others. */
+  /**
+   * Returns the request ids (tags) of the entries that pending orders reserve. An intent that failed the home server's cart
+   * check reserves nothing, because its order will be refused.
+   */
   private reservedTags(): Set<Tag> {
     const agreed = this.pendingIntents().filter((intent) => intent.verdict === 'agreed')
     return new Set(agreed.flatMap((intent) => intent.tags))
   }
 
-  /** Returns the live entries that no intent reserves. Several may share a tag. */
+  /**
+   * Returns the live entries that no pending order reserves. A request that was retried on another node may appear twice.
+   */
   visible(): CartEntry[] {
     const reserved = this.reservedTags()
     return this.live().filter((entry) => !reserved.has(entry.tag))
@@ -235,7 +242,9 @@ function toCheckout(entries: readonly CartEntry[]): Checkout {
   }
 }
 
-/** Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Entries that share a tag count once. */
+/**
+ * Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Duplicates from a retried request count once.
+ */
 export function toLines(entries: readonly CartEntry[]): CartLine[] {
   const tags = new Set<Tag>()
   const bySku = new Map<Sku, { largestSet: number; added: number }>()

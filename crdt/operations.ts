@@ -36,7 +36,10 @@ export type MapName = (typeof mapNames)[number]
 /** A value in a root map: canonical JSON, or 1 where only the key matters. */
 export type OperationValue = string | 1
 
-/** A cart entry: adds to (`a`) or sets (`s`) a SKU's quantity. Without an idempotency key, its tag is its dot. */
+/**
+ * A cart entry: adds to (`a`) or sets (`s`) a SKU's quantity. `dot` is its unique id. `tag` identifies the shopper's
+ * request, so retries share it; without an idempotency key it equals `dot`.
+ */
 export type CartEntry = {
   readonly dot: string
   readonly kind: 'a' | 's'
@@ -56,7 +59,7 @@ type Payload =
 /** An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload. */
 export type Operation = Payload & { readonly key: string; readonly value: OperationValue }
 
-/** 72 bits suffice, because the hash only distinguishes the intents or outcomes of one order id. */
+/** The length of the content hash in an intent's or outcome's key. 72 bits suffice to tell apart those of one order id. */
 const contentHashLength = 12
 
 function parseEntry(dot: string, value: OperationValue): CartEntry {
@@ -74,7 +77,10 @@ function parseEntry(dot: string, value: OperationValue): CartEntry {
   return entry
 }
 
-/** A keyed tag ends with the hash of its edit, so an entry can't claim the tag of a different edit. */
+/**
+ * Returns whether `tag` is a well-formed request id that ends with the hash of this entry's edit, so that an entry can't
+ * claim the idempotency key of a different edit.
+ */
 function isValidTag(tag: unknown, entry: CartEntry): boolean {
   if (typeof tag !== 'string' || !keyedTagPattern.test(tag)) return false
   const kind = entry.kind === 'a' ? 'add' : 'set'
@@ -148,12 +154,12 @@ export function entryOperation(entry: CartEntry): Operation {
   return parseOperation('e', entry.dot, formatEntry(entry))
 }
 
-/** Creates the tombstone of a dot or keyed tag. */
+/** Creates the tombstone that removes cart entries by entry id (dot) or by request id (tag). */
 export function tombstoneOperation(dotOrTag: string): Operation {
   return parseOperation('x', dotOrTag, 1)
 }
 
-/** Creates the operation that marks a tag as sold to an order. */
+/** Creates the operation that marks the cart entries of one request (`tag`) as sold to an order. */
 export function soldOperation(tag: Tag, order: OrderId): Operation {
   return parseOperation('s', `${tag}/${order}`, 1)
 }
@@ -174,7 +180,7 @@ export function outcomeOperation(order: OrderId, outcome: OrderOutcome): Operati
   return parseOperation('d', contentKey(order, value), value)
 }
 
-/** Creates the operation that records the summary with which a lineage begins. */
+/** Creates the operation that stores a compaction's summary, keyed by the compacted document's id (`lineage`). */
 export function summaryOperation(lineage: string, summary: Summary): Operation {
   return parseOperation('b', lineage, formatSummary(summary))
 }

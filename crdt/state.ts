@@ -26,7 +26,7 @@ export type DocumentState = {
   sizeBytes: number
 }
 
-/** The random ids with which a document starts: its Yjs client and its lineage. */
+/** The random ids with which a document starts: its Yjs client id, and its own id until the next compaction (`lineage`). */
 export type Origin = { readonly clientId: number; readonly lineage: string }
 
 /** Upper estimate of what a Yjs struct takes besides its key and value. */
@@ -100,8 +100,9 @@ export function record(state: DocumentState, operations: readonly Operation[]): 
 }
 
 /**
- * Returns whether `a`'s lineage wins a merge: non-empty first, then the higher generation, then the greater id. An empty
- * document loses so that creating one never forces the other replicas to change lineage.
+ * Returns whether `a` is the base when merging two separately created or compacted documents. A non-empty document wins,
+ * then the one with more compactions, then the greater id. An empty one loses so that creating a replica never forces the
+ * others to switch to it.
  */
 export function winsOver(a: DocumentState, b: DocumentState): boolean {
   const isEmptyA = a.operations.size === 0

@@ -4,12 +4,15 @@ import { compactedHashesMax } from './types.ts'
 
 /** What a compacted document remembers of the operations that compaction dropped. */
 export type Summary = {
-  /** Version vector: per writer, the counter up to which every dot was observed. Those not in `live` are removed. */
+  /**
+   * Version vector: per writer, the counter up to which every entry was observed. Observed entries not in `live` are
+   * removed.
+   */
   readonly seen: ReadonlyMap<string, number>
   readonly live: ReadonlySet<string>
-  /** Removed dots that the version vector `seen` does not cover. */
+  /** The ids of removed entries that the version vector `seen` does not cover. */
   readonly removedDots: ReadonlySet<string>
-  /** Tombstones of keyed tags, each with the hour (since 1970) in which it was compacted. */
+  /** Tombstones of idempotency keys, each with the hour (since 1970) in which it was compacted. */
   readonly removedTags: ReadonlyMap<string, number>
   /** Shortened content hashes of the compacted document and of its predecessors, newest first. */
   readonly compactedHashes: readonly string[]
@@ -22,7 +25,7 @@ export function shortenHash(contentHash: string): string {
   return contentHash.slice(0, 16)
 }
 
-/** Names are joined by spaces, because quotes and commas would cost three bytes each. */
+/** Joins ids with spaces, which is smaller than a JSON array with its quotes and commas. */
 function formatNames(names: Iterable<string>): string {
   return [...names].sort().join(' ')
 }
@@ -43,7 +46,7 @@ export function formatSummary(summary: Summary): string {
     formatNames([...summary.seen].map(([writer, n]) => `${writer}.${n}`)),
     formatNames(summary.live),
     formatNames(summary.removedDots),
-    // Tags stay in order of removal, so that the oldest are evicted first.
+    // Tombstones of idempotency keys stay in order of removal, so that the oldest are evicted first.
     hours.map(([hour, tags]) => [hour, tags.join(' ')]),
     summary.compactedHashes.join(' '),
   ])
@@ -80,7 +83,7 @@ export function parseSummary(text: string): Summary {
   return summary
 }
 
-/** Returns whether the summary records the dot as removed. */
+/** Returns whether a compaction's summary records the cart entry with the id `dot` as removed. */
 export function isRemovedInSummary(summary: Summary, dot: string): boolean {
   if (summary.removedDots.has(dot)) return true
   const { writer, n } = splitDot(dot)

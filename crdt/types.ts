@@ -22,7 +22,7 @@ export type IntentLine = {
   readonly title?: string | undefined
 }
 
-/** A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` come from `checkout()`. */
+/** A snapshot of the cart at checkout, to be proposed to the log. `tags` and `dots` identify the cart entries to buy. */
 export type OrderIntent = Readonly<OrderDetails> & {
   readonly id: OrderId
   readonly user: UserId
@@ -40,9 +40,9 @@ export type OrderIntent = Readonly<OrderDetails> & {
 }
 
 /**
- * The committed result of an order. `tags` come from the order, not from a local intent: two home servers may create
- * different intents for one order id, and only the first one applied is sold. A placed order that is cancelled later stays
- * `placed` here, because its entries stay sold.
+ * The committed result of an order. `tags` identify the cart entries that it bought. They may differ from the local intent,
+ * because two home servers can create different intents for one order id and the first one applied wins. A placed order
+ * that is canceled later stays `placed` here, because its entries stay sold.
  */
 export type OrderOutcome =
   | { readonly status: 'placed'; readonly tags: readonly Tag[] }
@@ -59,7 +59,7 @@ export type CartContents = {
   readonly ordering: readonly { readonly order: OrderId; readonly lines: readonly CartLine[] }[]
 }
 
-/** The visible lines with the tags and dots of all their entries, including overridden `set`s and duplicates. */
+/** The visible cart lines, with the ids of all entries behind them, including overridden `set`s and retried requests. */
 export type Checkout = {
   readonly lines: readonly CartLine[]
   readonly tags: readonly Tag[]
@@ -67,9 +67,9 @@ export type Checkout = {
 }
 
 /**
- * The result of a merge. If `changed`, the document must be persisted; if `lineageChanged`, in full, because earlier deltas
- * no longer apply. `additions` are the newly visible lines. `need-full` means that the delta has another lineage or follows
- * a gap, so the sender must send its full state.
+ * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, it was rebased on the peer's
+ * document and must be persisted in full. `additions` are the newly visible lines. `need-full` means that the delta does
+ * not apply to this document, so the sender must send its full state.
  */
 export type MergeResult =
   | {
@@ -92,9 +92,12 @@ export const quantityMax = 999
 export const compactionSizeBytesMin = 8_192
 /** Factor by which a document grows between compactions. */
 export const compactionGrowthFactor = 3
-/** Full hours for which compaction retains the tombstone of an idempotency key: the clients' retry window. */
+/** How many hours compaction keeps a removed entry's idempotency key, so that a late retry does not add the entry again. */
 export const requestKeyHours = 24
-/** Content hashes that a summary lists. A replica that is further behind merges operation by operation. */
+/**
+ * How many earlier content hashes a compacted document remembers. A replica with one of them needs no merge; an older
+ * replica is merged operation by operation.
+ */
 export const compactedHashesMax = 24
 /**
  * Tombstones of idempotency keys that compaction retains. The last 200 are guaranteed; the margin covers the roughly 50

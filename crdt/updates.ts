@@ -1,11 +1,14 @@
-/** Every Yjs struct of a cart sets one key of a root map, so an update can be validated before Yjs applies it. */
+/**
+ * Validates and applies Yjs updates. Each Yjs struct (item) of a cart sets one key of a top-level map, so an update can be
+ * checked before Yjs applies it.
+ */
 
 import * as Y from 'yjs'
 import { SoukError, assert } from '../node/util/errors.ts'
 import { sha256 } from './hash.ts'
 import { mapNames, parseOperation, type Operation, type MapName } from './operations.ts'
 
-/** Upper bound on the structs in an update; even the shortest operations reach 1 MiB first. */
+/** The most Yjs structs accepted in an update. A valid update reaches the 1 MiB size limit before it has this many. */
 const structsMax = 40_000
 const clientIdMax = 0xffff_ffff
 
@@ -15,7 +18,10 @@ export type CheckedUpdate = {
   readonly operations: readonly Operation[]
   /** The clock ranges, per Yjs client, that the update covers. `to` is exclusive. */
   readonly ranges: readonly { readonly client: number; readonly from: number; readonly to: number }[]
-  /** Deletions legitimately occur in full states, where two replicas wrote the same operation. */
+  /**
+   * Whether the update deletes Yjs items. That is valid in a full state: Yjs deletes one copy if two replicas wrote the
+   * same key.
+   */
   readonly hasDeletions: boolean
   readonly update: Uint8Array
 }
@@ -38,7 +44,9 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
   return clientId
 }
 
-/** Returns the Yjs client id for `successor`: that of `before`, unless another replica wrote under it. */
+/**
+ * Returns the Yjs client id for `successor`, which replaces `before`. The id is kept unless another replica has used it.
+ */
 export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)
   return isOurs ? before.clientID : unusedClientId(successor, before.clientID)
@@ -81,7 +89,8 @@ function toOperation(struct: Decoded['structs'][number]): Operation {
 export function checkUpdate(update: Uint8Array): CheckedUpdate {
   const { structs, ds } = decode(update)
   if (structs.length > structsMax) throw invalidUpdate('too many structs')
-  // An empty update is exactly two zero bytes; v2 bytes look like an empty v1 update with something behind it.
+  // An empty update must be exactly two bytes. This rejects Yjs's v2 encoding, which would decode as an empty v1 update
+  // with trailing bytes.
   if (structs.length === 0 && (ds.clients.size > 0 || update.length !== 2)) throw invalidUpdate('empty')
   const operations = new Map<string, Operation>()
   const ranges: { client: number; from: number; to: number }[] = []

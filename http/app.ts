@@ -48,7 +48,10 @@ function createUnknownRouteError({ app }: AppContext, context: Context): SoukErr
   return new SoukError('method-not-allowed', `this URL allows ${allow.join(', ')}`, { allow })
 }
 
-/** Builds one Hono app per audience, so that excluded routes are in neither the router nor the OpenAPI document. */
+/**
+ * Builds the Hono app for one port: with all routes, or only those for shoppers. Excluded routes are in neither the router
+ * nor the OpenAPI document.
+ */
 function createApp(services: Services, audience: Audience): AppContext {
   const shop: AppContext = {
     ...services,
@@ -94,7 +97,7 @@ export function createHttp(options: HttpOptions) {
   const services = createServices(options, storeApiPaths)
   const themes = new ThemePublisher(options.node.settings, options.logger)
   const shop = createApp(services, 'everybody')
-  // A stream verifies its token only when it opens, and the signing key may have been removed since.
+  // Close all event streams when the signing keys change, because a stream verifies its token only when it opens.
   options.signer.changed.on(() => services.streams.closeAll())
   const servers: HttpServer[] = []
   return {

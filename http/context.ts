@@ -51,7 +51,7 @@ export type HttpOptions = {
   readonly corsOrigins: readonly string[]
   /** Overrides the timeouts for slow clients, in tests. */
   readonly timeouts?: Timeouts
-  /** Replaces the budgets that follow from `shoppersPerAddress`. An absent budget has no limit. */
+  /** Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not enforced. */
   readonly budgets?: Partial<Budgets>
 }
 
@@ -109,7 +109,7 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
     attempts: new AttemptLimiter(limits),
     limiter,
-    /** Time-slices the requests that are charged to the `search` budget. */
+    /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
     searches: new TimeSlicer(),
     orderLimiter: new OrderLimiter(limiter, node.orders),
     metrics,

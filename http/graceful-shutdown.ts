@@ -4,11 +4,11 @@ import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promi
 import { closeGraceMs } from './common/limits.ts'
 import type { ConnectionLimiter } from './security/connection-limiter.ts'
 
-/** An event loop iteration this short, with no new connection, shows that the accept queue is empty. */
+/** The accept queue counts as empty once an event loop iteration is shorter than this and accepts no connection. */
 const idleIterationMs = 0.05
 /** Limits the wait for an empty accept queue, which a busy process may never have. */
 const acceptQueueWaitMs = 200
-/** By this time, a keep-alive client has sent any request that it had ready. */
+/** During shutdown, idle keep-alive connections are closed after this delay, which lets requests in transit arrive. */
 const idleAfterMs = 250
 const pollIntervalMs = 25
 

@@ -15,17 +15,19 @@ const listPath = '/api/products'
 const productPath = '/api/products/'
 
 const entriesMax = 4_096
-/** Counts only uncompressed bodies. A list of 24 products is about 20 kB, or 3 kB compressed. */
+/** The cache's size limit, counting only uncompressed bodies. A list of 24 products is about 20 kB, or 3 kB compressed. */
 const cacheSizeBytesMax = 48 * 1024 * 1024
-/** Longer URLs are rarely requested twice. */
+/** Responses for longer URLs are not cached, because such URLs are rarely requested twice. */
 const urlLengthMax = 512
-/** The size of the admission filter: the set of URLs that have been requested before. */
+/** The most URLs that are remembered as requested before. A response is cached only on its URL's second request. */
 const seenMax = 8_192
 
 type CachedResponse = {
   readonly body: Buffer
   readonly headers: readonly string[]
-  /** Compressed variants by encoding. Null for a small body, or with an ETag, which would have to differ per encoding. */
+  /**
+   * The compressed copies by encoding. Null if the body is small or has an ETag, which would have to differ per encoding.
+   */
   readonly variants: Map<Encoding, CachedResponse> | null
 }
 
@@ -100,7 +102,10 @@ export class ResponseCache {
     return cached
   }
 
-  /** Handles a cache miss. Also returns null if the client is rate limited or must queue, which the router handles. */
+  /**
+   * Builds the response on a cache miss. Returns null to leave the request to the router, for example if the client is rate
+   * limited or the request has to wait.
+   */
   #load(request: IncomingMessage, url: string): CachedResponse | null {
     const { limiter, clientIps, searches, node } = this.#shop
     const budget = url.startsWith(productPath) ? 'shop' : 'search'
@@ -113,7 +118,10 @@ export class ResponseCache {
     return built
   }
 
-  /** Returns null to leave the request to the router. */
+  /**
+   * Builds the response for a product or a product list. Returns null for any other or invalid URL, which the router
+   * handles.
+   */
   #build(url: string): CachedResponse | null {
     try {
       if (url.startsWith(productPath)) return this.#product(url.slice(productPath.length))

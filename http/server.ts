@@ -14,10 +14,12 @@ import { hasBody } from './security/body-buffer.ts'
 import { StaticError } from './security/static-errors.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 
-/** The error with which a fenced node rejects every request. */
+/** How a node whose files are lost or damaged responds: it rejects every request with `fault`. */
 export type Fence = {
   readonly fault: SoukError
-  /** `/healthz` fails only when this returns true, because a supervisor then kills the process. */
+  /**
+   * Whether a restart would lose no data. `/healthz` succeeds until then, so that no supervisor kills the process early.
+   */
   readonly isSafeToKill: () => boolean
 }
 
@@ -74,7 +76,8 @@ function createHttpServer(shop: AppContext): { server: Server; shutdown: Gracefu
   const options = {
     ServerResponse: createResponseClass(shutdown),
     headersTimeout: timeouts.headersMs,
-    // Only an upload may take this long. `BodyBuffer` times out other requests sooner.
+    // Node's timeout applies to all requests, so it must allow the longest upload. `BodyBuffer` times out the others
+    // sooner.
     requestTimeout: timeouts.importMs,
     connectionsCheckingInterval: timeouts.checkIntervalMs,
     keepAliveTimeout: keepAliveTimeoutMs,
@@ -103,7 +106,7 @@ function createHttpServer(shop: AppContext): { server: Server; shutdown: Gracefu
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) =>
     handleClientError(shop, error, socket),
   )
-  // By default, Node closes the connection without a response.
+  // Reject CONNECT with a 400. Without this handler, Node closes the connection without a response.
   server.on('connect', (_request: IncomingMessage, socket: Duplex) =>
     rejectSocket(shop, socket, 'CONNECT is not supported'),
   )
@@ -148,7 +151,7 @@ function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boole
   return true
 }
 
-/** Replaces the request handler with one that only rejects, because the app and its limiters read the databases. */
+/** Makes the server reject every request after a storage failure. It bypasses the app, which would read the databases. */
 function rejectAll({ node, connections }: AppContext, server: Server, { fault, isSafeToKill }: Fence): void {
   const problem = toProblem(fault)
   const common = {
@@ -174,7 +177,7 @@ export async function listen(shop: AppContext, host: string, port: number) {
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
-    // Release the shared port first, or disconnected clients would reconnect to this node.
+    // First stop listening on the port shared with other local nodes, or disconnected clients could reconnect to this node.
     await shared?.close()
     shutdown.leave()
   }

@@ -16,7 +16,7 @@ type SharedPortOptions = {
   readonly reusePort: boolean
 }
 
-/** How often a node that is not listening checks whether it should and can. */
+/** How often a node that is not listening on the shared port retries, if it is ready to serve. */
 const pollIntervalMs = 250
 /** How often a listening node checks that it is still ready. */
 const listeningPollIntervalMs = 1_000

@@ -4,7 +4,7 @@ import type { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { UserId } from './util/ids.ts'
 
-/** What `http/` may call: the services of all modules, and a few facts of the core. Expected errors are SoukErrors. */
+/** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
 
 /** Creates the API of a node. */
@@ -16,7 +16,7 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     /** The clock for everything that expires. It does not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
-    /** Returns the first event number of the current timeline: 0 unless the shop was restored or recovered. */
+    /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),

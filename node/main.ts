@@ -48,7 +48,7 @@ import { every } from './util/timing.ts'
 const exitFailed = 1
 /** The time limit for a graceful shutdown after `--stop-delay`. Kubernetes kills the process after 30 s. */
 const stopTimeoutMs = 20_000
-/** Shorter tokens can be guessed. */
+/** Minimum length of the admin token. A shorter one could be guessed. */
 const adminTokenLengthMin = 16
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
@@ -251,7 +251,10 @@ class NodeProcess {
       )
   }
 
-  /** Exits on an unexpected error, unless the node is fenced: fencing makes work in progress fail. */
+  /**
+   * Exits on an unexpected error, unless the node has already stopped serving after a storage failure, which makes work in
+   * progress fail.
+   */
   #onUnexpectedError(error: unknown, what: string): void {
     if (!this.#storage.isFenced) this.fail(error, what)
   }

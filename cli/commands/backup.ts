@@ -3,7 +3,7 @@ import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { saveFile } from '../files.ts'
 
-/** Enough to download 100 GB at 10 Mbit/s. */
+/** The timeout for downloading a backup: enough for 100 GB at 10 Mbit/s. */
 const timeoutMs = 24 * 3_600_000
 
 /** `souk backup`: downloads and verifies an online backup. */

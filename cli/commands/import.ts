@@ -4,7 +4,7 @@ import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { importFile } from '../upload.ts'
 
-/** More lines would not fit on a screen. `--json` prints all of them. */
+/** The most changed and rejected lines to print, about one screen. `--json` prints all of them. */
 const linesShownMax = 50
 
 const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const

@@ -5,7 +5,7 @@ import { CliError } from '../errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
 import { Progress } from '../terminal.ts'
 
-/** `souk remove`: removes a member permanently and waits for its hand-off. */
+/** `souk remove`: removes a member permanently, and waits until it has passed its carts and orders to other members. */
 export const command = defineCommand({
   summary: 'remove a node from the cluster permanently',
   details:
@@ -29,7 +29,8 @@ export const command = defineCommand({
     const client = ClusterClient.fromFlags(flags)
     const member = (await client.fetchStatus()).members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
-    // A firewall may block the node's HTTP port from this machine even though the node is alive.
+    // Only the node itself can confirm that it has passed on its data, and a firewall may block its HTTP port from this
+    // machine.
     const responds = (await fetchClusterStatus(member.url)) !== null
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)

@@ -198,7 +198,10 @@ async function formToBrand(shop: AppContext, typed: FormValues, file: File | nul
   })
 }
 
-/** Re-renders the form with its input. After a conflict it carries the current revision, so saving again overwrites. */
+/**
+ * Re-renders the form with its input and the error. After an edit conflict the form gets the current revision, so that a
+ * second save overwrites the other edit.
+ */
 function saveErrorView(shop: AppContext, typed: FormValues, error: SoukError): View {
   const { revision } = shop.node.settings.read(brandSetting)
   const isConflict = error.code === 'precondition-failed'

@@ -28,7 +28,7 @@ const editHref = (name: string): string => `${listPath}/${encodeURIComponent(nam
 
 type PageFormValues = { readonly title: string; readonly text: string; readonly revision: number }
 
-/** `name` is null for a new page. */
+/** Renders the form that edits a content page. `name` is null for a new page. */
 function pageForm(name: string | null, { title, text, revision }: PageFormValues): Html {
   const remove = html`<details class="confirm">
     <summary role="button" class="secondary outline">Delete</summary>
@@ -102,7 +102,7 @@ function saveErrorMessage({ code, message }: SoukError): Html | string {
     : `Not saved: ${message}.`
 }
 
-/** `page` is null for a new page, or if the edited page was deleted concurrently. */
+/** Saves a submitted content page. `page` is null for a new page, or if the edited page was deleted concurrently. */
 async function save({ shop, context }: AdminVisit, page: ContentPage | null): Promise<View | Response> {
   const fields = await readForm(context, productFormSizeBytesMax)
   const { settings } = shop.node
@@ -114,7 +114,8 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
     return saved()
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal') throw error
-    // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
+    // After an edit conflict, the form is shown again with the current revision, so that a second save deliberately
+    // overwrites the other edit.
     const isConflict = error.code === 'precondition-failed'
     const revision = isConflict ? settings.read(contentPagesSetting).revision : Number(fields['revision'])
     const typed = { title: fields['title'] ?? '', text: fields['text'] ?? '', revision }

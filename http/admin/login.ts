@@ -33,7 +33,10 @@ const tokenCookie = 'souk_admin'
 const nameCookie = 'souk_admin_name'
 /** Holds the catalog version of the last response, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
-/** Short, because replication lag is short and a new cluster at the same URL restarts at version 0. */
+/**
+ * The lifetime of the catalog version cookie. It need only cover replication lag, and must not outlast the cluster: a new
+ * cluster at the same URL restarts at version 0.
+ */
 const versionMaxAgeSeconds = 10
 
 /** A request to an admin page by an authenticated staff member. */
@@ -114,7 +117,7 @@ export function nonEmptyQuery(context: Context): { [name: string]: string } {
   return Object.fromEntries(Object.entries(context.req.query()).filter(([, value]) => value !== ''))
 }
 
-/** `typed` is the submitted form or the initial query. The API key is never echoed. */
+/** Renders the login page, prefilled from `typed` (the submitted form or the query). The API key is never echoed. */
 function loginView(message: string | null, typed: { readonly [name: string]: string }): View {
   const { next = '', name = '' } = typed
   const body = html`<article class="narrow">

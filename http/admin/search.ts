@@ -16,7 +16,7 @@ import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from './
 import { productRow } from './products/list.ts'
 
 const shownMax = 10
-/** Bounds the search: each page scans at most 5,000 orders. */
+/** The most result pages that one order search reads. Each page scans at most 5,000 orders. */
 const orderPagesMax = 10
 /** Matches `S-000123` or only its digits. The caller strips spaces, since long numbers are dictated in groups. */
 const numberPattern = /^(?:s-?)?(\d{1,14})$/i

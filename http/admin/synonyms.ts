@@ -72,7 +72,8 @@ export const synonymPages = [
       await settings.write(synonyms, groups, revision)
     } catch (error) {
       const code = isSoukError(error) ? error.code : ''
-      // Adopt the current revision only after showing the conflict, so that overwriting it is deliberate.
+      // After an edit conflict, the form is shown again with the current revision, so that a second save deliberately
+      // overwrites the other edit.
       const next = code === 'precondition-failed' ? settings.read(synonyms).revision : revision
       return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
     }

@@ -32,7 +32,7 @@ type WebhookDetails = Awaited<ReturnType<typeof requireWebhook>>
 
 function eventLabel(type: EventType): string {
   const label = type.replace(/^\w+\./, '').replace('-', ' ')
-  // Subscribing to the whole group does not deliver the reset link, because it is a credential.
+  // The password reset link is a credential, so a webhook gets it only by selecting this event, not "all events".
   return type === 'account.password-forgotten' ? `${label}, including the reset link` : label
 }
 
@@ -75,7 +75,7 @@ function fieldsHtml({ url, events }: Form): Html {
     ${eventsHtml(events)}`
 }
 
-/** Short receiver outages are normal, so only an hour of failures counts as a problem. */
+/** How long a webhook must keep failing to count as a problem. Short outages of its receiver are normal. */
 const failingMaxMs = 3_600_000
 
 /** Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an hour. */
@@ -178,7 +178,10 @@ function deliveriesHtml(shop: AppContext, name: string, deliveries: readonly Del
   return table('list deliveries', ['Time', 'Event', 'Response', ''], rows)
 }
 
-/** Replays everything from an event onward: resending a single event would deliver an order's events out of order. */
+/**
+ * Renders the button that redelivers an event and all later ones. Resending only one would put an order's events out of
+ * order.
+ */
 function replayForm(name: string, after: number): Html {
   return html`<form method="post" action="${webhookHref(name)}/replay">
     ${hidden({ after: String(after) })}<button class="link">Replay from here</button>
@@ -208,7 +211,7 @@ function secretHtml(secret: string): Html {
   </div>`
 }
 
-/** `typed` is the input of a failed edit, shown again in the form. */
+/** Renders a webhook's action buttons and edit form. `typed` is the input of a failed edit, which is shown again. */
 function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): Html {
   const button = (action: string, label: string): Html =>
     html`<form method="post" action="${webhookHref(name)}/${action}">

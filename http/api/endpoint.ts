@@ -91,7 +91,7 @@ function createEndpointBuilder<Identity extends Caller>(
       const endpoint = { ...spec, method: name, path, caller, roles }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
-      // Monitoring tools append their own parameters to probes such as /healthz.
+      // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
       const respond = (shop: AppContext, context: Context): HandlerResult => {
         const identity = authenticate(shop, context)
@@ -119,7 +119,7 @@ function createEndpointBuilder<Identity extends Caller>(
   }
 }
 
-/** Runs a shopper's request and adds the Souk-Home header, also to error responses. */
+/** Runs a shopper's request, and names the shopper's home server in the Souk-Home header, even on an error response. */
 async function runForShopper(
   shop: AppContext,
   context: Context,

@@ -109,7 +109,7 @@ function attachEditor(area) {
   editor.setAttribute('aria-multiline', 'true')
   editor.setAttribute('aria-labelledby', 'description-name')
   editor.innerHTML = html
-  // Browsers do not wrap the first line in a paragraph.
+  // Start an empty editor with a paragraph, because browsers do not wrap the first typed line in one.
   editor.addEventListener('focus', () => {
     if (editor.innerHTML !== '') return
     editor.innerHTML = '<p><br></p>'

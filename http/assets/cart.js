@@ -5,7 +5,7 @@
 {
   const fragmentHeaders = { 'HX-Request': 'true', Accept: 'text/html' }
 
-  /** Updates the item count in the header from a cookie, which saves a request per page. */
+  /** Updates the item count in the header. It reads the count from a cookie, which saves a request per page. */
   const showItemCount = () => {
     const number = document.getElementById('cart-number')
     if (number === null) return
@@ -18,7 +18,10 @@
   addEventListener('pageshow', showItemCount)
   document.addEventListener('htmx:after:request', showItemCount)
 
-  /** An ARIA live region must exist before its content changes, or screen readers do not announce the change. */
+  /**
+   * The ARIA live region for "added to cart" messages. It must exist before its content changes, or screen readers do not
+   * announce the change.
+   */
   const added = document.createElement('div')
   added.id = 'added'
   added.setAttribute('role', 'status')
@@ -32,8 +35,8 @@
   addEventListener('pagehide', closeAdded)
 
   /**
-   * Adds an item, and resolves to whether a pending navigation may proceed. A fresh idempotency key makes the service
-   * worker's retries safe.
+   * Adds an item to the cart, and resolves to whether that succeeded. Each call uses a fresh idempotency key, so that the
+   * service worker can retry it safely.
    */
   const add = async (action, body) => {
     body.set('key', `${body.get('key')}.${performance.now()}`)
@@ -81,7 +84,7 @@
 
   /** The latest cart change. Responses to earlier changes are dropped, because they would overwrite newer input. */
   let newest = null
-  /** The last change that got the cart as its response. */
+  /** The most recent change request whose response contained the cart. That cart is shown if a later change fails. */
   let lastRendered = null
   const changes = new Set()
 
@@ -148,7 +151,7 @@
     ;(next ?? document.querySelector('#cart h1')).focus()
   })
 
-  /** The checkout draft stays in sessionStorage until the order is placed. */
+  /** The sessionStorage key that keeps the checkout form's input until the order is placed. */
   const draftKey = 'souk.checkout'
   const checkout = document.querySelector('form[data-keep]')
 

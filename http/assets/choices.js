@@ -5,12 +5,12 @@
 
 /** Controls that send a request when they change. */
 const liveControls = '[hx-trigger*=change] :is(select, input:not([type=hidden]))'
-/** Requests of htmx that are in flight. */
+/** The htmx GET requests that are in flight. */
 const reads = new Set()
 /** The number of writes in flight or queued, and the navigation that waits for them. */
 let writes = 0
 let leave = null
-/** The control whose text is not submitted yet. */
+/** The control in which the user is typing. Its text is not submitted yet, so it must not be reset. */
 let typing = null
 
 /** Returns the property that holds a control's state, and the value that the server rendered for it. */
@@ -27,8 +27,8 @@ function isChanged(control) {
 }
 
 /**
- * Resets controls to their server-rendered state. A control that the user has changed ignores its attributes, so a swap
- * does not update it.
+ * Resets form controls to their server-rendered state once no request is pending. Swapping in new HTML is not enough,
+ * because a control that the user has changed ignores its `value` and `checked` attributes.
  */
 function showRendered(selector) {
   if (reads.size > 0 || writes > 0) return
@@ -38,7 +38,7 @@ function showRendered(selector) {
   }
 }
 
-/** Counts a write from the moment it is queued. */
+/** Registers a pending write, which defers navigation until `endWrite`. Call it as soon as the write is queued. */
 export function beginWrite() {
   writes += 1
   document.body.classList.add('writing')
@@ -80,25 +80,27 @@ addEventListener('submit', (event) => {
 })
 addEventListener('beforeunload', (event) => {
   if (writes > 1) event.preventDefault()
-  // A late response would change the URL.
+  // Abort pending htmx reads when leaving the page, because a late response would change the URL.
   for (const { request } of reads) request.abort()
 })
 
-// After Back, htmx would replace the whole body, without what scripts have added to it. Its own `history: 'reload'` reloads too early,
-// and so keeps the scroll position of the list that the visitor has left.
+// Reload the page after Back, because htmx's history restore would drop the elements that scripts added to the body. htmx's
+// own `history: 'reload'` option reloads too early, and keeps the scroll position of the page that the visitor left.
 document.addEventListener('htmx:before:history:restore', (event) => {
   event.preventDefault()
   setTimeout(() => location.reload())
 })
 
-// After Back, browsers restore the choice that led away from a list, although the list is the old one.
+// After Back, browsers restore the visitor's last input in filter and sort controls, although the page shows the earlier
+// results. Reset the controls to match the page.
 addEventListener('pageshow', ({ persisted }) => {
   if (persisted) typing = null
   else if (performance.getEntriesByType('navigation')[0]?.type !== 'back_forward') return
   showRendered(`${liveControls}, form[method=get] :is(select, input)`)
 })
 
-// A choice that was made while the scripts were loading has sent no request. The listeners of the whole bundle must be there first.
+// Fire `change` for controls that the visitor changed before the scripts loaded, so that htmx sends their requests. The
+// microtask waits until the rest of the bundle has added its listeners.
 queueMicrotask(() => {
   globalThis.htmx?.process(document.body)
   for (const control of document.querySelectorAll(liveControls))

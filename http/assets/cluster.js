@@ -5,9 +5,15 @@ const refreshMs = 5000
 /** Coalesces a burst of events into one refresh. */
 const coalesceMs = 300
 const reconnectDelayMs = 500
-/** Enough attempts for a quick restart, or for a load balancer to pick another node. */
+/**
+ * The reconnect failures tolerated before the page looks for another node: enough to ride out a quick restart, or a load
+ * balancer's failover.
+ */
 const failuresMax = 2
-/** A stalled node keeps its connections open, so only a timeout detects it. */
+/**
+ * After this long without a successful response, the page looks for another node. A stalled node keeps its connections
+ * open, so only a timeout detects it.
+ */
 const unresponsiveAfterMs = 12_000
 const probeTimeoutMs = 1500
 
@@ -50,7 +56,7 @@ async function failOverIfNeeded() {
   if (failures > failuresMax || isUnresponsive) {
     const urls = [...document.querySelectorAll('[data-url]')].map(({ dataset }) => dataset.url)
     const others = urls.filter((url) => url !== location.origin)
-    // Probe this origin first: the tab may only have been suspended.
+    // Probe the current node first: it may only seem silent because the browser suspended this tab.
     const own = probe(location.origin)
     const other = await own.catch(() => Promise.any(others.map(probe))).catch(() => location.origin)
     if (other !== location.origin) return location.replace(`${other}/cluster`)

@@ -117,7 +117,7 @@ addEventListener('drop', (event) => {
   enqueue(event.dataTransfer.files)
 })
 
-// Saving now would omit the images that are still uploading.
+// Block saving while uploads are running, because the product would be saved without those images.
 section.closest('form').addEventListener('submit', (event) => {
   if (running === 0) return
   event.preventDefault()

@@ -83,7 +83,7 @@
 
     #onInput() {
       this.#cancel()
-      // Enter now searches for the new text.
+      // Deselect any suggestion, so that Enter searches for the typed text.
       this.#choose(-1)
       const typed = this.#input.value.trim()
       if (typed.length < lengthMin) this.#clear()
@@ -94,7 +94,7 @@
     async #fetch(typed, signal) {
       try {
         const response = await fetch(`/suggestions?q=${encodeURIComponent(typed)}`, { signal })
-        // The form works without suggestions.
+        // On an error, just hide the suggestions: the search form works without them.
         if (!response.ok) return this.#clear()
         const text = await response.text()
         this.#cache.set(typed, text)

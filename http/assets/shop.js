@@ -1,6 +1,6 @@
 /** Registers the service worker, and shows a notice when a request fails despite its retries. */
 const { serviceWorker } = navigator
-// Browsers without a worker send each request once.
+// The service worker is optional: without it, failed requests are simply not retried.
 serviceWorker?.register('/assets/worker.js', { scope: '/' }).catch(() => {})
 
 const parseHtml = (text) => new DOMParser().parseFromString(text, 'text/html')
@@ -20,7 +20,7 @@ function showUnreachable() {
   showNotice(document.body.dataset.lost)
 }
 
-/** Shows the text of a problem page above this page. */
+/** Extracts the message from the HTML of an error page, and shows it as a notice on the current page. */
 function showProblem(text) {
   showNotice(parseHtml(text).querySelector('.problem > p')?.textContent ?? document.body.dataset.again)
 }
@@ -36,15 +36,15 @@ document.addEventListener('htmx:config:request', ({ detail }) => {
   if (body?.has('key')) body.set('key', `${body.get('key')}.${performance.now()}`)
 })
 
-// A page from the back/forward cache has used idempotency keys. Renew them, except at the checkout, where a resubmit must
-// not order twice.
+// A page restored from the back/forward cache holds idempotency keys that may already be used. Renew them, except in the
+// checkout form, where resubmitting must not place a second order.
 addEventListener('pageshow', ({ persisted }) => {
   if (!persisted) return
   const keys = document.querySelectorAll('form:not([action="/checkout"]) input[name=key]')
   for (const key of keys) key.value = `${key.value.split('.', 1)[0]}.${Date.now()}`
 })
 
-// After a failure the page and its URL stay as they were.
+// Do not swap in an error response, so that the page and its URL stay as they were.
 document.addEventListener('htmx:before:swap', (event) => {
   if (event.detail.ctx.response.status >= 400) event.preventDefault()
 })
@@ -53,7 +53,8 @@ document.addEventListener('htmx:error', ({ detail }) => {
 })
 document.addEventListener('htmx:response:error', ({ detail }) => showProblem(detail.ctx.text ?? ''))
 
-// A success removes only the notice that existed when its request began. A newer notice belongs to another request.
+// The error notice that was showing when each request began. A successful request removes only that notice, because a newer
+// one belongs to another request.
 const noticesBefore = new WeakMap()
 document.addEventListener('htmx:config:request', ({ detail: { ctx } }) => {
   noticesBefore.set(ctx, document.getElementById('lost'))

@@ -3,14 +3,14 @@
  * form's input. Browsers allow service workers only over HTTPS and on localhost.
  */
 /* global waitingPage -- the server prepends it to this file, in the shop's language (ui/waiting-page.ts) */
-/** Matches how long a node retries when the shopper's home server fails. */
+/** How long a failed request is retried. It matches how long a node retries when the shopper's home server fails. */
 const retryWindowMs = 8000
 const firstPauseMs = 100
 const pauseMsMax = 1000
 const retryableStatuses = new Set([502, 503, 504])
 /**
- * A stalled server keeps its connections open but never responds. An order that survives a home server's crash finishes
- * sooner than this.
+ * The timeout of one attempt, needed because a stalled server keeps its connections open. It is longer than an order takes
+ * even if the home server crashes.
  */
 const attemptTimeoutMs = 15000
 /** Long-running requests bypass the worker, because the browser would abort them when it stops the idle worker. */
@@ -28,11 +28,11 @@ addEventListener('fetch', (event) => {
 
 function isRetryable({ url, method, headers, referrer }) {
   const shop = `${location.origin}/`
-  // The browser reconnects event streams by itself.
+  // Event streams are not retried here, because the browser reconnects them by itself.
   if (!url.startsWith(shop) || headers.get('accept') === 'text/event-stream') return false
   if (longPaths.test(new URL(url).pathname)) return false
   if (method === 'GET') return true
-  // The shop's own forms carry an idempotency key or are idempotent.
+  // Posts of the shop's own forms are safe to retry: they carry an idempotency key or are idempotent.
   const isForm = headers.get('content-type')?.startsWith('application/x-www-form-urlencoded') === true
   return method === 'POST' && isForm && referrer.startsWith(shop)
 }

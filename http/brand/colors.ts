@@ -6,7 +6,7 @@ type Rgb = readonly [red: number, green: number, blue: number]
 const textContrastMin = 4.6
 /** WCAG 2.2 level AA requires 3 for the outlines of buttons and fields. */
 const shapeContrastMin = 3.1
-/** Contrast between background and text, high enough to leave room for readable shades between them. */
+/** The minimum contrast ratio between background and text. It is high to leave room for readable shades between them. */
 const paperContrastMin = 13
 /** The page background in dark mode. */
 export const darkPaper = '#171614'

@@ -31,7 +31,10 @@ export const contentPagesSchema = z
     'two pages have the same URL',
   )
 
-/** Stored names are not checked again: a node whose runtime has an older Unicode version would reject all pages for one letter. */
+/**
+ * The schema of stored content pages. It does not validate page names again, because a node with an older Unicode version
+ * would reject the whole list over one unknown letter.
+ */
 const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: z.string() }))
 
 /** The setting that holds all content pages. */

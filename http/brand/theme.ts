@@ -16,7 +16,10 @@ const logos: { readonly [file: string]: LogoType } = {
   'logo.webp': 'image/webp',
   'logo.jpg': 'image/jpeg',
 }
-/** Retry backoff. An election takes seconds, but members on an older release can block the write for a day. */
+/**
+ * The backoff range for retrying the theme's write to the settings. The write can be blocked for seconds by an election, or
+ * for a day by members on an older release.
+ */
 const retryMinMs = 1_000
 const retryMaxMs = 60_000
 

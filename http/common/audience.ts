@@ -1,4 +1,7 @@
-/** Match route patterns against this, not raw request URLs, which have many spellings. */
+/**
+ * Matches the routes for staff and operators. Test it on route patterns, not on raw URLs, which can spell one path in many
+ * ways.
+ */
 const forOperators = /^\/(metrics|cluster|admin|api\/cluster|api\/admin)(\/|$)/
 const forProbes = /^\/(healthz|readyz)$/
 

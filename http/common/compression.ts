@@ -4,7 +4,7 @@ import { brotliCompress, brotliCompressSync, constants, gzip, gzipSync } from 'n
 /** A supported Content-Encoding. */
 export type Encoding = 'br' | 'gzip'
 
-/** Smaller texts fit into one network packet anyway. */
+/** The smallest body that is compressed. Smaller ones fit into one network packet anyway. */
 const lengthMin = 1_200
 /** Levels for per-request compression: 0.2 ms per page. The next level takes twice as long and saves only 5%. */
 const fast = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }, gzip: { level: 3 } } as const

@@ -97,7 +97,7 @@ export type StreamKind = keyof typeof streamsMax
 export type StreamClient = {
   readonly kind: StreamKind
   readonly address: string
-  /** The user, or another subject of the stream. */
+  /** What the stream is about: a user id, or a name such as `cluster` or `feed`. */
   readonly subject: string
   /** Polled every `sessionCheckMs`. The stream closes when it returns false. */
   readonly isAuthorized: () => boolean
@@ -169,7 +169,7 @@ export class StreamRegistry {
     for (const [stream, { isAuthorized }] of this.#open) if (!isAuthorized()) stream.close()
   }
 
-  /** Acquires all slots that the stream needs, or none. */
+  /** Counts the stream against every concurrency limit that applies to its client, or against none if one is reached. */
   #acquireSlots(client: StreamClient): Slot[] {
     const taken: Slot[] = []
     for (const slot of this.#listSlots(client)) {
@@ -208,7 +208,10 @@ export class StreamRegistry {
   }
 }
 
-/** Broadcasts the events of one subject, and buffers recent ones so that a client can resume with Last-Event-ID. */
+/**
+ * Broadcasts the events of one topic, such as a user, and buffers recent ones so that a client can resume with
+ * Last-Event-ID.
+ */
 export class Channel {
   readonly #id = randomUUID().slice(0, 8)
   readonly #recent: ServerSentEvent[] = []
@@ -239,7 +242,7 @@ export class Channel {
     return this.#recent
   }
 
-  /** The id of the newest event, and of a snapshot taken now. */
+  /** The id of the newest event. A snapshot of the current state is sent with this id too. */
   get newest(): string {
     return `${this.#id}-${this.#count}`
   }

@@ -178,7 +178,7 @@ export async function readBytes(context: Context, sizeBytesMax: number): Promise
   return Buffer.concat(chunks)
 }
 
-/** Reads a body of known length without a web stream, which would cost as much as a small request. */
+/** Reads a body of known length in one call. Creating a web stream for it takes as long as serving a small request. */
 async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
   checkContentLength(context, sizeBytesMax)
   try {
@@ -262,7 +262,7 @@ export async function requireNoBody(context: Context): Promise<void> {
 type JsonOptions = {
   readonly types?: readonly string[]
   readonly sizeBytesMax?: number
-  /** A missing body counts as `{}`. */
+  /** Whether the request may omit its body, which then counts as `{}`. */
   readonly isOptional?: boolean
 }
 

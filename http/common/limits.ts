@@ -27,13 +27,16 @@ export const previewFilesMax = 4
 /** How long a node retains the file of an import preview. */
 export const previewFileRetentionMs = 30 * 60_000
 /**
- * The most imported products per log entry. Applying a batch blocks each node for about 10 ms. Half the batch size would
- * cost 20% more time per product.
+ * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms. Smaller batches
+ * slow the import down: at half the size, each product takes 20% longer.
  */
 export const importBatchProductsMax = 100
 /** The size limit of an import's log entry. */
 export const importBatchSizeBytesMax = 128 * 1024
-/** How many import batches are pipelined: one commits while another is applied. More would only delay shoppers. */
+/**
+ * How many batches of an import are in flight: one commits while another is applied. More would delay shoppers' requests
+ * without speeding up the import.
+ */
 export const importBatchesInFlightMax = 2
 /** The most products for which a dry run reports a field-by-field diff. */
 export const importDiffMax = 1_000
@@ -47,7 +50,7 @@ export const listLimitDefault = 24
 export const idempotencyKeyLengthMax = 200
 /** How many orders an export reads at a time. */
 export const orderExportPageMax = listLimitMax
-/** The largest page size of the event feed. A page of large events ends earlier. */
+/** The most events per page of the event feed. A page has fewer if its events are large. */
 export const eventsPageMax = 1_000
 /** The default page size of the event feed. */
 export const eventsPageDefault = 100
@@ -60,9 +63,12 @@ export const rejectedLinesMax = 10_000
 /** The size limit of an import's rejected lines and diff, which must fit into one RPC frame. */
 export const importDetailsSizeBytesMax = 2 * 1024 * 1024
 
-/** How long a session token is valid. A guest also expires by --guest-cart-days. */
+/** How long a session token is valid. A guest's session also ends when the guest expires (--guest-cart-days). */
 export const sessionLifetimeMs = 30 * 86_400_000
-/** How long a payment link is valid. A rotation of the secret must retain the old key this long (docs/operating.md). */
+/**
+ * How long a payment link is valid. After a rotation of the cluster secret, the old signing key must be retained this long,
+ * or existing links stop working (docs/operating.md).
+ */
 export const paymentLinkLifetimeMs = sessionLifetimeMs
 
 /** How long a password reset link is valid. It is short, because someone else may read the mailbox later. */
@@ -76,13 +82,13 @@ export const sessionCheckMs = 500
 export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
 /** The limit of open event streams per user: a few tabs on a few devices. */
 export const streamsPerUserMax = 16
-/** The most users whose replay buffer is retained after their last stream has closed. */
+/** The most users without an open event stream whose recent events stay buffered for replay after a reconnect. */
 export const idleChannelsMax = 2_000
 /** The most events that are buffered for a client that reconnects with Last-Event-ID. */
 export const replayEventsMax = 32
-/** The limit of a replay buffer's total length, in characters. Each cart event contains the whole cart. */
+/** The most characters of events that are buffered per user for replay. Each cart event contains the whole cart. */
 export const replayLengthMax = 64 * 1024
-/** How long a replay buffer is retained after its last stream has closed. */
+/** How long a user's recent events stay buffered for replay after the user's last event stream has closed. */
 export const replayLifetimeMs = 60_000
 /** How many bytes may queue for a slow client before its stream is closed. It reconnects and gets a snapshot. */
 export const streamQueueSizeBytesMax = 256 * 1024
@@ -121,10 +127,16 @@ export const defaultTimeouts = {
   importBytesPerSecondMin: 4_000,
   /** The timeout for a whole upload: the largest import at 2.4 Mbit/s. */
   importMs: 3_600_000,
-  /** The timeout for an unread response. Node reports only completed writes, so large writes get extra time. */
+  /**
+   * How long a client may go without reading a response before it is disconnected. Node reports progress only when a whole
+   * write completes, so the time for the pending bytes at `responseBytesPerSecondMin` is added.
+   */
   responseMs: 30_000,
   responseBytesPerSecondMin: 10_000,
-  /** The delay before closing after an early response, which a client that is still sending would lose in a reset. */
+  /**
+   * How long a connection stays open after its request was rejected before the body had arrived. Closing at once would send
+   * a TCP reset, and the client could lose the error response.
+   */
   lingerMs: 500,
   /** How often the timeouts are checked. */
   checkIntervalMs: 1_000,
@@ -134,11 +146,11 @@ export type Timeouts = Readonly<typeof defaultTimeouts>
 /** The idle timeout of keep-alive connections. It exceeds that of common proxies, so that they close first. */
 export const keepAliveTimeoutMs = 65_000
 /**
- * How long one event loop tick serves new requests before it sheds the rest. That is enough for a worthwhile group commit,
- * and for several hundred shoppers.
+ * How long one event loop tick serves new requests before it rejects the rest with 503. In this time it can serve several
+ * hundred requests, whose writes share one disk flush.
  */
 export const tickBudgetMs = 150
-/** How many requests per tick are always served. A long tick with fewer requests is not caused by overload. */
+/** How many requests per event loop tick are exempt from `tickBudgetMs`. A slow tick with fewer is not overload. */
 export const tickRequestsMin = 64
 /** The limit of requests that wait for the disk or another member, at about 20 kB each. */
 export const requestsInFlightMax = 2_000

@@ -28,14 +28,14 @@ export class RequestMetrics {
     labelNames: ['problem'],
     registers: [this.#registry],
   })
-  /** Created at the first scrape, because the process metrics start observers. */
+  /** The Node.js process metrics. Created at the first scrape, because collecting them costs CPU time in the background. */
   #process: Registry | null = null
   /** Requests that match no route. */
   readonly noRoute = this.route('*', '*')
 
   constructor(node: NodeApi) {
     this.#node = node
-    // Prometheus misses the increase to the first value that it sees.
+    // Start each counter at 0. Prometheus computes increases between samples, so it would otherwise miss the first error.
     for (const problem of Object.keys(problemKinds)) this.#problems.inc({ problem }, 0)
   }
 
@@ -77,7 +77,7 @@ function createProcessMetrics(): Registry {
     eventLoopMonitoringPrecision: intervalMs,
     eventLoopUtilizationTimeout: intervalMs,
   })
-  // These metrics would report the sampling interval as event loop lag.
+  // Remove the event loop lag statistics: they include the sampling interval, so they would show a second of lag.
   for (const name of ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'])
     register.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
   return register

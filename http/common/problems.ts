@@ -225,7 +225,7 @@ function createHeaders(code: ErrorCode, data: ErrorData, retryAfterSeconds?: num
   }
 }
 
-/** The standard members of RFC 9457 override keys of the same name in `data`. */
+/** Builds an RFC 9457 problem. Its standard fields, such as `title`, override keys of the same name in `data`. */
 function problem(code: ErrorCode, detail: string, data: ErrorData, retryAfterSeconds?: number): Problem {
   const { status, title } = problemKinds[code]
   const body = { ...data, type: `/problems/${code}`, title, status, detail }

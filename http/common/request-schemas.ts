@@ -20,7 +20,7 @@ import { cursorLengthMax, listLimitDefault, listLimitMax, queryTextLengthMax } f
 const text = { type: 'string' } as const
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
-/** A SKU. The node's id schemas lack `.openapi`, because they are created before the OpenAPI extension loads. */
+/** A SKU in a request. The schema in node/ is not reused, because it is created before zod gains its `.openapi` method. */
 export const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
 /** The handle of a product in a request body. */
 export const handleField = idSchema<Handle>(parseHandle).openapi({
@@ -160,12 +160,12 @@ export const exportQuery = z.object({ format: z.enum(['csv', 'jsonl']).default('
 /** The query of the order export. */
 export const orderExportQuery = orderFilterQuery.extend(exportQuery.shape)
 
-/** A field of a response that a client may send back with PUT or PATCH, and that only the shop sets. */
+/** The schema of a read-only field. It is accepted and ignored, so a client can send a response back with PUT or PATCH. */
 export const readOnlyField = z
   .unknown()
   .optional()
   .describe('Read-only. Accepted and ignored, so that a response can be sent back')
-/** A field of a response that repeats the last segment of the path. Handlers check it with `requireSameAsPath`. */
+/** The schema of an optional body field that repeats the id in the URL path. Handlers check it with `requireSameAsPath`. */
 export const pathField = z.string().optional().describe('If present, it must match the path')
 
 /** A validated email in a request body. */
@@ -257,7 +257,7 @@ export const orderStatusBody = z
   .openapi('OrderStatus')
 /** The body that sets a log level. */
 export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
-/** Trimmed like CSV fields, so that an export round-trips. */
+/** A name without surrounding whitespace. The CSV import trims too, so exporting and reimporting changes nothing. */
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape
@@ -271,7 +271,7 @@ const variantBody = z.strictObject({
     digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
   }),
 })
-/** CSV separates tags by commas. */
+/** A product's tags. A tag cannot contain a comma, because the CSV format separates tags by commas. */
 const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
   .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))

@@ -24,7 +24,10 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
   if (waiting !== '') yield Buffer.from(waiting)
 }
 
-/** Creates responses with Souk-Node and Souk-Catalog-Version. A middleware would cost more than a catalog query. */
+/**
+ * Creates responses with the headers Souk-Node and Souk-Catalog-Version. Adding them in a Hono middleware would take longer
+ * than a catalog query.
+ */
 export class ResponseFactory {
   readonly #node: NodeApi
 

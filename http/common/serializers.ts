@@ -16,12 +16,15 @@ export function serializeMoney(amount: number, { code, digits }: Currency): Mone
   return { amount, currency: code, digits }
 }
 
-/** Nothing else in a product matches: options are strings, and quotes inside strings are escaped. */
+/**
+ * Matches each price in a product's stored JSON. User input cannot match it: option values are strings, not objects, and
+ * quotes inside strings are escaped.
+ */
 const storedPrice = /"price":\{"amount":\d+,"currency":"[A-Z]{3}"/g
 
 /**
- * Returns the stored JSON of products as the API shows it, with `digits` in each price. The stored JSON lacks them because the
- * catalog's digest covers it. It is not parsed, because that would dominate the cost of a list.
+ * Adds `digits` (the currency's decimal places) to each price in stored product JSON. They are not stored, because that
+ * would change the catalog's digest. A regex is used, because parsing would dominate the cost of a product list.
  */
 export function serializeProduct(storedJson: string, { digits }: Currency): string {
   return storedJson.replace(storedPrice, `$&,"digits":${digits}`)
@@ -122,7 +125,10 @@ function serializeChange(change: z.output<typeof refusedChange>, currency: Curre
   return { sku: change.sku, old: toMoney(change.old), new: toMoney(change.new) }
 }
 
-/** Serializes the `changes` in the error of a rejected cart change. If `raw` is malformed, it lists only `sku`. */
+/**
+ * Serializes the old and new prices in the error of a rejected cart change. If `raw` is malformed, returns one entry for
+ * `sku` without prices.
+ */
 export function serializeCartErrorChanges(raw: unknown, sku: string, currency: Currency): object[] {
   const parsed = z.array(refusedChange).safeParse(raw)
   const changes = parsed.success ? parsed.data : [{ sku, old: null, new: null }]

@@ -14,12 +14,15 @@ export function readIfMatch(context: Context): number | null {
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? Number.MAX_SAFE_INTEGER)
 }
 
-/** Returns an order's revision as clients see it. The offset keeps two timelines from giving one revision to different changes. */
+/**
+ * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
+ * or recovery. An ETag from before a restore therefore never matches a different change after it.
+ */
 export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
   return String(node.timelineOffset() + history.length)
 }
 
-/** Reverses `formatRevision`. A revision of another timeline becomes one that no order has. */
+/** Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has. */
 export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
   if (shown === null || shown === undefined) return undefined
   const revision = shown - node.timelineOffset()

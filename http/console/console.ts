@@ -8,7 +8,7 @@ import type { Html, View } from '../ui/layout.ts'
 import { chartsHtml } from './charts.ts'
 
 const eventsMax = 50
-/** A cart backlog younger than this is normal while a member restarts, and is not shown. */
+/** Carts that await replication are reported only after this long, because a shorter wait is normal during a restart. */
 const backlogNoticeMs = 60_000
 const downKinds = new Set(['dead', 'silent', 'stopped'])
 
@@ -20,7 +20,7 @@ type ConsoleState = {
 
 function healthHtml({ condition }: ClusterView): Html {
   const [worst, ...lesser] = condition.troubles
-  // Omit problems whose nodes the headline already names. The nodes' cards show them.
+  // Omit a lesser problem if the worst one, shown as the headline, involves all its nodes. Each node's card still lists it.
   const others = lesser.filter(({ nodes }) => !nodes.every((node) => worst?.nodes.includes(node)))
   return html`<div class="condition ${condition.state}" role="status">
     <h1>${condition.sentence}</h1>
@@ -112,7 +112,7 @@ function renderActions(member: MemberStatus): Html[] {
   const actions: [boolean, string, string][] = [
     [alive && voter && !primary && !draining, 'primary', 'Make primary'],
     [alive && !draining, 'drain', 'Drain'],
-    // A member that drains because of a health problem resumes automatically, so it gets no button.
+    // No Undrain button for a member that stopped taking shoppers because of a health problem: it resumes automatically.
     [draining && troubles.every(({ kind }) => kind === 'replicating'), 'take', 'Undrain'],
     [!alive && !replaceable, 'succeed', 'Replace'],
     [true, 'remove', 'Remove'],

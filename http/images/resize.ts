@@ -12,7 +12,7 @@ const loaders = ['Jpeg', 'Png', 'Webp', 'Heif', 'Nsgif'].map((format) => `VipsFo
 type Sharp = (typeof import('sharp'))['default']
 let loading: Promise<Sharp> | null = null
 
-/** Loaded lazily: this saves memory in a shop without uploads, and a node without the native binary can still serve. */
+/** Loads the image library on first use. This saves memory, and lets a node start without sharp's native binary. */
 async function loadSharp(): Promise<Sharp> {
   const { default: sharp } = await import('sharp')
   sharp.cache(false)

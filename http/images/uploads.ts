@@ -26,7 +26,7 @@ export class ImageUploader {
   }
 
   /**
-   * Resizes and stores an image. Calls `read` only after admission, which bounds memory use.
+   * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds memory use.
    * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
    */
   async add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {

@@ -69,8 +69,9 @@ export class ImportTally {
   }
 
   /**
-   * Records a batch's result; call it in file order. Returns the items to retry individually: those whose batch was too
-   * large as a whole, and SKU conflicts of a batch that an election reordered ahead of an earlier batch.
+   * Records a batch's result; call it in file order. Returns the items to retry one by one: those rejected because the
+   * batch was too large, and those with a SKU conflict if this batch committed before an earlier one, which may free the
+   * SKU.
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest
@@ -135,8 +136,8 @@ type Send = (changes: readonly ProductChange[], isFirst: boolean) => Promise<Res
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
 /**
- * Returns a sender that commits batches. Errors of the first batch propagate. After that, a 503 would wrongly claim that
- * nothing changed, so later batches are retried through an election and finally fail with `outcome-unknown`.
+ * Returns a function that commits one batch. An error of the first batch is rethrown. Later batches are retried for
+ * `importRetryMs` and then fail with `outcome-unknown`, because the original error would imply that nothing was imported.
  */
 function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
   // Pipelining: the next batch can be committed while this node is still applying the previous batch.

@@ -7,7 +7,7 @@ import type { AppContext } from '../context.ts'
 import { optionColumnsMin } from './csv/columns.ts'
 import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
 
-/** Yield to the event loop this often: a large export takes seconds, and the node must keep renewing its lease. */
+/** How many products are exported between yields to the event loop. Blocking for seconds would stop Raft heartbeats. */
 const productsPerTick = 50
 
 async function* products(shop: AppContext): AsyncGenerator<string> {

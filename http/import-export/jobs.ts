@@ -75,7 +75,10 @@ export class ImportJobs {
     return id
   }
 
-  /** Idempotent: a retry returns the same job id. Returns null if this node does not hold the file. */
+  /**
+   * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a retry. Returns null
+   * if this node does not hold the file.
+   */
   async #importLocalPreview(preview: string, by: string): Promise<string | null> {
     const before = this.#jobs.get(preview)?.importedAs
     if (before !== undefined) return before

@@ -12,7 +12,7 @@ import { serializeOrder, staleHeaders } from '../common/serializers.ts'
 import type { AppContext } from '../context.ts'
 import { toOrderQuery } from './order-query.ts'
 
-/** `line` is undefined for an order that was canceled before its lines were committed. */
+/** One CSV row of the order export. `line` is undefined for an order without lines. */
 type Row = {
   readonly order: OrderRecord
   readonly line: OrderRecord['lines'][number] | undefined
@@ -23,7 +23,10 @@ function findSteps({ history }: OrderRecord, step: OrderStep): OrderRecord['hist
   return history.filter(({ status }) => status === step)
 }
 
-/** Joins the payment references of a step. There is usually just one. */
+/**
+ * Returns the comma-separated references, such as payment ids, that were recorded with the order's changes to status
+ * `step`.
+ */
 function joinReferences(order: OrderRecord, step: OrderStep): string {
   return findSteps(order, step)
     .map(({ reference }) => reference)

@@ -21,7 +21,7 @@ type Source = { readonly type: ImportJob['type']; readonly file: Spool }
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
-/** Well above the product size limit of 512 KiB. */
+/** The length limit of a line in a JSON Lines import. It is well above the product size limit of 512 KiB. */
 const lineLengthMax = 2_000_000
 
 /** Yields the changes in file order. @throws `invalid-request` for a malformed file */

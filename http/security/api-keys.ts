@@ -181,7 +181,7 @@ export class ApiKeys {
   }
 }
 
-/** Throws `forbidden` if a key would outlive its creator's. Only operators create keys, so any role is allowed. */
+/** Throws `forbidden` if a new API key would expire later than the key of the staff member who creates it. */
 function requireExpiryWithin({ ends: last }: Staff, ends: string | null): void {
   if (last === null || (ends !== null && Date.parse(ends) <= Date.parse(last))) return
   throw new SoukError('forbidden', `your own key expires at ${last}, and this key must not outlive it`)

@@ -75,7 +75,10 @@ export class AttemptLimiter {
   }
 }
 
-/** Counts `run` as failed unless it ends without `failureCode`. Counting first keeps concurrent attempts within the limit. */
+/**
+ * Runs an attempt, and counts it if it throws `failureCode`. The counters are incremented beforehand and decremented on any
+ * other outcome, so that concurrent attempts cannot exceed the limit.
+ */
 async function countFailure<T>(
   counts: readonly (readonly [WindowCounter, key: string])[],
   failureCode: ErrorCode,

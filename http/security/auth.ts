@@ -17,7 +17,7 @@ import { WindowCounter } from './window-counter.ts'
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
 
-/** Header values are Latin-1 (RFC 9110, section 5.5), so other letters are percent-encoded. */
+/** Decodes a staff name from a header. It is percent-encoded, because header values are Latin-1 (RFC 9110, section 5.5). */
 function decodeName(raw: string): string | undefined {
   try {
     return decodeURIComponent(raw)

@@ -48,7 +48,10 @@ function isFull(request: IncomingMessage): boolean {
   return request.readableLength >= request.readableHighWaterMark
 }
 
-/** Delays requests until their body has arrived, so that slow senders are not in flight, and times out slow bodies. */
+/**
+ * Holds a request back until its body has arrived, so that slow senders do not count toward the limit of requests in
+ * flight. Times out slow bodies.
+ */
 export class BodyBuffer {
   readonly #context: Dependencies
   readonly #slots: ConcurrencyLimiter

@@ -2,14 +2,17 @@
 
 import type { Rate } from './token-buckets.ts'
 
-/** Budgets in milliseconds of event loop time. They are separate, so that a flood of searches does not block a checkout. */
+/**
+ * The rate limits that are measured in milliseconds of event loop time. Each kind of request has its own, so that a flood
+ * of searches does not block a checkout.
+ */
 export type TimeBudget = 'search' | 'shop' | 'files' | 'system'
-/** Budgets that count operations: disk writes, log entries, or work outside the event loop. */
+/** The rate limits that count operations, for costs other than event loop time, such as disk writes and log entries. */
 export type CountBudget = 'cartChanges' | 'orders' | 'refusedOrders' | 'accountChanges' | 'passwords'
-/** The name of a budget. */
+/** The name of a rate limit. */
 export type Budget = TimeBudget | CountBudget
 
-/** The rates of one budget. An absent rate is no limit. */
+/** The token bucket rates of one rate limit. A rate that is left out is not enforced. */
 type Rates = {
   /** For each IP address. */
   readonly address?: Rate
@@ -19,32 +22,30 @@ type Rates = {
   readonly shopper?: Rate
 }
 
-/** The rates of all budgets. */
+/** The token bucket rates of all rate limits, by name. */
 export type Budgets = { readonly [name in Budget]: Rates }
 
-/** Ordinary lists and searches take less than this on average, also on a busy machine. */
+/** Only a request's time beyond this is charged to the `slowRequests` rate limit. Ordinary lists and searches take less. */
 export const fastRequestMs = 2
 
 /**
- * Returns the budgets for `shoppers` behind one IP address (--shoppers-per-address). With 1,000 of them:
- * - 150 open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms.
- * - They change carts 33 times a second, and 30 log in within a minute.
- * - All of them order in the same minute, and again half an hour later.
- *
- * Only the `address` rates grow with `shoppers`. The others still apply when it is very large, as the launcher sets it.
+ * Returns the rate limits for `shoppers` behind one IP address (--shoppers-per-address). Of 1,000 shoppers, 150 are assumed
+ * to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms. Together they
+ * change carts 33 times a second, 30 log in within a minute, and all order in the same minute and again half an hour later.
+ * Only the `address` rates grow with `shoppers`, so the others protect the node even if it is very large.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({
     perSecond: factor * perSecond,
     burst: factor * burst,
   })
-  // One page needs as much time for one shopper as for a thousand, so these budgets never shrink.
+  // Time limits do not scale down below 1,000 shoppers, because even a single shopper needs the burst to load a page.
   const time = (perSecond: number, burst: number): Rates => ({
     address: scale(Math.max(1, shoppers / 1_000), perSecond, burst),
     slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
-  // A tenth is enough for one shopper to fill a cart at once.
+  // One shopper gets a tenth of the rate for 1,000 shoppers, which is enough to fill a cart in one burst.
   const count = (perSecond: number, burst: number): Rates => ({
     address: scale(factor, perSecond, burst),
     shopper: scale(0.1, perSecond, burst),

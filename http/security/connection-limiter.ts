@@ -8,7 +8,7 @@ import type { ClientIpResolver } from './client-ip.ts'
 type SendProgress = { sentBytes: number; sinceMs: number }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }
 
-/** `bytesWritten` includes bytes that are still buffered in memory. */
+/** Returns the bytes that the socket has passed to the kernel. `bytesWritten` alone includes those still buffered. */
 function countSentBytes({ bytesWritten, writableLength }: Socket): number {
   return bytesWritten - writableLength
 }

@@ -1,4 +1,4 @@
-/** Charges requests to the budgets of their clients. */
+/** Applies the rate limits to route handlers, and charges each request's cost to its client. */
 
 import type { Context } from 'hono'
 import { textLength } from '../common/compression.ts'
@@ -31,7 +31,7 @@ export function admit(shop: AppContext, context: Context, { budget, ms, counts }
   return client
 }
 
-/** Wraps a handler, so that each request is admitted first, and is charged for its time and for the size of its response. */
+/** Wraps a handler with rate limiting. Each request is also charged for its running time and the size of its response. */
 export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler {
   const { limiter } = shop
   const { budget, failureMs = 0 } = cost
@@ -50,7 +50,7 @@ export function metered(shop: AppContext, cost: Cost, handler: Handler): Handler
   if (budget !== 'search') return (context) => run(context, admit(shop, context, cost))
   return (context) => {
     admit(shop, context, cost)
-    // The client's earlier searches may use up the budget while this one waits.
+    // Check the rate limit again after queuing, because the client's earlier searches may have exhausted it meanwhile.
     return shop.searches.run(() => run(context, admit(shop, context, { budget, ms: 0 })))
   }
 }

@@ -7,7 +7,10 @@ import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 
-/** About 150 bytes each. Recognizing the retry of an evicted order costs a read. */
+/**
+ * How many order ids are remembered, so that their retries are free. A rate-limited retry of an evicted id needs an order
+ * lookup.
+ */
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
 const linesPerOrder = 10
@@ -16,7 +19,7 @@ const budgets = ['orders', 'refusedOrders'] as const
 
 type Shopper = Client & { readonly user: UserId }
 
-/** Charges each idempotency key once: one order when it is admitted, and its lines or its refusal when the outcome is known. */
+/** Rate-limits new orders. Each idempotency key is charged only once, with a surcharge for a large or refused order. */
 export class OrderLimiter {
   readonly #limiter: RateLimiter
   readonly #orders: NodeApi['orders']
@@ -47,7 +50,7 @@ export class OrderLimiter {
     return result
   }
 
-  /** Returns null if a budget is used up. */
+  /** Charges a new order and remembers its id. Returns null if the shopper has reached a rate limit for orders. */
   #admit(shopper: Shopper, id: OrderId): { isOutcomeCharged: boolean } | null {
     if (budgets.some((budget) => this.#limiter.waitMs(budget, shopper) > 0)) return null
     this.#limiter.charge('orders', shopper, 1)
@@ -56,7 +59,7 @@ export class OrderLimiter {
     return admission
   }
 
-  /** Admits a request beyond the budgets if its order exists, because another node may have admitted the key. */
+  /** Lets a rate-limited request through if its order already exists, as it then retries a request sent to another node. */
   async #admitRetry(shopper: Shopper, id: OrderId): Promise<{ isOutcomeCharged: boolean }> {
     try {
       await this.#orders.get(id, shopper.user)
@@ -65,7 +68,7 @@ export class OrderLimiter {
       if (!isSoukError(error) || error.code !== 'not-found') throw error
     }
     for (const budget of budgets) this.#limiter.require(budget, shopper)
-    // The budgets have recovered during the read.
+    // `require` did not throw, so the rate limits have refilled during the order lookup.
     return this.#admit(shopper, id) ?? { isOutcomeCharged: false }
   }
 }

@@ -6,8 +6,8 @@ import { passwordLinkLifetimeMs } from '../common/limits.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
 /**
- * The claims of a password reset token. `since` is the account's `sessionsSince`, which a new password advances, so the
- * token is single-use.
+ * The claims of a password reset token. `since` is the log index at which the account's sessions were last revoked. Setting
+ * a new password advances that index, so the token works only once.
  */
 export type PasswordClaims = { readonly user: UserId; readonly since: LogIndex }
 type PasswordLink = { readonly url: string; readonly expiresAt: string }

@@ -15,7 +15,7 @@ const otherLoopbackHost = new Map([
   ['127.0.0.1', 'localhost'],
 ])
 
-/** The claims of a payment reference: order id and expiry. It grants no access to the session or other orders. */
+/** The claims of the signed token that identifies an order to the payment page: order id (`o`) and expiry (`e`). */
 const referenceSchema = z.object({ o: orderIdSchema, e: z.int() })
 
 /** Builds the URLs to and from the external payment page, which identifies an order by a signed reference. */
@@ -61,8 +61,8 @@ export class Payments {
   }
 
   /**
-   * Returns the return URL under the other loopback host name, which may hold the shopper's session. Null for any other
-   * URL, including its own result, so redirects cannot loop.
+   * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session cookie may
+   * belong to the other host. Returns null for any other URL, including an already swapped one, so redirects cannot loop.
    */
   findOtherReturnUrl(requested: string): string | null {
     if (this.#urls === null) return null

@@ -16,7 +16,9 @@ const charactersPerMs = 40_000
 
 type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/** Enforces the budgets on this node, with token buckets per IP address and shopper. A request needs a token in each. */
+/**
+ * Enforces the rate limits on this node, with token buckets per IP address and shopper. A request needs a token in each.
+ */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: ThrottledLog
@@ -75,7 +77,7 @@ export class RateLimiter {
     } finally {
       const tookMs = Math.min(this.#nowMs() - beganMs, measuredMsMax)
       this.charge(budget, client, tookMs)
-      // Requests faster than `fastRequestMs` refund tokens, which offsets requests that the OS scheduler interrupted.
+      // A request faster than `fastRequestMs` earns tokens back, so occasional delays by the OS scheduler average out.
       this.#buckets.get(budget)?.slowRequests?.charge(client.address, tookMs - fastRequestMs)
     }
   }

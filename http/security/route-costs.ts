@@ -5,17 +5,19 @@ import type { CountBudget, TimeBudget } from './budgets.ts'
 /** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */
 export type Cost = {
   readonly budget: TimeBudget
-  /** An estimate of the time that cannot be measured: after an `await`, or at other members. */
+  /**
+   * The fixed charge in milliseconds: an estimate of the work that is not measured, after an `await` or on other members.
+   */
   readonly ms: number
   /** The extra time that is charged if the handler fails. */
   readonly failureMs?: number
-  /** A budget from which the request also takes one token. */
+  /** A rate limit on the number of operations, against which the request also counts. */
   readonly counts?: CountBudget
 }
 
-/** A read of this node's memory or disk. */
+/** The rate limit cost of a request that reads only this node's memory or disk. */
 const local = { budget: 'shop', ms: 0.2 } as const
-/** A request to the home server or to a voter. */
+/** The rate limit cost of a request that calls the home server or a voter. */
 const remote = { budget: 'shop', ms: 1 } as const
 
 const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]])[] = [
@@ -33,7 +35,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
     ],
   ],
   [{ budget: 'files', ms: 0.1 }, ['GET /assets/{name}', 'GET /drawings/{name}', 'GET /robots.txt']],
-  // An image that this node lacks is requested from every member.
+  // A miss costs extra, because this node then asks every member for the image.
   [{ budget: 'files', ms: 0.3, failureMs: 20 }, ['GET /pictures/{name}/{file}']],
   [{ budget: 'system', ms: 5 }, ['GET /metrics']],
   [
@@ -82,14 +84,14 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
       'GET /api/payments/{reference}',
     ],
   ],
-  // A page of orders can have 2 MB.
+  // Order lists cost more, because one page can be 2 MB.
   [{ budget: 'shop', ms: 10 }, ['GET /orders', 'GET /api/orders']],
-  // `AttemptLimiter` counts these per hour.
+  // These routes also have hourly limits per IP address, which `AttemptLimiter` enforces.
   [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
-  // Logout is not counted: a session ends only once, so the limits on new sessions bound these writes.
+  // Logouts need no count limit of their own: each session ends only once, and new sessions are limited.
   [remote, ['POST /logout', 'POST /account/logout', 'DELETE /api/session']],
-  // `OrderLimiter` counts these, because it must distinguish a retry from a new order. Each retry of a refused order prices
-  // the cart again.
+  // The number of orders is limited by `OrderLimiter`, which exempts retries. A failure costs extra, because each retry of
+  // a refused order prices the cart again.
   [{ budget: 'shop', ms: 3, failureMs: 20 }, ['POST /checkout', 'POST /api/orders']],
   [
     { ...remote, counts: 'cartChanges' },

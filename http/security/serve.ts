@@ -9,13 +9,16 @@ import { routeCosts, versionWaitCost } from './route-costs.ts'
 /** Hono's per-request `env`. */
 export type RequestEnv = { readonly incoming?: Incoming; route?: Route }
 
-/** Registers a route behind rate limiting and `atVersion`. `path` has parameters as `{name}` or `:name`. */
+/**
+ * Registers a rate-limited route that first waits for the catalog version in the request's Souk-Catalog-Version header.
+ * `path` has parameters as `{name}` or `:name`.
+ */
 export function serve(shop: AppContext, method: string, path: string, handler: Handler): void {
   const { app, metrics } = shop
   const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
-  // Admin routes have no budget to identify them by, and may list products too.
+  // Public routes that list products have the `search` rate limit. Admin routes have none, so assume that any of them may.
   const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
   const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
   app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {

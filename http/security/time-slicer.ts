@@ -2,16 +2,16 @@
 
 import { SoukError } from '../../node/util/errors.ts'
 
-/** A tick takes at most this long plus one job, far below the election timeout. */
+/** How long jobs may run in one event loop tick; the last job may overrun. Far below the Raft election timeout. */
 const sliceMs = 50
-/** With jobs of 50 ms, the last one waits for 13 seconds. */
+/** The most queued jobs; more are rejected as `overloaded`. With jobs of 50 ms, the last one waits for 13 seconds. */
 const waitingMax = 256
 
 /** Runs jobs immediately until this tick's time slice is used up, and queues the rest for later ticks (FIFO). */
 export class TimeSlicer {
   readonly #nowMs: () => number
   readonly #waiting: (() => void)[] = []
-  /** Null until a job has run in this tick. */
+  /** The time that jobs have used in this event loop tick, or null if none has run yet. */
   #spentMs: number | null = null
 
   /** `nowMs` is monotonic. */

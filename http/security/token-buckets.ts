@@ -3,7 +3,7 @@ import { LruMap } from '../../node/util/lru.ts'
 /** A bucket holds up to `burst` tokens, and gains `perSecond` of them. */
 export type Rate = { readonly perSecond: number; readonly burst: number }
 
-/** About 150 bytes each. The least recently used bucket is evicted, which resets it to full. */
+/** The most buckets retained, at about 150 bytes each. Evicting the least recently used one resets it to full. */
 const keysMax = 20_000
 
 /** One token bucket per key. A bucket may go into debt, because the cost of a request is often known only afterward. */

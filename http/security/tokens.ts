@@ -26,7 +26,7 @@ export interface TokenSigner {
 export type SessionClaims = {
   readonly id: string
   readonly user: UserId
-  /** The account's `sessionsSince` when this session began; 0 for a guest. */
+  /** The log index of the account's last "revoke all sessions" when this session began; 0 for a guest. */
   readonly since: LogIndex
   /** The cluster in which an account's session began; null for a guest, and in tokens of earlier releases. */
   readonly cluster: string | null
@@ -36,7 +36,7 @@ export type SessionClaims = {
 
 /** The size of the cache of verified tokens: a few megabytes. */
 const verifiedMax = 10_000
-/** No valid token is longer. */
+/** The length limit of a token. Longer input is rejected without verification. */
 const tokenLengthMax = 2_000
 
 /** Returns the token `VERSION.PAYLOAD.SIGNATURE…`, with one signature per signing key during a rotation. */
@@ -59,7 +59,7 @@ export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)
 }
 
-/** `SessionClaims` in a token: id, user, kind, since, issuedAtMs, expiresAtMs and cluster. */
+/** The payload of a session token: `SessionClaims` with one-letter keys, to keep the token short. */
 const sessionSchema = z.object({
   t: z.string().min(1),
   u: userIdSchema,
@@ -85,7 +85,7 @@ export class SessionTokens {
     signer.changed.on(() => this.#verified.clear())
   }
 
-  /** Issues a token for a new session. `since` is the account's `sessionsSince`. */
+  /** Issues a token for a new session. `since` is the log index at which the account's sessions were last revoked. */
   issue(user: UserId, since: LogIndex): { token: string; claims: SessionClaims } {
     const issuedAtMs = this.#now()
     const expiresAtMs = issuedAtMs + sessionLifetimeMs

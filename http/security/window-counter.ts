@@ -1,6 +1,6 @@
 import { SoukError } from '../../node/util/errors.ts'
 
-/** About 100 bytes each. */
+/** The most keys that are counted, at about 100 bytes each. Beyond it, the oldest counter is evicted. */
 const keysMax = 100_000
 
 type Window = { count: number; readonly endsAtMs: number }
@@ -9,7 +9,7 @@ type Window = { count: number; readonly endsAtMs: number }
 export class WindowCounter {
   readonly #windowMs: number
   readonly #nowMs: () => number
-  /** In insertion order, which is also the order of expiry. */
+  /** The current window of each key, in insertion order, which is also the order of expiry. */
   readonly #windows = new Map<string, Window>()
 
   /** `nowMs` is monotonic. */

@@ -40,7 +40,7 @@ export function findLandingPath(staff: Staff): string {
 }
 
 type LayoutOptions = {
-  /** Null on pages that need no login. */
+  /** The logged-in staff member, or null on pages that need no login. */
   readonly staff?: Staff | null
   /** The permission that the page needs. */
   readonly permission?: Permission

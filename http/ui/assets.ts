@@ -146,7 +146,7 @@ export class Assets {
     const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
     const asset = this.#files.get(stem + extension)
     if (asset === undefined) return null
-    // The hash may belong to another release during a rolling upgrade, so a mismatch must not be cached.
+    // During a rolling upgrade, the URL's content hash may be that of another release's file. Do not cache such a response.
     return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
   }
 }

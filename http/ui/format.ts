@@ -10,7 +10,7 @@ export function sanitize(text: string, rules: sanitizeHtml.IOptions): string {
   return (load('sanitize-html') as typeof sanitizeHtml)(text, rules)
 }
 
-/** Other tags are removed, and their text stays. */
+/** The HTML that product descriptions may contain. Other tags are stripped, leaving their text. */
 const descriptionRules: sanitizeHtml.IOptions = {
   allowedTags:
     'p br ul ol li b strong i em u s h2 h3 h4 h5 h6 blockquote code pre table thead tbody tr th td a span div hr'.split(

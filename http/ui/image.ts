@@ -42,7 +42,7 @@ export function productImage(src: string | null | undefined, alt: string, use: I
   const { width, height } = own ?? defaultSize
   const set = own && html`srcset="${sourceSet(own)}" sizes="${shownWidths[use]}"`
   const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
-  // The main image of a product page is its largest contentful paint.
+  // Load a product page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
   const loading = use === 'page' ? html`fetchpriority="high"` : html`loading="lazy"`
   return html`<img
     src="${url}"

@@ -27,15 +27,15 @@ export type View = {
 }
 
 const htmxConfig = JSON.stringify({
-  // The CSP forbids inline styles.
+  // Keep htmx from injecting its loading indicator styles, because the Content Security Policy forbids inline styles.
   includeIndicatorCSS: false,
-  // A menu that the visitor has opened stays open. The first name is htmx's own default.
+  // htmx leaves these attributes alone in an update: its own default, and `open`, so that an opened menu stays open.
   morphIgnore: ['data-htmx-powered', 'open'],
 })
 
 function head(shop: AppContext, view: View, layout: Layout): Html {
   const { assets } = shop
-  // Module scripts do not share a global scope.
+  // Load scripts as modules, so that their top-level names cannot collide.
   const own = (script: string): Html => html`<script src="${assets.url(script)}" type="module"></script>`
   const { title, scripts = [], styles = [] } = view
   return html`<head>

@@ -57,7 +57,10 @@ export const visitors = createPageBuilder<Visit>(async (shop, context, handler) 
   return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
 })
 
-/** Defines the console and the API reference, which need no login. A shoppers-only port uses the storefront layout. */
+/**
+ * Defines the console and API reference pages, which need no login. They use the admin layout, or the storefront layout on
+ * a port that serves only shoppers.
+ */
 export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, context, handler) => {
   const result = await handler({ shop, context })
   if (result instanceof Response) return result
@@ -76,7 +79,10 @@ export function movedPage(method: Page['method'], path: string, target: string):
   }
 }
 
-/** Renders a view in the storefront layout, or passes a response through, and adds Souk-Home for a shopper. */
+/**
+ * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home` header, which
+ * names their home server.
+ */
 export async function renderStorefront(
   shop: AppContext,
   shopper: Shopper | null,

@@ -6,9 +6,9 @@ import { productPath, toQueryString } from './format.ts'
 import { imageUrl } from './image.ts'
 import type { Html, View } from './layout.ts'
 
-/** Search engines truncate longer descriptions. */
+/** The maximum length of a meta description. Search engines truncate longer ones. */
 const descriptionLengthMax = 160
-/** Only this many characters of a description are scanned. */
+/** Only this many characters of HTML are converted to plain text for a meta description. */
 const scannedLengthMax = 2_000
 const entities: { readonly [name: string]: string } = { amp: '&', lt: '<', gt: '>', quot: '"', nbsp: ' ' }
 

@@ -78,7 +78,7 @@ type ModuleDefinition<
   eraseUser?(rows: Rows, user: UserId): void
   /** Deletes an erased user's rows from `local.db`, on every node. */
   eraseLocalUser?(rows: LocalRows, user: UserId): void
-  /** Forgets what `local.db` knows about other members, when `souk recover` gives them up. */
+  /** Deletes what `local.db` records about other members. It runs when `souk recover` starts a new cluster without them. */
   forgetMembers?(rows: LocalRows): void
 
   /**

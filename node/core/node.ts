@@ -186,7 +186,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
 
   #halt(): void {
     this.#clock.stop()
-    // No timer fires any more, so each service must reject its pending requests itself.
+    // The stopped clock fires no timeouts, so each service must reject its pending requests itself.
     const { raftDriver, snapshotStore, userEvents, log } = this.parts
     const services = [...this.#moduleServices, raftDriver, snapshotStore, userEvents, log]
     for (const service of services) service.stop?.()
@@ -203,7 +203,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     return {
       protocol: this.#protocol,
       peerConnected: (peer) => {
-        // A stopped node must not send its incarnation, or peers would record it.
+        // A stopped node must not announce its current run (incarnation) to the peer, which would record it as valid.
         if (this.#clock.isStopped) return
         this.#incarnations.connected(peer)
         this.#fencing.connected(peer)
@@ -248,7 +248,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     try {
       return await this.#rpc.dispatch(from, kind, request)
     } catch (error) {
-      // As after a crash, the peer gets no response, and retries elsewhere when the connection closes.
+      // After a storage failure, never respond. As after a crash, the peer retries elsewhere when the connection closes.
       if (this.#isFenced) return await new Promise<never>(() => undefined)
       if (!isSoukError(error))
         this.#options.logger.error({ from, kind, error }, 'a request from a peer failed')

@@ -25,7 +25,10 @@ function parseFileTime(name: string): number | null {
   return Date.UTC(year, month - 1, ...rest)
 }
 
-/** The `--backup-to` directory: scheduled backups, beacons and lists of erased accounts. Nodes may share it. */
+/**
+ * The `--backup-to` directory, which nodes may share. It holds scheduled backups, lists of erased accounts, and beacons
+ * (heartbeat files by which clusters restored from the same data detect each other).
+ */
 export class BackupDirectory implements BackupStorage {
   readonly #path: string
   readonly #node: NodeName
@@ -67,7 +70,7 @@ export class BackupDirectory implements BackupStorage {
       try {
         beacons.push(beaconSchema.parse(JSON.parse(await readFile(join(this.#path, name), 'utf8'))))
       } catch {
-        // Probably a concurrent write. The next poll reads the file.
+        // Skip an unreadable beacon file. Another node is probably writing it, and the next poll reads it again.
       }
     }
     return beacons

@@ -18,7 +18,7 @@ const unitsMs: { readonly [unit: string]: number } = {
   d: 86_400_000,
 }
 
-/** 100 years, which keeps computed dates in range. */
+/** The longest duration that a flag accepts: 100 years, so that dates computed from it stay valid. */
 const durationDaysMax = 36_500
 
 /** Parses `500ms`, `2s`, `10m`, `1h` or `1d` into milliseconds. */

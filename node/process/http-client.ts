@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
 import type { CheckUrl, OutgoingPost, Post, PostResponse } from '../shop/webhooks/port.ts'
 
-/** The Standard Webhooks specification recommends 15 to 30 seconds. */
+/** Timeout of one webhook request. The Standard Webhooks specification recommends 15 to 30 seconds. */
 const timeoutMs = 15_000
 /** Only this much of a response body is read, for diagnostics. */
 const responseSizeBytesMax = 1_024
@@ -72,7 +72,7 @@ function findPolicyViolation(url: URL, addresses: readonly Address[], toPrivate:
   const isPublic = addresses.some(({ address }) => !isPrivate(address))
   if (!toPrivate && !isPublic && addresses.length > 0)
     return 'it has a private address, which needs --webhooks-to-private-addresses at every node'
-  // Payloads contain customers' personal data.
+  // Require HTTPS outside the operator's own network, because webhook payloads contain customers' personal data.
   if (url.protocol === 'http:' && (isPublic || !toPrivate))
     return 'outside of your own network only https is allowed'
   return null

@@ -5,9 +5,9 @@ import { runInNewContext } from 'node:vm'
 const idlePercentMax = 10
 /** Consecutive idle samples required before a collection. */
 const idleSamplesMin = 10
-/** Busy samples required since the last collection. Fewer leave too little garbage. */
+/** Busy load samples required since the last forced GC. Less activity leaves too little garbage to justify another. */
 const busySamplesMin = 3
-/** Minimum heap growth that justifies the pause. */
+/** Minimum heap growth since the last forced GC that justifies the pause of another. */
 const growthBytesMin = 16 * 1024 * 1024
 
 /** Measures and garbage-collects a heap. */

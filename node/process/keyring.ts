@@ -2,13 +2,13 @@ import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
 import { Emitter } from '../util/emitter.ts'
 import { SoukError } from '../util/errors.ts'
 
-/** 128 bits, to resist brute force. */
+/** Minimum size of a key in the cluster secret file: 128 bits, to resist brute force. */
 const keySizeBytesMin = 16
-/** A longer key most likely means that the wrong file was given. */
+/** Maximum size of a key. A longer one most likely means that the wrong file was given as the cluster secret. */
 const keySizeBytesMax = 1_024
-/** Key rotation needs only two keys. */
+/** Most keys in the cluster secret file. This is generous, since key rotation needs only two. */
 const keysMax = 16
-/** The output size of SHA-256 (RFC 5869, section 2.3). */
+/** Size of a key derived with HKDF: the output size of SHA-256 (RFC 5869, section 2.3). */
 const derivedSizeBytes = 32
 const signatureSizeBytes = 32
 
@@ -68,7 +68,7 @@ function decode(signature: string): Buffer | null {
   return bytes.length === signatureSizeBytes && bytes.toString('base64url') === signature ? bytes : null
 }
 
-/** Keys are in file order. */
+/** The ids of the secret file's keys, and the keys derived from them for each purpose, both in file order. */
 type DerivedKeys = {
   readonly ids: readonly string[]
   readonly derived: ReadonlyMap<KeyLabel, readonly Buffer[]>

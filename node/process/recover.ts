@@ -18,10 +18,13 @@ import { Metrics } from '../util/metrics.ts'
 /** Hex digits of the cluster id that the operator must type to confirm. */
 const confirmationDigits = 8
 
-/** The databases of a survivor. */
+/** The databases of the surviving node, which `souk recover` turns into a new cluster. */
 export type RecoveryStores = CoreRecoveryStores & ShopStores
 
-/** The state needed to resume an interrupted recovery. `hasOrders` and `addresses` can't be read from a rebound `shop.db`. */
+/**
+ * The state needed to resume an interrupted recovery. `hasOrders` and `addresses` are saved here because they can't be read
+ * from `shop.db` once the recovery has rewritten it.
+ */
 type RecoveryMarker = {
   readonly from: ClusterId
   readonly to: ClusterId
@@ -54,7 +57,8 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const self = log.identity().memberId
   const lastIndex = log.lastIndex()
   if (log.termAt(lastIndex) !== term) return index
-  // This term's primary and this node both have the last entry, and two of at most three voters are a quorum.
+  // The whole log is committed if another voter was primary in this term: it and this node both have the last entry, and
+  // two of at most three voters are a quorum.
   if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
     return Math.max(index, lastIndex)
   const soldIndex = local.carts.soldWatermark()
@@ -174,7 +178,8 @@ function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
   stores.begin(marker)
   if (stores.readClusterId('shop') !== marker.to) {
     if (hasOrders) applyThrough(stores, survivor.committedIndex, ports.logger)
-    // The others may have committed different entries at the remaining indexes, so apply those after the fork.
+    // Apply the possibly uncommitted entries only after switching to the new cluster's order numbers and event ids. The
+    // other voters may have given the old numbers to different entries.
     forkOnce(stores, marker)
     if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
     const member = { ...survivor.member, eligible: true, draining: false }
@@ -197,7 +202,10 @@ function forkOnce({ shop }: RecoveryStores, { from, to }: RecoveryMarker): void 
   shop.transaction((tables) => forkTimeline(tables, { id: to, parent: from, members: shop.members.all() }))
 }
 
-/** Computes the start of the new log: a new term and an index in the new timeline's range, so no index is reused. */
+/**
+ * Computes the start of the new cluster's log: a new term, and an index far beyond the old cluster's, so that no index is
+ * reused.
+ */
 function computeLogStart(
   { log, shop }: RecoveryStores,
   { lastIndex, pulledIndex, member }: Survivor,

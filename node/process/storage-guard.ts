@@ -20,14 +20,17 @@ import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError }
 import { every, pause } from '../util/timing.ts'
 
 const verifyIntervalMs = 1_000
-/** Keeps the first integrity check from competing with startup traffic. */
+/** Delay before the first integrity check, so that it does not compete with startup traffic. */
 const firstCheckDelayMs = 5_000
 /** The pause between integrity checks is at least this, and at least `pauseFactor` times the last check's duration. */
 const checkIntervalMs = 60_000
 const pauseFactor = 50
-/** Also delays the first attempt, so that a running `rm -r` does not delete the rescued files. */
+/**
+ * Interval between attempts to copy deleted but still open databases back to disk. It also delays the first attempt, so
+ * that a running `rm -r` does not delete the copies.
+ */
 const rescueIntervalMs = 250
-/** A failed attempt may have filled the disk. */
+/** Extra pause after failing to copy deleted databases back to disk, because the attempt may have filled the disk. */
 const rescueRetryDelayMs = 5_000
 /** Corruption this soon after a rebuild indicates a bad disk, so the node exits instead of rebuilding again. */
 const rebuildCooldownMs = 30 * 60_000
@@ -97,7 +100,10 @@ export class StorageGuard {
     void this.#runIntegrityChecks(node)
   }
 
-  /** Returns whether a graceful shutdown may proceed. If not, the guard exits after rescuing the databases. */
+  /**
+   * Returns whether a graceful shutdown may proceed. After a storage failure it may not: the guard first copies any deleted
+   * databases back to disk, and then exits the process itself.
+   */
   beforeStop(): boolean {
     this.#isStopping = true
     this.#verify()
@@ -137,7 +143,7 @@ export class StorageGuard {
     const { connections, shop } = node.stores
     for (let pauseMs = firstCheckDelayMs; ;) {
       await pause(this.#clock, pauseMs)
-      // Verify first, because the worker thread opens the files by path.
+      // Check first that the database files are still in place, because the integrity check opens them by path.
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
@@ -157,7 +163,10 @@ export class StorageGuard {
     }
   }
 
-  /** Repairs or fences. Resolves to false if neither is possible and the node keeps serving with the corrupt file. */
+  /**
+   * Replaces a corrupt `shop.db` with a snapshot, or stops serving if another database is corrupt. Resolves to false if
+   * that is not possible and the node keeps serving with the corrupt file.
+   */
   async #handleDamage({ stores, scrubber }: GuardedNode, damage: CorruptDatabaseError): Promise<boolean> {
     if (this.#isFenced) return true
     const isShop = damage.file === stores.connections.shop.file
@@ -186,7 +195,10 @@ export class StorageGuard {
     )
   }
 
-  /** Rescues lost databases until the process ends, because more files, including the copies, may be deleted. */
+  /**
+   * Copies deleted but still open databases back to disk, repeatedly until the process ends, because more files, including
+   * the copies, may be deleted.
+   */
   async #runRescueLoop(monitor: StorageMonitor, failure: StorageError): Promise<never> {
     for (;;) {
       await pause(this.#clock, rescueIntervalMs)

@@ -11,7 +11,10 @@ import { Semaphore } from '../util/semaphore.ts'
 
 /** Timers of at least this length are coalesced to multiples of it, because wakeups dominate an idle node's CPU use. */
 const wakeIntervalMs = 50
-/** A timer may fire this much early. Otherwise a repeating timer would skip every other wakeup. */
+/**
+ * A timer may fire this much early. Timers are rounded up to multiples of `wakeIntervalMs`, so one that is set just after
+ * such a wakeup would otherwise wait a whole extra interval.
+ */
 const earlyMsMax = 5
 
 /** One system timer shared by all callbacks due at the same time. `dueMs` is monotonic. */
@@ -29,7 +32,7 @@ class CoalescedTimers {
     const nowMs = Date.now()
     const momentMs = Math.ceil((nowMs + delayMs - earlyMsMax) / wakeIntervalMs) * wakeIntervalMs
     const bucket = this.#getBucket(momentMs, momentMs - nowMs)
-    // Wrapped so that one callback can be scheduled twice.
+    // Wrap the callback in a new function, so that the `Set` keeps both entries if it is scheduled twice.
     const wait = (): void => callback()
     bucket.waits.add(wait)
     return () => {
@@ -40,7 +43,7 @@ class CoalescedTimers {
   #getBucket(momentMs: number, delayMs: number): TimerBucket {
     const dueMs = performance.now() + delayMs
     const known = this.#byMoment.get(momentMs)
-    // After a wall-clock jump, the same key denotes a different monotonic time.
+    // Reuse the shared timer only if it is due at the same monotonic time, which a jump of the wall clock changes.
     if (known !== undefined && Math.abs(known.dueMs - dueMs) <= 1) return known
     const fire = (): void => {
       this.#remove(momentMs, bucket)
@@ -107,9 +110,9 @@ const saltSizeBytes = 16
 const hashSizeBytes = 32
 /** scrypt needs 128 × N × r bytes. Doubled to allow for OpenSSL's overhead. */
 const scryptMemoryBytesMax = 2 * 128 * scryptCost.N * scryptCost.r
-/** Each hash takes 32 MiB and one of libuv's four threads, which DNS lookups also need. */
+/** Most password hashes computed at once. Each takes 32 MiB and one of libuv's four threads, which DNS also needs. */
 const hashesRunningMax = 2
-/** A hash takes up to 500 ms on a busy machine, so requests in a longer queue would time out. */
+/** Most password hashes queued. One takes up to 500 ms on a busy machine, so a longer queue would cause timeouts. */
 const hashesWaitingMax = 16
 const registrationsWaitingMax = 8
 

@@ -32,7 +32,8 @@ export const application = defineApplication({
     monitoringModule,
   ],
   baseline: { shop: shopMigrations, local: localMigrations },
-  // Voters of all releases compare the digest, so this sequence never changes.
+  // The order of the first parts of the state digest. It must never change, because voters on different releases compare
+  // digests.
   digestPrefix: ['currency', 'catalogVersion', 'orders', 'accounts', 'clusterTime', 'members'],
 })
 

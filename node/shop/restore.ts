@@ -96,7 +96,10 @@ function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
   }
 }
 
-/** Starts the new cluster on its own timeline, independent of the source cluster and of other restores. */
+/**
+ * Gives the restored cluster a new id and its own ranges of order numbers, event ids and catalog versions, so that they
+ * don't collide with those of the source cluster or of other restores.
+ */
 function startNewTimeline(
   stores: RestoringStores,
   summary: Summary,
@@ -108,7 +111,7 @@ function startNewTimeline(
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
-    // Jump to the present: cluster time would need ten days to catch up on one day.
+    // Set the replicated clock to now. It runs at most 10% fast, so it would need ten days per day of the backup's age.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))

@@ -46,8 +46,8 @@ export type ClusterTime = {
   /** Returns Unix time in milliseconds. It is monotonic, and stops while the node has no contact with a primary. */
   nowMs(): number
   /**
-   * Returns the persisted cluster time, or 0. Use it for deletions, because `nowMs` falls back to the wall clock on a node
-   * that lost its state.
+   * Returns the persisted cluster time, or 0. Use it to decide which expired data to delete, because `nowMs` falls back to
+   * the possibly wrong wall clock on a node that lost its state.
    */
   persistedMs(): number
 }

@@ -1,6 +1,6 @@
 /**
- * Minor-unit digits define what stored amounts mean, so they never come from `Intl`: its CLDR data differs from ISO 4217
- * and changes between Node.js releases.
+ * Currencies and their number of decimal digits. The digits define what stored amounts mean, so they never come from
+ * `Intl`, whose data differs from ISO 4217 and changes between Node.js releases.
  */
 
 /** A currency and its minor-unit digits. An amount of 1 is 10^-`digits` of the major unit. */
@@ -31,7 +31,10 @@ const isoDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
-/** The digits that `Intl` reported for release 0.5.0 (Node.js 26.15, CLDR 48); other codes had 2. Never change this table. */
+/**
+ * The decimal digits per currency in shops created by release 0.5.0, which took them from `Intl` (Node.js 26.15, CLDR 48).
+ * Unlisted codes had 2. Never change this table, because it defines what those shops' stored amounts mean.
+ */
 const legacyDigits = digitsByCode({
   0: `ADP AFN ALL BIF BYR CLP COP DJF ESP GNF HUF IDR IQD IRR ISK ITL JPY KMF KPW KRW LAK LBP LUF MGA MGF MMK MRO PKR
       PYG RWF SLL SOS STD SYP TMM TRL UGX UYI VND VUV XAF XOF XPF YER ZMK ZWD`,

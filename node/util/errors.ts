@@ -100,7 +100,10 @@ export class CorruptDatabaseError extends StorageError {}
 /** An open file was deleted or replaced. Its content survives only until the process exits. */
 export class UnlinkedFileError extends StorageError {}
 
-/** The data directory is stale: the node has since run from another copy, or its cluster was recovered without it. */
+/**
+ * The data directory is outdated: the node has since run from another copy of it, or `souk recover` rebuilt the cluster
+ * without this node.
+ */
 export class StaleDataError extends StorageError {}
 
 /** Throws `InvariantError` unless `condition` holds. `why` states the invariant. */

@@ -22,7 +22,10 @@ export type CommandId = string & { readonly __brand: 'CommandId' }
 export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
 /** A 256-bit digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
-/** The unique tag of a cart entry: `k:…` if derived from an idempotency key, otherwise its dot `writer.n`. */
+/**
+ * The unique id of a cart entry: `k:…` if derived from an idempotency key, otherwise `WRITER.COUNTER`, where the writer is
+ * the run of a node that created the entry.
+ */
 export type Tag = string & { readonly __brand: 'Tag' }
 
 /** A Raft term. */
@@ -90,7 +93,7 @@ export function createIncarnationId(random: Uint8Array): IncarnationId {
   return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
 }
 
-/** Creates a command id from random bytes. Only the proposing node can retry with it; a client cannot. */
+/** Creates a command id from random bytes. It deduplicates the proposing node's own retries, but not a client's. */
 export function randomCommandId(random: Uint8Array): CommandId {
   return `c:${Buffer.from(random).toString('hex')}` as CommandId
 }

@@ -3,7 +3,7 @@ export type Lock = Disposable & { release(): void }
 
 /** A FIFO mutex per key. It is not reentrant. */
 export class KeyedMutex<Key> {
-  /** Has an entry for each key that is locked. */
+  /** The queue of waiters for each key. A key is in the map exactly while it is locked. */
   readonly #waiters = new Map<Key, (() => void)[]>()
 
   isLocked(key: Key): boolean {

@@ -1,9 +1,9 @@
 import type { Clock } from './clock.ts'
 
-/** Under steady writes, every replica briefly lacks the newest write. */
+/** How long a replica may lag before it counts as behind. Under steady writes, every replica lags briefly. */
 const toleratedMs = 2_000
 
-/** Distinguishes a lagging replica from one that closely follows a growing position, such as a log index. */
+/** Tells a replica that is falling behind from one that trails only briefly, by watching a position such as a log index. */
 export class LagTracker {
   readonly #clock: Clock
   #awaited: { readonly position: number; readonly sinceMs: number } | null = null

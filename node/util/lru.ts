@@ -1,12 +1,12 @@
 /**
- * An approximate LRU cache of at most `sizeMax` entries, plus pinned entries. It always retains the most recently used
- * seven eighths.
+ * An approximate LRU cache of at most `sizeMax` entries, plus those that `isPinned` protects from eviction. Eviction order
+ * is inexact, but the most recently used seven eighths of the entries are always retained.
  */
 export class LruMap<Key, Value> {
   readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number }>()
   readonly #sizeMax: number
   readonly #isPinned: (key: Key, value: Value) => boolean
-  /** Incremented whenever an entry moves to the end. */
+  /** Incremented whenever an entry moves to the most recently used end of the map. */
   #sequence = 0
 
   constructor(sizeMax: number, isPinned: (key: Key, value: Value) => boolean = () => false) {
@@ -26,7 +26,7 @@ export class LruMap<Key, Value> {
   get(key: Key): Value | undefined {
     const entry = this.#entries.get(key)
     if (entry === undefined) return undefined
-    // Moving an entry costs ten times as much as reading it, so entries near the end are not moved.
+    // Don't move an entry that is already among the newest eighth, because a move costs ten times as much as a read.
     if (this.#sequence - entry.sequence > this.#sizeMax / 8) this.#moveToEnd(key, entry.value)
     return entry.value
   }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
-/** The maximum price in minor units. 1,000 lines with a quantity of 999 still total a safe integer. */
+/** The maximum price in minor units, chosen so that the largest order (1,000 lines of 999) totals a safe integer. */
 export const priceAmountMax = 1_000_000_000
 
 /** Validates the format of an ISO 4217 currency code. */

@@ -1,12 +1,15 @@
 import type { Logger } from './clock.ts'
 import { LruMap } from './lru.ts'
 
-/** Bounds memory against peers that invent keys. */
+/** The most distinct log lines tracked for throttling, so that a hostile peer can't exhaust memory by varying them. */
 const keysMax = 1_000
 
 type Fields = { readonly peer?: string; readonly [name: string]: unknown }
 
-/** Logs lines that peers or clients can trigger at will, at most once per interval, message and key (by default the peer). */
+/**
+ * Rate-limits log lines that peers or clients can trigger at will. Each combination of message and key (by default the
+ * peer) is logged at most once per interval.
+ */
 export class ThrottledLog {
   readonly #logger: Logger
   readonly #intervalMs: number

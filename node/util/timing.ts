@@ -147,11 +147,11 @@ export function outcomeUnknown(): SoukError {
 }
 
 /**
- * The default backoff range. The minimum is about one election. The maximum only limits idle work, because a returning
- * primary is noticed immediately.
+ * The default range of retry delays. The minimum is about as long as an election. The maximum can be high without delaying
+ * recovery, because callers notice a new primary immediately.
  */
 export const defaultBackoff = { minMs: 100, maxMs: 5_000 }
-/** Keeps the exponentiation from overflowing. */
+/** The most times that a backoff delay doubles, which keeps the exponentiation from overflowing. */
 const doublingsMax = 10
 
 /** Returns the capped exponential backoff after `failures` consecutive failures. `jitter` is a random number in [0, 1). */

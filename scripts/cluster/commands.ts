@@ -33,7 +33,7 @@ import { progress } from './progress.ts'
 import { launch, readyWaitMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 
-/** A graceful shutdown transfers the primary role and shoppers. A node that takes longer is considered hung. */
+/** How long a node may take to shut down gracefully, including handing over its roles, before it is killed as hung. */
 const stopWaitMs = 30_000
 /** Timeout for replicating a leaving node's images, and again for handing off its carts. */
 const handOffWaitMs = 10 * 60_000
@@ -96,7 +96,10 @@ async function waitServing({ directory, record, local }: Target): Promise<void> 
   await waitShop(directory, record)
 }
 
-/** Only on Linux do all nodes share the shop's port (SO_REUSEPORT). Elsewhere, another node needs a moment to bind it. */
+/**
+ * Waits until a remaining node serves the shop's port after a node has stopped. That is unnecessary on Linux, where all
+ * nodes listen on it at once (SO_REUSEPORT).
+ */
 async function waitShopTakeover({ directory, record }: Target): Promise<void> {
   if (process.platform === 'linux') return
   const { nodes } = await clusterStatus(directory, record)
@@ -123,8 +126,9 @@ async function stop(local: LocalNode): Promise<void> {
 }
 
 /**
- * Kills a node and empties its directory. If the other voters form a quorum, the node is marked as replaceable. Otherwise
- * it is removed from the cluster first, because no membership change could commit without it.
+ * Kills a node and empties its directory. If the other voters form a quorum, the cluster is told that an empty node may
+ * replace this member. Otherwise the node is removed from the cluster first, because no membership change could commit
+ * without it.
  */
 async function wipe(options: Options, { directory, record, local }: Target): Promise<void> {
   const { view, nodes } = await clusterStatus(directory, record)
@@ -183,7 +187,7 @@ export async function add(options: Options): Promise<void> {
   await waitServing(target)
 }
 
-/** Removes a node from the cluster, waits for its hand-off, and only then deletes its files. */
+/** Removes a node from the cluster, waits until other members have its carts, and only then deletes its files. */
 async function remove(options: Options, { directory, record, local }: Target): Promise<void> {
   if (record.nodes.length === 1) throw new CliError(`${local.name} is the only node; use down, or up --fresh`)
   const ready = (await clusterStatus(directory, record)).nodes.filter(({ state }) => state === 'ready')

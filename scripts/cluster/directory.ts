@@ -26,11 +26,13 @@ const recordSchema = z.object({
   eligible: positive.nullable(),
   /** The indexes of the cluster's nodes, in the order in which they were added. */
   nodes: z.array(positive).readonly(),
-  /** Only increases, so that a removed node's index is never reused. */
+  /** The index of the next node to add. It only increases, so that a removed node's index is never reused. */
   nextIndex: positive,
   /** True once the first nodes have been ready, after which there is data to lose. */
   initialised: z.boolean(),
-  /** Stays `wanted` until the sample catalog is loaded, so that the next `up` completes an interrupted one. */
+  /**
+   * The state of the sample catalog. It stays `wanted` until loaded, so that the next `up` retries an interrupted import.
+   */
   sample: z.enum(['wanted', 'loaded', 'none']),
 })
 /** The contents of cluster.json. */
@@ -68,7 +70,8 @@ export function claimDirectory(directory: string): void {
   } catch (error) {
     throw new CliError(`can't create the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
-  // Lists the entries before reading cluster.json, because a concurrent launcher writes cluster.json first.
+  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before any node directory, so
+  // in this sequence its new nodes are never seen without it.
   const entries = readdirSync(directory)
   if (readRecord(directory) !== null) return
   const foreign = entries.find((entry) => !ownEntry.test(entry))
@@ -198,7 +201,7 @@ export function listNodes(directory: string, record: ClusterRecord): LocalNode[]
 
 /** Returns true if any of the node's databases exists, which means that it has an identity. */
 export function hasData(node: LocalNode): boolean {
-  // A node whose databases were deleted while it ran leaves `.rescued` copies for its next start.
+  // If a running node's databases are deleted, it saves copies as `*.rescued` for its next start. They count as data.
   const files = ['log.db', 'shop.db', 'local.db'].flatMap((file) => [file, `${file}.rescued`])
   return files.some((file) => existsSync(join(node.directory, file)))
 }

@@ -2,7 +2,7 @@ import { tryFetch, ClusterClient, fetchClusterStatus } from '../../cli/client.ts
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { getClusterFiles, type LocalNode } from './directory.ts'
 
-/** A local node responds in milliseconds. A slower node does not count as ready. */
+/** Timeout of a health or status request. A local node responds in milliseconds, so a slower one is not ready. */
 const requestTimeoutMs = 1_000
 
 /** Creates an admin client that connects to the node. */

@@ -4,7 +4,7 @@ import { waitUntil } from '../../cli/wait.ts'
 import { getClusterFiles } from './directory.ts'
 import { progress } from './progress.ts'
 
-/** The lock is held while nodes start, which takes about a minute for 25 nodes on 2 cores. */
+/** How long to wait for another launcher's lock. It holds it while nodes start: about a minute for 25 on 2 cores. */
 const lockWaitMs = 120_000
 
 /**

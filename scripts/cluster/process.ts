@@ -13,7 +13,7 @@ type ProcessState =
   /** Stopped by `stop` or `down`, or never started. */
   | { readonly kind: 'stopped' }
 
-/** Generous, in case the machine is swapping. */
+/** How long to wait for SIGKILL or SIGSTOP to take effect. It is generous, in case the machine is swapping. */
 const signalWaitMs = 10_000
 
 /** Returns the state of the node's process. A pid that now belongs to another program counts as dead. */
@@ -33,7 +33,7 @@ export function livePid(node: LocalNode): number | null {
 
 type ProcessInfo = { readonly commandLine: string; readonly paused: boolean }
 
-/** Arguments are separated by NUL in Linux's /proc, and by spaces in the output of ps. */
+/** Returns whether the command line is this node's. Linux's /proc separates arguments by NUL, and ps by spaces. */
 function isNode(commandLine: string, node: LocalNode): boolean {
   const separator = process.platform === 'linux' ? '\0' : ' '
   const needle = ['--name', node.name, '--data', node.directory].join(separator)
@@ -44,7 +44,7 @@ function readPid(node: LocalNode): number | null {
   const text = readOrNull(node.pidFile)
   if (text === null) return null
   const pid = Number(text.trim())
-  // A corrupt pid file still shows that the node was started. 0 matches no process.
+  // Return 0, which matches no process, for a corrupt pid file. The node then counts as dead, not as never started.
   return Number.isInteger(pid) && pid > 0 ? pid : 0
 }
 
@@ -120,7 +120,7 @@ export async function killNode(node: LocalNode): Promise<void> {
   const pid = livePid(node)
   signalNode(node, 'SIGKILL')
   if (!(await waitForExit(node, signalWaitMs))) throw new CliError(`${node.name} survives SIGKILL`)
-  // Until its last thread exits, the kernel still routes connections to the process's listening socket.
+  // Wait for every thread to exit. Until then, the kernel still routes connections to the process's listening socket.
   const isTakenDown = (): boolean =>
     pid === null || threadStates(pid).every((state) => state === 'Z' || state === 'X')
   await waitUntil(isTakenDown, signalWaitMs)

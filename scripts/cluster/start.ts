@@ -27,9 +27,9 @@ export const readyWaitMs = 30_000
 const shopWaitMs = 3_000
 /** The readiness timeout of `up`. It is longer, because up to 25 nodes compete for the CPU. */
 export const readyWaitUpMs = 90_000
-/** On the reference machine with 2 cores, more concurrent starts only slow each other down. */
+/** The most nodes that start at once. On a machine with 2 cores, more only slow each other down. */
 const concurrentStartsMax = 4
-/** A starting node releases its slot after this time, because it may need the remaining nodes to become ready. */
+/** How long to wait for a node to become ready before starting the next one anyway, because it may need that peer. */
 const startSlotMs = 8_000
 /** Timeout for a spawned process to get from fork to exec. */
 const execWaitMs = 10_000
@@ -100,7 +100,10 @@ export async function launch(
   }
 }
 
-/** Without a trusted proxy, all clients come from localhost, including every shopper of a load test. */
+/**
+ * The `--shoppers-per-address` value that in effect lifts per-IP rate limits. Without a trusted proxy, all clients of a
+ * local cluster come from localhost, including every shopper of a load test.
+ */
 const localShoppersPerAddress = '1000000'
 
 /** The environment variables of the flags that the launcher sets itself. */
@@ -127,7 +130,7 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const given = Object.entries(env).filter(([name]) => !ownVariable.test(name))
   const shoppers =
     env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: localShoppersPerAddress } : {}
-  // No stop delay is needed, because no load balancer probes these nodes.
+  // Nodes stop without delay. The default delay lets a load balancer notice, but a local cluster has none.
   return { ...shoppers, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
 }
 

@@ -4,7 +4,7 @@ import { getClusterFiles, listNodes, shopAddress, type ClusterRecord, type Local
 import { fetchClusterView, isReady } from './http.ts'
 import { processState } from './process.ts'
 
-/** The state of a node's process. */
+/** The state of a node's process. `stopped` means on purpose or never started, and `dead` that it exited otherwise. */
 export type NodeState = 'ready' | 'starting' | 'paused' | 'stopped' | 'dead'
 type Role = 'primary' | 'voter' | 'member' | 'not admitted' | 'unknown'
 

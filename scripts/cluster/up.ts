@@ -27,7 +27,7 @@ import { progress } from './progress.ts'
 import { launch, launchAll, listIgnoredVariables, readyWaitUpMs, waitReady, waitShop } from './start.ts'
 import { clusterStatus } from './status.ts'
 
-/** Allows for a few log entries per voter change, plus catching up with the catalog. */
+/** How long `up` waits for all nodes to agree on the members, the voters and the primary. */
 const votersWaitMs = 90_000
 /** Nodes that bootstrap the cluster together. The remaining nodes join afterwards. */
 const bootstrapNodesMax = 3
@@ -122,7 +122,7 @@ async function waitVoters(directory: string, record: ClusterRecord): Promise<voi
   let problem = ''
   const isComplete = async (): Promise<boolean> => {
     const known = new Set<string>()
-    // Stops at the first problem, to leave the CPU to the nodes.
+    // Query the nodes one at a time and stop at the first incomplete or differing view, to leave the CPU to the nodes.
     for (const node of nodes) {
       const view = await fetchClusterView(node)
       if (view !== null) known.add(toMembershipKey(view))

@@ -4,7 +4,7 @@ import type { Html } from '../../ui/layout.ts'
 const height = 60
 const step = 10
 const gap = 2
-/** Keeps small nonzero values visible. */
+/** The minimum height of a nonzero bar, so that small values stay visible. */
 const heightMin = 1.5
 
 type Bar = { readonly at: Date; readonly value: number; readonly text: string }

@@ -8,7 +8,10 @@ import type { FormValues } from '../../ui/fields.ts'
 /** A product image: its URL and alt text. */
 export type Image = { readonly src: string; readonly alt: string }
 
-/** Above the product limit, so that validation reports excess images instead of dropping them silently. */
+/**
+ * The most image inputs read from the form. It exceeds a product's image limit, so that validation reports excess images
+ * instead of dropping them silently.
+ */
 const imageInputsMax = 300
 
 /** Parses one `URL | alt text` per line. */
@@ -32,14 +35,14 @@ function readImageInputs(draft: FormValues): Image[] {
     if (field('src') === '' || field('remove') !== '') continue
     const [before, entered] = [index + 1, Number(field('place'))]
     const position = Number.isFinite(entered) && entered > 0 ? entered : before
-    // The offset of a half makes a moved image displace the image at its target position.
+    // Shift a moved image by 0.5 in the direction of its move, so that it sorts past the image already at that position.
     const sortKey = position + Math.sign(position - before) / 2
     found.push({ image: { src: field('src'), alt: field('alt') }, sortKey })
   }
   return found.toSorted((one, other) => one.sortKey - other.sortKey).map(({ image }) => image)
 }
 
-/** Collapses the draft's image inputs into its `images` field and appends `added`. */
+/** Replaces the form's per-image inputs with a single `images` field, and appends the `added` images to it. */
 export function withImages(draft: FormValues, added: readonly Image[] = []): FormValues {
   const others = Object.entries(draft).filter(([name]) => !/^(picture\.|files$)/.test(name))
   const fromUrl = parseImages(draft['picture.address'])

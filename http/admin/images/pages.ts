@@ -16,7 +16,7 @@ import { adminPage, type AdminVisit } from '../login.ts'
 import { withImages, type Image } from './fields.ts'
 import { imageRow } from './section.ts'
 
-/** If `remark` is set, the form is shown again with that message instead of being saved. */
+/** A submitted product form. If `remark` is set, the form is shown again with that message instead of being saved. */
 type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }
 
 /** Uploads the valid files and reports the others in `remark`. */

@@ -54,7 +54,7 @@ function ignoredHtml({ ignoredColumns }: ImportResponse): Html | '' {
   return html`<p>Ignored columns: ${ignoredColumns.join(', ')}.</p>`
 }
 
-/** The page title by state: of an import, and of a preview. */
+/** The page title for each job state, as a pair: for a real import, and for a preview. */
 const headlines = {
   reading: ['Reading file', 'Reading file'],
   changing: ['Importing', 'Preparing preview'],

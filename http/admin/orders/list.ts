@@ -41,10 +41,13 @@ const listTabs = (shop: AppContext): readonly (readonly [string, FormValues])[] 
   ['Rejected', { status: 'refused' }],
   ['All', {}],
 ]
-/** The parameters that the tabs set. */
+/** The query parameters that the order list's tabs set. */
 const tabParams = ['status', 'payment', 'open'] as const
 
-/** Always includes `status`, even if empty (all orders), because a URL without a query restores the last filter. */
+/**
+ * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because a URL without
+ * a query restores the last filter.
+ */
 function listHref(filter: FormValues, change: FormValues = {}): string {
   const { status = '', ...rest } = { ...filter, ...change }
   const others = Object.entries(rest).filter(([, value]) => value !== '')

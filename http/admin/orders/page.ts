@@ -30,13 +30,13 @@ import { staleNotice } from './list.ts'
 import { paymentCard } from './payment.ts'
 import { carrierField, parseShipment } from './ship.ts'
 
-/** Labels for history entries, which describe a transition and not a state. */
+/** Status labels for an order's history, which names events ("Placed") and not states ("To ship"). */
 const historyLabels = { ...statusLabels, pending: 'Submitted', placed: 'Placed' } as const
 const erasureNotice =
   'This customer’s data will be erased when the order is closed. Print the packing slip and invoice first.'
 const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const
 
-/** A refused order has no lines, but may list the price changes that caused the refusal. */
+/** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
   const rows = changes.map(({ sku, old, new: price }) => [

@@ -82,7 +82,7 @@ const formSchema = z.looseObject({
 })
 const priceFilters = ['minPrice', 'maxPrice']
 
-/** @throws `invalid-request` */
+/** Parses the form of a bulk product change. @throws `invalid-request` */
 function parseBulkForm(shop: AppContext, form: FormValues) {
   const { action, value, scope, version, key, ...rest } = check(formSchema, form, 'form')
   const handles = selectedIds(form)
@@ -102,7 +102,7 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
     label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value}%` : label,
     scope,
     filter,
-    // Only the confirmation form carries the catalog version.
+    // The first submission has no catalog version and only previews. The confirmation form adds the version.
     isPreview: version === undefined,
     key,
   }

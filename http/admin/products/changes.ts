@@ -35,7 +35,7 @@ function formatList(text: string): string {
   return Array.isArray(list) ? list.join(', ') : text
 }
 
-/** The history truncates long values, so a value may not be valid JSON. */
+/** Display formatters by product field. They must accept invalid JSON, because the history truncates long values. */
 const formatters: { readonly [field: string]: (text: string) => string } = {
   description: (text) =>
     sanitize(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })

@@ -21,7 +21,10 @@ export type Draft = { readonly [name: string]: string }
 
 /** The maximum number of variants of a product. */
 export const variantsMax = 500
-/** Above the variant limit, so that validation reports excess rows instead of dropping them silently. */
+/**
+ * The most variant rows read from the form. It exceeds the variant limit, so that validation reports excess rows instead of
+ * dropping them silently.
+ */
 const linesMax = variantsMax + 3
 
 function joinValues(values: readonly string[]): string {
@@ -56,7 +59,7 @@ export function toDraft(product: Product, currency: Currency): Draft {
   })
   product.variants.forEach((variant, line) => {
     draft[`sku.${line}`] = variant.sku
-    // A default title stays empty, so that it is regenerated when the option values change.
+    // Leave the input empty if the variant's title was generated from its option values, so that it follows their changes.
     draft[`name.${line}`] = variant.title === variantTitle(variant.options) ? '' : variant.title
     draft[`price.${line}`] = formatPrice(variant.price.amount, currency.digits)
     options.forEach(({ name }, column) => (draft[`value.${line}.${column}`] = variant.options[name] ?? ''))
@@ -78,7 +81,9 @@ export function normalizeNewlines(text = ''): string {
   return text.replace(/\r\n?/g, '\n')
 }
 
-/** Also matches the old text without line breaks, because a single-line input strips them. */
+/**
+ * Returns whether a submitted text equals the stored text, allowing for the line breaks that a single-line input strips.
+ */
 function isUnchanged(given: string | undefined, before: string | undefined): boolean {
   const text = normalizeNewlines(before)
   return normalizeNewlines(given) === text || given === text.replaceAll('\n', '')

@@ -43,7 +43,10 @@ function input(fields: Fields, name: string, label: string, more = ''): Html {
     <input id="${name}" name="${name}" value="${value}" ${raw(more)} ${attributes} />${notes}`
 }
 
-/** The value starts with an extra newline, because HTML parsers drop the first newline in a `<textarea>`. */
+/**
+ * Renders a textarea field. The value gets a leading newline, because HTML parsers drop the first newline in a
+ * `<textarea>`.
+ */
 function area(fields: Fields, name: string, label: string, more: string, help: string): Html {
   const { attributes, notes } = fieldNotes(fields, name, help)
   const value = `\n${fields.draft[name] ?? ''}`

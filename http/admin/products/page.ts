@@ -33,7 +33,7 @@ import { productHistory, productHref, findProductVersion } from './history.ts'
 const newPath = '/admin/new'
 const backToList = breadcrumb('/admin/products', 'Products')
 
-/** @throws `not-found` */
+/** Returns the product with this handle. @throws `not-found` */
 function requireProduct(shop: AppContext, handle: Handle): Product {
   const product = findProduct(shop, handle)
   if (product === null) throw new SoukError('not-found', 'there is no such product')
@@ -76,7 +76,7 @@ function formHtml(shop: AppContext, handle: Handle | null, { draft, errors = {},
   const action = handle === null ? newPath : productHref(handle)
   const categories = catalog.categories().map(({ name }) => name)
   const currency = catalog.currency().code
-  // A new product has no handle yet.
+  // A new product has no handle yet, so its preview URL uses the placeholder `-`.
   const preview = `${productHref(handle ?? '-')}/preview`
   const form = productForm({ draft, errors, action, key: randomUUID(), currency, preview, categories })
   return html`${alert(message ?? null)} ${form}`
@@ -86,7 +86,7 @@ function savedHref(handle: Handle): string {
   return `${productHref(handle)}?saved=true`
 }
 
-/** Without a `draft`, the form shows the stored product. */
+/** Renders a product's edit page. The form shows `state.draft` (unsaved input) if given, otherwise the stored product. */
 async function editView(shop: AppContext, product: Product, state: Partial<FormState>, isSaved = false) {
   const { handle, title, status, catalogVersion, updatedAt } = product
   const { draft = toDraft(product, shop.node.catalog.currency()) } = state
@@ -127,7 +127,9 @@ function seenVersion({ version = '' }: Draft): number {
   return Number(version)
 }
 
-/** The command id is derived from the form's idempotency key, so a double submission is applied once. */
+/**
+ * Commits a product change. The command id derives from the form's idempotency key, so a double submission applies once.
+ */
 async function save({ shop, staff }: AdminVisit, { key = '' }: Draft, change: ProductChange): Promise<void> {
   await commitProductChange(shop, change, staff.name, computeCommandId('office', [key, change]))
 }

@@ -27,7 +27,10 @@ function toSkuSuffix(values: readonly string[]): string {
     .join('')
 }
 
-/** Returns the prefix that existing SKUs have before their option codes, or a prefix derived from the handle. */
+/**
+ * Returns the prefix for generated SKUs: what precedes the option values in an existing SKU, or else one made from the
+ * handle.
+ */
 function findSkuPrefix(lines: readonly VariantRow[], handle: string): string {
   for (const { sku, values } of lines) {
     const suffix = toSkuSuffix(values)
@@ -78,7 +81,7 @@ export function buildVariantMatrix(
     }
   }
   match((own, wanted) => own === wanted)
-  // A variant that predates an option takes the first compatible combination.
+  // A variant with no value for a newly added option takes the first free combination that matches its other values.
   match((own, wanted) => own === '' || own === wanted)
   const taken = new Set(lines.map(({ sku }) => sku.toUpperCase()))
   const prefix = findSkuPrefix(lines, handle)

@@ -52,7 +52,7 @@ function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySc
   return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
 }
 
-/** Histories use these names for actors other than API keys. */
+/** Names that an API key may not have, because order and catalog histories use them for other actors. */
 const reservedNames = ['admin', 'system', 'user']
 
 /** Validates the name of a new API key. @throws `invalid-request` */

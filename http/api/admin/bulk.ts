@@ -24,7 +24,7 @@ import { findProduct } from '../../import-export/product-input.ts'
 import { administrator } from '../endpoint.ts'
 import { toProductQuery } from '../store/catalog.ts'
 
-/** At most two decimals, because prices are computed in basis points. */
+/** A price change in percent. It has at most two decimals, because prices are computed in basis points. */
 const percent = z
   .number()
   .min(-100)
@@ -85,7 +85,7 @@ export function applyPriceChange(amount: number, change: PriceChange): number | 
 function computeAmount(amount: number, change: PriceChange): number {
   if (change.kind === 'price-set') return change.amount
   if (change.kind === 'price-add') return amount + change.amount
-  // At most 10^9 × 10^6, which is a safe integer.
+  // A price (at most 10^9) times a factor in basis points (below 10^6) is still a safe integer.
   const scaled = amount * (10_000 + Math.round(change.percent * 100))
   return Math.floor((scaled + 5_000) / 10_000)
 }
@@ -109,7 +109,9 @@ function toProductChange(
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }
 
-/** Collects all handles before changing any, because the changes would disturb the pagination. */
+/**
+ * Returns the handles of all products to change. They are collected first, because changes would disturb the pagination.
+ */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()

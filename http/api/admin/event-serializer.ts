@@ -8,7 +8,10 @@ import type { PasswordLinks } from '../../security/password-links.ts'
 const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
 const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
 
-/** An event type or subject to filter by. Unknown names are rejected, because a typo would silently match nothing. */
+/**
+ * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a typo would
+ * silently match nothing.
+ */
 export const eventTypeFilter = z
   .string()
   .refine((type) => knownTypes.has(type), `not one of ${[...knownTypes].join(', ')}`)
@@ -70,7 +73,10 @@ function serializeEventData(event: ShopEvent, currency: Currency, links: Passwor
   return { product: { handle: subject, now } }
 }
 
-/** Serializes an event for the feed or a webhook. A null `links` omits password reset links, which open accounts. */
+/**
+ * Serializes an event for the feed or a webhook. If `links` is null, password reset links are omitted, because they grant
+ * access to accounts.
+ */
 export function serializeEvent(
   event: ShopEvent,
   currency: Currency,

@@ -68,7 +68,7 @@ function streamFeed(
     stream.sendAll(
       events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
     )
-  // A call during a running read causes one more read.
+  // Sends new events to the client. If a read is already running, it only flags that another read must follow.
   const poll = async (): Promise<void> => {
     hasMore = true
     if (isSending) return

@@ -36,7 +36,10 @@ const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).exten
 
 type Body = z.output<typeof orderStatusBody>
 
-/** @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry */
+/**
+ * Converts a request body to an order change.
+ * @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry
+ */
 function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
     throw invalidRequest(`${to} needs the reference of the payment or refund`, [
@@ -45,7 +48,10 @@ function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChang
   return { to, ...omitUndefined({ reference, shipment: shipment && omitUndefined(shipment) }) }
 }
 
-/** Returns the current revision when a request corrects a shipped order's tracking number without If-Match. */
+/**
+ * Returns the order's current revision if the request corrects the shipment of an already shipped order, so that the client
+ * can omit If-Match. Otherwise returns undefined.
+ */
 async function implicitRevision(
   orders: NodeApi['orders'],
   id: OrderId,
@@ -67,7 +73,7 @@ export const adminOrderRoutes = [
     handler: async ({ shop, query: { local, ...query } }) => {
       const { orders } = shop.node
       const wanted = toOrderQuery(query)
-      // A local read is stale by request, so it gets no stale marker.
+      // With `local=true` the client asked for this node's possibly outdated copy, so the response is not marked as stale.
       const page = local === true ? { ...orders.listLocal(wanted), stale: false } : await orders.list(wanted)
       return toOrderPageResponse(shop, page, serializeOrder)
     },

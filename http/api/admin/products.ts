@@ -31,7 +31,7 @@ import {
 
 type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
-/** A product's ETag is the catalog version that last changed it. */
+/** Parses a product's ETag, which is the catalog version that last changed it. Returns null for any other tag. */
 function parseEtag(tag: string): number | null {
   const digits = /^"(\d{1,15})"$/.exec(tag)?.[1]
   return digits === undefined ? null : Number(digits)
@@ -56,7 +56,7 @@ function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pic
   return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
 }
 
-/** `version` is the catalog version after the change. */
+/** The outcome of a product change, with the catalog version after it. */
 type AppliedChange = ProductOutcome & { readonly version: number }
 
 /**
@@ -160,7 +160,7 @@ export const productRoutes = [
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
       const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
       const { version } = await commit(request, change).catch((error: unknown) => {
-        // Without a client precondition, only the implicit `ifMatch: '*'` can fail, which means 404.
+        // If the client sent no precondition, this error comes from our own `ifMatch: '*'`: the product does not exist.
         const isMissing =
           given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
         throw isMissing ? productNotFound(error) : error

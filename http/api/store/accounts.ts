@@ -55,8 +55,8 @@ const logoutQuery = z.strictObject({
 })
 
 /**
- * Runs a login, registration or password reset with the guest whose session came with the request, and then revokes that session.
- * By then the merge of the guest's cart and orders is done or scheduled, so a retry needs no guest.
+ * Runs `authenticate` (a login, registration or password reset). If the request has a guest session, passes it the guest,
+ * whose cart and orders are merged into the account, and then revokes the guest's session.
  */
 async function replacingGuest(
   shop: AppContext,
@@ -97,7 +97,8 @@ export async function register(
   key?: string,
 ): Promise<AuthenticatedUser> {
   shop.attempts.count('registrationsPerHour', clientIp(shop, context))
-  // The command id covers the password, so replaying a guessed idempotency key does not yield a session.
+  // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay the
+  // registration to get a session.
   const content = [key, account.email.toLowerCase(), account.password]
   const id = key === undefined ? undefined : computeCommandId('account', content)
   return await replacingGuest(shop, context, (guest) =>

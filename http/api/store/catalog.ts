@@ -97,12 +97,18 @@ export function serializeProductList(
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
 }
 
-/** Extracts `catalogVersion` from product JSON without parsing. Options cannot match, as their values are quoted. */
+/**
+ * Extracts `catalogVersion` from product JSON without parsing it. A product option of that name can't match, because option
+ * values are quoted strings.
+ */
 export function extractCatalogVersion(productText: string): string {
   return /"catalogVersion":(\d+)/.exec(productText)?.[1] ?? '0'
 }
 
-/** Returns whether product JSON has status `active`. Parses to confirm a hit, as an option may be named "status". */
+/**
+ * Returns whether product JSON has the status `active`. It parses the JSON only if a text search finds another status,
+ * which could also belong to a product option named "status".
+ */
 export function isActive(productText: string): boolean {
   if (!productText.includes('"status":"draft"') && !productText.includes('"status":"archived"')) return true
   return (JSON.parse(productText) as { status: string }).status === 'active'

@@ -32,7 +32,7 @@ export function listColumns(optionCount: number): string[] {
 }
 
 const knownColumns = new Set(listColumns(optionColumnsMax).map((name) => name.toLowerCase()))
-/** Bounds on the report of ignored columns. */
+/** The most unknown CSV columns that an import reports, and the length to which their titles are truncated. */
 const ignoredMax = 100
 const nameLengthMax = 100
 

@@ -13,7 +13,7 @@ export function formatCsvHeader(optionColumns: number): string {
   return stringify([listColumns(optionColumns)])
 }
 
-/** As in Shopify's format, option names appear only in a product's first row. */
+/** Returns the option columns of one CSV row. As in Shopify's format, only a product's first row has the option names. */
 function optionFields(
   product: Product,
   variant: Variant | undefined,

@@ -28,10 +28,12 @@ export type LineChange = { readonly change: ProductChange; readonly line: number
 /** Looks up a product's current state, so that custom variant titles can be preserved. */
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
-/** On-disk storage for the rows between the two passes. */
+/**
+ * A temporary file for the CSV rows. The import first writes and counts them, then rereads them to group them by product.
+ */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
-/** Rejects the product that is being read. */
+/** An error in one CSV line. The import skips the product that the line belongs to, and continues. */
 class LineError extends Error {
   readonly line: number
   constructor(line: number, reason: string) {
@@ -242,7 +244,9 @@ function readSku(handle: Handle, row: Row, options: { [name: string]: string }):
   }
 }
 
-/** Returns the generated title, or undefined to keep a custom title. */
+/**
+ * Returns a variant title built from the option values, or undefined if the existing variant has a custom title to keep.
+ */
 function deriveVariantTitle(known: Variant | undefined, options: Variant['options']): string | undefined {
   const isNamed = known !== undefined && known.title !== '' && known.title !== variantTitle(known.options)
   return isNamed ? undefined : variantTitle(options)

@@ -12,10 +12,14 @@ type CsvRecord = { readonly line: number; readonly fields: readonly string[] }
 /** A parsed header and the data records, which can be iterated only once. */
 export type CsvFile = { readonly header: Header; readonly records: AsyncIterable<CsvRecord> }
 
-/** A longer record indicates an unclosed quote, since a product field has at most 100,000 characters. */
+/**
+ * The length limit of a CSV record. A longer one indicates an unclosed quote, as fields have at most 100,000 characters.
+ */
 const recordLengthMax = 2_000_000
 
-/** Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs per line of the wrong width. */
+/**
+ * Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs for each line with the wrong number of columns.
+ */
 const bytesPerTick = 4_096
 
 type Parsed = { record: string[]; info: { bytes: number } }
@@ -53,7 +57,10 @@ class LineCounter {
   }
 }
 
-/** Yields to the event loop regularly: a large file takes seconds, and blocking that long would cost the node its lease. */
+/**
+ * Parses CSV records, yielding to the event loop regularly. Blocking for seconds on a large file would stop Raft
+ * heartbeats.
+ */
 async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvRecord> {
   let found: Parsed[] = []
   const counter = new LineCounter()

@@ -145,7 +145,7 @@ function accountForm(
 ): Page {
   return visitors.post(path, async (visit) => {
     const { shop, context, shopper } = visit
-    // These forms end the session, so a resubmission after a lost response arrives logged out.
+    // Every account form revokes the current session, so a resubmission after a lost response has none. Send it to login.
     if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
     const typed = await readForm(context)
     const form = (message: string): Promise<View> => accountView(visit, shopper, alert(message))

@@ -39,7 +39,7 @@ function resetRequestView(i18n: I18n, typed: FormValues, errors: Errors = {}, me
   return { ...narrowView(i18n.t('forgot.title'), body), status: hasErrors(errors) ? 400 : 200 }
 }
 
-/** Identical whether or not the account exists, to prevent account enumeration. */
+/** Renders the "email sent" page. It is the same whether or not the account exists, to prevent account enumeration. */
 function emailSentView(i18n: I18n, email: string): View {
   const again = html`<a href="/forgot">${i18n.t('forgot.sentAgain')}</a>`
   const body = html`<p>${i18n.write('forgot.sentText', { email: html`<strong>${email}</strong>` })}</p>

@@ -36,7 +36,7 @@ const changeForm = addForm.extend({
   was: z.string().max(9).default(''),
 })
 
-/** Wraps `content` in a form that updates the cart in place with htmx. Enter submits with the first button. */
+/** Wraps `content` in a form that updates the cart in place with htmx. */
 function cartChangeForm(content: Html): Html {
   return html`<form
     class="change"
@@ -154,7 +154,7 @@ function cartList(i18n: I18n, { items, total, currency }: CartView): Html {
 
 type CartMessages = {
   readonly error?: Html | string
-  /** Announces the change to screen readers. */
+  /** The message that announces a completed cart change to screen readers. */
   readonly done?: Html | string
 }
 
@@ -168,7 +168,7 @@ function cartView(i18n: I18n, cart: CartView, { error, done = '' }: CartMessages
   return { title: i18n.t('cart.title'), body }
 }
 
-/** The errors that the cart explains itself. Any other gets the generic error page. */
+/** The message key for each error that is shown on the cart page. Other errors get the generic error page. */
 const cartErrors: ErrorMessages = {
   'not-for-sale': 'cart.notForSale',
   'not-found': 'cart.notForSale',
@@ -264,7 +264,7 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
   const { key, sku, quantity: typed, step = 0, remove } = form
   try {
     const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
-    // The form is resubmitted with the same key on every edit, so the idempotency key must include the quantity.
+    // Successive edits submit the same form `key`. Include the quantity, or a later edit would be deduplicated as a retry.
     const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
     const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)

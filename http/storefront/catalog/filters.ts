@@ -65,7 +65,7 @@ function filterLink({ path, filter }: FacetPanel, change: Filter, label: string,
   </li>`
 }
 
-/** Collapsed, so keyboard users reach the products quickly. The shared `name` keeps at most one menu open. */
+/** Renders a filter menu, collapsed so that keyboard users can skip it. The shared `name` keeps at most one menu open. */
 function menu(title: string, choices: Html): Html {
   return html`<details class="facet" name="facet">
     <summary>${title}</summary>

@@ -35,7 +35,10 @@ function hasUniqueOptions({ options, variants }: Product): boolean {
   )
 }
 
-/** Narrows the variants option by option. A value is available if a variant has it along with all earlier selections. */
+/**
+ * Selects a variant by filtering on one option after another. An option value counts as available if some variant combines
+ * it with the values chosen for the earlier options.
+ */
 function choose({ options, variants }: Product, wanted: SelectedValues): VariantSelection {
   let remaining: readonly Variant[] = variants
   let isExact = true

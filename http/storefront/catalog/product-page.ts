@@ -57,7 +57,10 @@ function variantChoice(i18n: I18n, product: Product, { variant, options }: Varia
   </fieldset>`
 }
 
-/** With JavaScript, changing an option updates price and image at once. Without it, the variant is resolved on submit. */
+/**
+ * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, the
+ * server resolves the variant on submit.
+ */
 function buyForm(i18n: I18n, product: Product, chosen: VariantSelection, quantity = '1'): Html {
   const path = productPath(product.handle)
   const { price } = chosen.variant

@@ -38,7 +38,7 @@ function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string
   return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
 }
 
-/** Page 1 also lists the home page, the categories and the content pages. */
+/** Renders one page of the sitemap's product URLs. Page 1 also lists the home page, categories and content pages. */
 function sitemapPage(shop: AppContext, base: string, page: number): string {
   const { catalog } = shop.node
   const first = (page - 1) * urlsPerPage

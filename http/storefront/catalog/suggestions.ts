@@ -9,7 +9,7 @@ import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
 
-/** Lets the browser reuse earlier suggestions when the shopper deletes a letter. */
+/** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60
 
 /** Formats a list price, as "from X" if the variants differ in price. */
@@ -24,7 +24,7 @@ export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['
   return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
 }
 
-/** Options are not tab stops, because the focus stays in the search box (ARIA combobox pattern). */
+/** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
 function option(href: string, content: Html): Html {
   return html`<a role="option" aria-selected="false" tabindex="-1" href="${href}">${content}</a>`
 }

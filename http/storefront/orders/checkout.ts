@@ -34,7 +34,10 @@ type Form = {
   readonly typed: FormValues
   readonly errors?: Errors
   readonly message?: Html
-  /** Set after an attempt without a final outcome. Resubmitting the same key and hash cannot order twice. */
+  /**
+   * The idempotency key and cart hash of an attempt whose outcome is unknown. The form resubmits them, so a retry cannot
+   * order twice.
+   */
   readonly attempt?: { readonly key: string; readonly hash: string }
   readonly saved: readonly SavedAddress[]
   readonly isGuest: boolean
@@ -168,7 +171,7 @@ function validateContact(i18n: I18n, typed: FormValues, saved: readonly SavedAdd
   }
 }
 
-/** Best effort: the order is already placed, so a failure is only logged. */
+/** Saves the checkout address to the address book. A failure is only logged, because the order is already placed. */
 async function saveAddress(
   shop: AppContext,
   { claims }: Shopper,

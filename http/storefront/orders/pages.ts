@@ -44,7 +44,7 @@ type OrderViewOptions = {
   readonly message: string | null
 }
 
-/** Five minutes at one poll per 2 s. A slower payment, such as a bank transfer, may take days. */
+/** How many times the order page polls for a payment before it gives up: five minutes at one poll every 2 seconds. */
 const paymentPollsMax = 150
 
 function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOptions): Html {
@@ -88,8 +88,8 @@ function headline(i18n: I18n, order: OrderRecord): Html {
 }
 
 /**
- * Polls while the order is pending or its payment is awaited. Otherwise omits `hx-get`, which would default to firing on
- * every click.
+ * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is awaited.
+ * Otherwise returns none, because `hx-get` without a trigger would fire on every click.
  */
 function pollingAttributes(
   { payments }: AppContext,
@@ -168,7 +168,7 @@ async function orderPage({ shop, context }: Visit, shopper: Shopper, message?: s
   })
 }
 
-/** A guest may also have orders under another device's session. */
+/** Offers the order lookup, as a link or a form, because a guest may have placed orders on another device. */
 function otherOrders(i18n: I18n, hasOrders: boolean): Html {
   return hasOrders ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(i18n)
 }
@@ -232,7 +232,10 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
   return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))
 }
 
-/** Shows the order. If the session belongs to the other loopback host name, a return from payment is redirected there. */
+/**
+ * Shows the order. A shopper who returns from payment to `localhost` without a matching session is redirected to
+ * `127.0.0.1`, or vice versa, because the two hosts have separate cookies.
+ */
 async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const otherUrl = shop.payments.findOtherReturnUrl(context.req.url)

@@ -6,9 +6,9 @@ import { isFarAhead } from '../raft/types.ts'
 import type { Dependencies } from './dependencies.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
 
-/** Announcements are repeated for members that missed one. */
+/** How often the primary gossips its term, voters and data versions. Repeating reaches members that missed one. */
 const announceIntervalMs = 1_000
-/** Changes within this window are coalesced into one announcement. */
+/** The delay between a change and the primary's announcement of it, so that a burst of changes is announced once. */
 const announceSoonDelayMs = 30
 /** The primary counts as unknown when its last announcement is older than this. */
 const hintTtlMs = 4_000
@@ -62,7 +62,10 @@ export class Announcer {
     if (this.#hint?.primary === member) this.#hint = { ...this.#hint, receivedAtMs: Number.NEGATIVE_INFINITY }
   }
 
-  /** Schedules an announcement. Leadership is checked later, because a new primary does not have its lease yet. */
+  /**
+   * Schedules an announcement. Whether this node is primary is checked only when the timer fires, because a newly elected
+   * primary does not have its lease yet.
+   */
   announceSoon(): void {
     if (this.#isDue) return
     this.#isDue = true

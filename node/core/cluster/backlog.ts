@@ -25,8 +25,8 @@ const backlogSchema = z.object({
   /** Items that no reachable member has. They don't count as `pending`, because waiting will not bring them. */
   unavailable: count.optional(),
   /**
-   * True until the member has compared its data with its peers, and while it lacks any item of a `pull` kind. For other
-   * kinds recent writes are ignored, because some are always pending under load.
+   * True until the member has compared its data with its peers, and while it lacks any item that it must fetch itself
+   * (`handOff: 'pull'`). For other data, recent writes are ignored, because some are always pending under load.
    */
   isBehind: z.boolean(),
 })
@@ -44,7 +44,7 @@ export type BacklogReport = {
 }
 
 function formatBacklog({ label, handOff, pending, total }: Backlog & DataKind): string {
-  // Log entries and catalog versions mean nothing to an operator, so they are not counted.
+  // Show no count for data that is replicated through the log: a number of entries means nothing to an operator.
   if (handOff === 'log') return label
   if (pending === 0) return `comparing ${label}`
   return `${label}: ${pending}${total === undefined ? '' : ` of ${total}`} left`

@@ -37,7 +37,10 @@ export type Changes<
   readonly announcement: Fields<Record<string, LogIndex | undefined>>
 }
 
-/** Defines a change stream with its own page format. Leave `isFieldRequired` unset: earlier releases omit a new field. */
+/**
+ * Defines a change stream with its own page format. Leave `isFieldRequired` unset for a new stream, because primaries on
+ * earlier releases don't announce its `field`.
+ */
 export function changes<Request extends PageRequest, Page extends ChangePage>(
   definition: Names & { readonly rpc: Rpc<Request, Page>; readonly isFieldRequired?: true },
 ): Changes<Request, Page> {
@@ -45,7 +48,10 @@ export function changes<Request extends PageRequest, Page extends ChangePage>(
   return { ...definition, announcement: fields(announcementSchema, { [definition.field]: schema }) }
 }
 
-/** Defines the change stream of a table that every node stores. `rpc` is a wire name. A page must fit in one frame. */
+/**
+ * Defines the change stream of a table that every node stores. `rpc` names the RPC that fetches a page. `pageSize` rows
+ * must fit in one network frame.
+ */
 export function tableChanges<R extends Row>(
   definition: Names & { readonly rpc: string; readonly row: z.ZodType<R>; readonly pageSize: number },
 ): TableChanges<R> {
@@ -94,7 +100,10 @@ export class ChangeStreams {
     this.#options = options
   }
 
-  /** Catches up with the local `shop.db`, which can be ahead after a crash or restore. A primary gets no announcement. */
+  /**
+   * Processes the changes that the local `shop.db` already has, as after a crash or restore. Waiting for the primary's
+   * announcement is not enough, because the primary itself receives none.
+   */
   start(): void {
     for (const catchUp of this.#catchUps) catchUp()
   }
@@ -147,7 +156,7 @@ export class ChangeStreams {
       request: (afterIndex) => ({ afterIndex }),
       since: ({ afterIndex }) => readTablePage(table, afterIndex, stream.pageSize),
       store: async ({ items }) => {
-        // The node may have become a voter during the pull.
+        // Skip the page if this node became a voter while fetching it, because it now gets the rows from the log.
         if (appliesLog()) return
         // No fsync is needed: the rows are durable on the voters.
         shop.transaction(() => items.forEach((row) => table.put(row)), { isFlushed: false })
@@ -157,7 +166,7 @@ export class ChangeStreams {
   }
 }
 
-/** Reads a page of rows. It never splits the rows of one log entry, because the watermark would skip the rest. */
+/** Reads a page of rows. The rows of one log entry are never split, because the next page starts after that entry. */
 export function readTablePage<R extends Row>(
   table: Omit<ReplicatedTable<R>, 'put'>,
   afterIndex: LogIndex,

@@ -70,7 +70,7 @@ function applyMemberJoin(
   if (nameConflict !== null) return failed('conflict', nameConflict)
   const others = members.filter((member) => member !== replaced)
   const levelInUse = others.length > 0 ? commonFeatureLevel(others) : (replaced?.level ?? 1)
-  // The log may already hold commands of this feature level. A voter on an older release would halt at them.
+  // Refuse a new node on an older release: the log may hold commands that it does not know and would halt at.
   if (existing === undefined && (join.level ?? 1) < levelInUse)
     return failed('conflict', `${join.node} runs an older release than the cluster; upgrade it`)
   if (replaced !== undefined) tables.members.remove(replaced.id)
@@ -105,7 +105,7 @@ export const declareMember = command('member.declare', {
   },
 })
 
-/** A cluster without an eligible member could never elect a primary again. */
+/** Returns whether no member other than `id` may be a voter. Without one, the cluster could never elect a primary. */
 function isLastEligible(members: readonly MemberRecord[], id: MemberId): boolean {
   return members.every((member) => !member.eligible || member.id === id)
 }
@@ -148,8 +148,8 @@ export const updateMember = command('member.update', {
 })
 
 /**
- * Makes a member ineligible, and requires confirmation if only one eligible member would remain. The check runs in the
- * state machine because only the log serializes concurrent requests.
+ * Makes a member ineligible to vote, and requires confirmation if only one eligible member would remain. The check runs in
+ * the state machine because only the log serializes concurrent requests.
  */
 export const retireMember = command('member.retire', {
   level: 4,
@@ -180,7 +180,7 @@ export const weighMember = command('member.weigh', {
   },
 })
 
-/** Drops the placements older than member list `version`, whose hand-off is complete. */
+/** Records that users' data has reached the server sets of member list `version`, and forgets the earlier sets. */
 export const completeHandOff = command('member.settled', {
   level: 5,
   body: z.object({ version: z.int().min(0) }),

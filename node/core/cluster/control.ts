@@ -10,17 +10,17 @@ import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import type { Primary } from './primary-tracker.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
 
-/** A primary transfer takes a few round trips. After this timeout the Raft core aborts it. */
+/** The timeout for transferring the primary role to another voter, which normally takes a few round trips. */
 const transferTimeoutMs = 4_000
-/** How long the response waits for this node to learn the new primary. An announcement takes about 10 ms. */
+/** How long a primary transfer waits for this node to learn of the new primary, which normally takes about 10 ms. */
 const successorKnownMs = 1_000
-/** Polling is good enough here, because operator actions are rare. */
+/** How often an operator action checks whether it has taken effect. Such actions are rare, so polling is enough. */
 const pollIntervalMs = 10
 /** Time to replace a voter: the successor catches up, two membership changes commit, and gossip spreads the result. */
 const retirementTimeoutMs = 10_000
 /** Time for the failure detector to declare a crashed member dead (three missed heartbeats). */
 const failureDetectionMs = 4_000
-/** Short, because the handler does no I/O. */
+/** The timeout of the RPC that sets a member's log level. Short, because its handler does no I/O. */
 const logLevelTimeoutMs = 2_000
 
 /** The fields of a member that an operator can change. */
@@ -42,7 +42,7 @@ export class ClusterControlService {
   readonly #options: ClusterControlOptions
   /** Emitted when an operator sets this node's log level. */
   readonly logLevelRequested = new Emitter<[level: LogLevel]>()
-  /** A module sets this to return what an operator should do while the quorum is lost, and null otherwise. */
+  /** Returns advice for the operator if the quorum is lost, otherwise null. A module replaces this default. */
   explainLostQuorum = (): string | null => null
 
   constructor(options: ClusterControlOptions) {
@@ -144,7 +144,7 @@ export class ClusterControlService {
     }
   }
 
-  /** Only a dead member may be replaced. The failure detector needs a moment to notice a killed process. */
+  /** Waits for the failure detector to declare the member dead, because only a dead member may be replaced. */
   async #waitUntilDead(id: MemberId, node: NodeName): Promise<void> {
     const { clock, failureDetector } = this.#options
     const deadlineMs = clock.monotonicMs() + failureDetectionMs
@@ -155,14 +155,14 @@ export class ClusterControlService {
     }
   }
 
-  /** Removes a member permanently, after moving its vote. Flags and errors are as for `patchMember`. */
+  /** Removes a member permanently, once it is no longer a voter. Flags and errors are as for `patchMember`. */
   async removeMember(node: NodeName, confirmed = false, acceptsDataLoss = false): Promise<void> {
     const id = this.#memberId(node)
     const { admission, members } = this.#options
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     await this.#propose(retireMember, { id, confirmed })
     await this.#waitUntilReplaced(id)
-    // Check again: the member kept accepting uploads while its vote moved.
+    // Check again for data that only this member has: it kept accepting uploads while it was replaced as a voter.
     await waitUntilDispensable(this.#options, { id, node }, acceptsDataLoss)
     const version = members.version()
     await this.#propose(removeMember, { id }, { waitLocal: true })
@@ -178,7 +178,10 @@ export class ClusterControlService {
     await this.#withRemedy(() => log.propose(command, log.freshCommandId(), body, options))
   }
 
-  /** Runs `work`. If the quorum is lost, retrying is futile, so `no-primary` gets the remedy and no retry delay. */
+  /**
+   * Runs `work`. If it fails with `no-primary` because the quorum is lost, the error gets advice for the operator and no
+   * retry delay, since retrying is futile.
+   */
   async #withRemedy<T>(work: () => Promise<T>): Promise<T> {
     try {
       return await work()

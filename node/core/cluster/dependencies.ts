@@ -40,5 +40,8 @@ type Services = {
   readonly transport: Transport
 }
 
-/** The environment and the named services. The compiler thus checks that `wireCore` builds them first. */
+/**
+ * The environment (clock, logger and so on) plus the named services. Naming them lets the compiler check that `wireCore`
+ * creates each service before those that use it.
+ */
 export type Dependencies<Name extends keyof Services> = Environment & Pick<Services, Name>

@@ -12,7 +12,7 @@ export type DrainReason =
   | 'behind'
   | 'no-route'
 
-/** Drain reasons as logged. For `halted` the Raft driver supplies the text. */
+/** The log text for each reason to drain. For `halted` the Raft driver supplies the text. */
 const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string } = {
   stopping: 'it is being stopped',
   starting: 'it is starting',
@@ -23,7 +23,10 @@ const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string
 }
 /** How often a full disk is probed for free space. */
 const retryDelayMs = 5_000
-/** Free space required before draining ends. With less, the first returning user would fill the disk again. */
+/**
+ * The free space that a node with a full disk needs before it accepts users again. With less, the first user would fill the
+ * disk again.
+ */
 const spaceMinBytes = 1024 * 1024
 
 type DrainTrackerOptions = Dependencies<'failureDetector' | 'members' | 'raftDriver' | 'readiness' | 'stores'>

@@ -8,7 +8,10 @@ import type { Dependencies } from './dependencies.ts'
 import { heartbeatSchema, heartbeatTopic } from './messages.ts'
 
 const heartbeatIntervalMs = 1_000
-/** Above this size the interval grows with the cluster. Otherwise the heartbeats of 25 members keep two cores busy. */
+/**
+ * Above this many members, the heartbeat interval grows in proportion to the cluster. At a fixed interval, the heartbeats
+ * of 25 members keep two cores busy.
+ */
 const membersAtFullRate = 10
 /** A member counts as dead after three missed heartbeats, so one lost message is tolerated. */
 const missedHeartbeatsMax = 3.2
@@ -17,10 +20,10 @@ const warmUpMs = 5_000
 /** Delay before probing a port again that did not refuse the connection. */
 const probeRetryDelayMs = 500
 
-/** The member list versions up to which a member's hand-off has progressed. */
+/** A member's progress in moving users' data to new server sets: the member list version that each phase has reached. */
 export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersion'>
 
-/** The part of a heartbeat that services report. At run time it also has the modules' `fields`. */
+/** The heartbeat fields that other services supply to the failure detector. At run time, modules add their own. */
 type OwnHeartbeat = Omit<
   MessageOf<typeof heartbeatTopic>,
   'member' | 'starts' | 'life' | 'age' | 'isCopy' | 'sequence' | 'stopping' | 'membersVersion'
@@ -38,7 +41,7 @@ type PeerState = {
   receivedAtMs: number
   starts: number
   sequence: number
-  /** The member announced its shutdown, so later messages of this incarnation don't mark it alive. */
+  /** The member announced its shutdown, so its messages don't mark it alive until it reconnects. */
   stopping: boolean
   /** The member's port refuses connections, so its process has exited. */
   isGone: boolean
@@ -131,7 +134,7 @@ export class FailureDetector {
     return id === this.#options.selfId ? this.#lastOwn : (this.#peers.get(id)?.info ?? null)
   }
 
-  /** Returns the time since the member's last message, or null if this incarnation has received none. */
+  /** Returns the time since the member's last message, or null if none has arrived since this node started. */
   lastSeenMs(id: MemberId): number | null {
     if (id === this.#options.selfId) return 0
     const seen = this.#peers.get(id)
@@ -144,8 +147,9 @@ export class FailureDetector {
   }
 
   /**
-   * Sends the last heartbeat before a shutdown. `isCopy`: the data directory is stale. Goes to each peer directly, because
-   * a relayed message could arrive after the connection closes and would then not be trusted.
+   * Sends the last heartbeat before a shutdown. `isCopy` reports that this node's data directory is an outdated copy. It
+   * goes to each peer directly, because a gossiped message could arrive after the connection closes and would then not be
+   * trusted.
    */
   announceShutdown({ isCopy }: { isCopy: boolean }): void {
     for (const { id } of this.#options.transport.connected()) this.#send(id, { isCopy })
@@ -175,7 +179,7 @@ export class FailureDetector {
   #peerConnected(peer: PeerInfo): void {
     const seen = this.#entry(peer.id)
     if (peer.hello.starts > seen.starts) {
-      // The peer has restarted, so its previous incarnation is gone, along with any lease.
+      // The peer has restarted, so tell Raft that its previous process is gone, along with any lease that it held.
       if (seen.starts > 0) this.#reportGone(peer.id)
       seen.starts = peer.hello.starts
       // A new incarnation restarts its sequence numbers.
@@ -184,7 +188,7 @@ export class FailureDetector {
     seen.stopping = false
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     this.#setAlive(peer.id, seen, true)
-    // Only to the new peer: broadcasts would dominate the traffic while a large cluster starts.
+    // Send a heartbeat to the new peer only: broadcasts would dominate the traffic while a large cluster starts.
     this.#send(peer.id)
   }
 
@@ -210,7 +214,7 @@ export class FailureDetector {
     seen.receivedAtMs = this.#options.clock.monotonicMs()
     seen.info = {
       ...message,
-      // Hand-off progress survives a restart, but the new incarnation reports 0 until it has checked.
+      // Keep the highest progress in moving users' data: a restarted member reports 0 until it has rescanned its data.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
       settledVersion: Math.max(message.settledVersion, seen.info?.settledVersion ?? 0),
       receivedAtMs: seen.receivedAtMs,
@@ -250,8 +254,9 @@ export class FailureDetector {
   }
 
   /**
-   * Probes a member's port after its last connection closed. A refusal counts as process exit. If a firewall caused it, the
-   * next heartbeat revives the member, and the other voters reject the pre-votes that this node sent meanwhile.
+   * Probes a member's port after its last connection closed, and treats a refusal as proof that its process exited. A false
+   * alarm from a firewall is harmless: the next heartbeat marks the member alive, and the other voters reject any election
+   * that this node attempts meanwhile.
    */
   #probe(id: MemberId): void {
     const member = this.#options.members.get(id)

@@ -19,8 +19,7 @@ export function fields<Shape extends z.ZodRawShape>(
 }
 
 /**
- * Returns `schema` extended by those of `all` that belong to it.
- *
+ * Returns `schema` extended with the fields in `all` that were declared for it.
  * @throws InvariantError if a field name is used twice.
  */
 export function withFields<Schema extends z.ZodType>(schema: Schema, all: readonly Fields[]): Schema {
@@ -64,7 +63,7 @@ export class MessageFields {
     return Object.assign({}, ...this.#findProviders(message).map((provider) => provider.values()))
   }
 
-  /** Returns the first module's objection to a received `message`, or null. */
+  /** Lets each module check its fields in a received message. Returns the first reason to refuse it, or null. */
   check(message: z.ZodObject, received: object): string | null {
     const reasons = this.#findProviders(message).map((provider) => provider.check(received))
     return reasons.find((reason) => reason !== null) ?? null

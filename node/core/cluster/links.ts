@@ -3,9 +3,15 @@ import { every } from '../../util/timing.ts'
 import type { Dependencies } from './dependencies.ts'
 
 const pollIntervalMs = 1_000
-/** Longer than it takes to find a relay or to forget a dead primary. */
+/**
+ * After this many consecutive polls without a route to the primary, this node stops serving users. Finding a relay or
+ * noticing that the primary is dead takes less time.
+ */
 const noRoutePollsMax = 6
-/** Longer than reconnecting takes after a stall or partition, when some links come back before others. */
+/**
+ * A link is reported as cut once it has been down for this many consecutive polls. The wait avoids false reports after a
+ * stall or partition, when some links reconnect before others.
+ */
 const cutPollsMin = 5
 
 /** The names of the two members at the ends of a link. */
@@ -72,8 +78,8 @@ export class LinkMonitor {
   }
 
   /**
-   * Gossip crosses any number of hops, so a node may know a primary that it can't reach; other nodes then serve better. A
-   * node that knows no primary stays in service, because no other node may be better off (guarantee P8).
+   * Counts consecutive polls in which this node knows a primary from gossip but can't reach it. Knowing no primary does not
+   * count, because the other nodes may be no better able to serve users.
    */
   #pollRoute(): void {
     const { selfId, primaryTracker, transport } = this.#options

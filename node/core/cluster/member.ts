@@ -26,7 +26,7 @@ export const memberRecordSchema = z.object({
   joinedIndex: z.int().min(0),
   /** The feature level of the member's release. Defaults to 1. */
   level: z.int().min(1).optional(),
-  /** Members without a zone together count as one additional zone. */
+  /** The member's failure zone. All members without one are treated as sharing a single extra zone. */
   zone: zoneSchema.optional(),
   /** The member's weight: the fraction of `capacity` that placement uses after an overload. Defaults to 1. */
   capacityShare: z.number().gt(0).lt(1).optional(),

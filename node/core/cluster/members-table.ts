@@ -14,13 +14,16 @@ export type ClusterRows = LogRows & {
   readonly timelines: TimelineTable
   startFromLog(): void
 }
-/** A member list as used to place users, and the list version since which it applies. */
+/** The member list from which users' server sets are computed, and the list version since which it applies. */
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
   readonly members: readonly Omit<PlacementMember, 'capacityShare'>[]
 }
-/** Several joins can overlap when a cluster grows. Beyond this limit the oldest placements are dropped. */
+/**
+ * The maximum number of member lists kept while users' data moves to new server sets. Overlapping joins each add one, and
+ * the oldest are dropped.
+ */
 export const placementsMax = 12
 
 /** The part of `local.db` that the cluster module uses. */
@@ -36,7 +39,10 @@ export type ClusterStores = Readonly<{ log: LogStore; shop: ClusterRows; local: 
 
 /** Stores the tables `members` and `removed_members`, and the placements. */
 export class MemberTable {
-  /** Emitted in the transaction that applies `cluster.create` or stores a peer's list, so that modules store their fields. */
+  /**
+   * Emitted inside the transaction that applies `cluster.create` or stores a peer's member list, so that modules can store
+   * the fields that they added to that message.
+   */
   readonly storing = new Emitter<[message: object]>()
   readonly #connection: Connection
   readonly #meta: Meta
@@ -51,7 +57,7 @@ export class MemberTable {
     return this.#meta.get('members_version', 0)
   }
 
-  /** Sets the list's version after a change, and starts a new placement if the change affects placement. */
+  /** Sets the member list's version after a change, and records a new placement if the change affects server sets. */
   setVersion(version: LogIndex): void {
     const before = this.placements()
     this.#meta.set('members_version', version)
@@ -70,8 +76,8 @@ export class MemberTable {
   }
 
   /**
-   * Returns the current placement, then earlier ones. Users' data may remain where an earlier placement put it until
-   * `member.settled` is applied.
+   * Returns the member lists from which server sets are computed, the current one first. Users' data may remain in the sets
+   * of an earlier list until `member.settled` is applied.
    */
   placements(): readonly Placement[] {
     const known = this.#meta.get<readonly Placement[] | null>('placements', null)

@@ -11,9 +11,12 @@ import type { Placement } from './members-table.ts'
 import { membersRpc, type MemberList } from './messages.ts'
 
 const memberListTimeoutMs = 1_500
-/** Short, because a node serves users' data as incomplete until it has received a list. */
+/**
+ * The delay before requesting a peer's member list again. Short, because until this node has received one, it serves users'
+ * data as incomplete.
+ */
 const retryDelayMs = 1_000
-/** How long a removed member stays connected. The new list is announced within 30 ms and then once a second. */
+/** How long a removed member stays connected, so that it learns of its removal from the primary's announcements. */
 const removalGraceMs = 1_500
 
 type KnownList = Pick<MemberList, 'membersVersion' | 'members' | 'removed'> & {
@@ -40,7 +43,7 @@ export class Members {
   #byId = new Map<MemberId, MemberRecord>()
   #removed = new Set<MemberId>()
   #fetching: Promise<unknown> | null = null
-  /** True during the grace period after a removal. */
+  /** True while a removed member may stay connected to learn of its removal. */
   #isRejectionPending = false
   #hasReceivedList = false
 
@@ -74,7 +77,10 @@ export class Members {
     return this.#members
   }
 
-  /** Returns the current placement, then earlier ones whose hand-off is incomplete. */
+  /**
+   * Returns the member lists from which server sets are computed: the current one, then earlier ones whose sets may still
+   * hold users' data.
+   */
   placements(): readonly Placement[] {
     return this.#placements
   }
@@ -195,7 +201,7 @@ export class Members {
       use(await rpc.request(source, membersRpc, request, { timeoutMs: memberListTimeoutMs }))
       return true
     } catch (error) {
-      // A StorageError shuts the node down on its own.
+      // Don't rethrow a StorageError: the storage layer already shuts the node down.
       if (!clock.isStopped && !isSoukError(error) && !(error instanceof StorageError)) throw error
       logger.debug({ source, reason: String(error) }, 'could not fetch or store a peer’s member list')
       return false

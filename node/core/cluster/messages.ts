@@ -18,7 +18,10 @@ const term = z.int().min(0)
 /** Cluster time at the sender. */
 const logTimeMs = z.int().min(0)
 
-/** Limit on the sibling nodes named in a heartbeat or in the status. */
+/**
+ * The maximum number of nodes of sibling clusters (other live clusters restored or recovered from the same data) that a
+ * heartbeat or the status lists.
+ */
 export const siblingNodesMax = 3
 
 const placedSchema = z.object({
@@ -39,7 +42,7 @@ export const memberListSchema = z.object({
   /** The sender's catalog version, which tells a starting node how far behind it is. */
   catalogVersion: index,
   logTimeMs,
-  /** The placements, newest first. */
+  /** The member lists from which current and earlier server sets are computed, newest first. */
   placements: z
     .array(z.object({ since: index, members: z.array(placedSchema).max(1_000) }))
     .max(placementsMax),
@@ -47,13 +50,16 @@ export const memberListSchema = z.object({
 /** The member list as exchanged between nodes. */
 export type MemberList = z.infer<typeof memberListSchema>
 
-/** Returns the member's backlogs, after comparing its data with `comparedWith`. Null while the member is starting. */
+/**
+ * Returns the replication work that the member has left, after it compares its data with the member `comparedWith`. Null
+ * while it is starting.
+ */
 export const backlogsRpc = rpc('backlogs', {
   request: z.object({ comparedWith: memberIdSchema.nullable() }),
   response: z.object({ backlogs: backlogsSchema.nullable() }),
 })
 
-/** A join request. Modules extend it with `fields`, and may object to their values. */
+/** A join request. Modules can add fields to it, and refuse the join based on their values. */
 export const joinSchema = z.object({ member: memberJoinSchema })
 /** Requests membership. Any member forwards it to the primary. */
 export const joinRpc = rpc('join', { request: joinSchema, response: memberListSchema, openTo: 'outsiders' })
@@ -65,9 +71,9 @@ export const membersRpc = rpc('members', {
   openTo: 'non-members',
 })
 
-/** A bootstrap proposal. Modules extend it with `fields`, and may object to their values. */
+/** A proposal to create a cluster of `nodes`. Modules can add fields to it, and refuse it based on their values. */
 export const bootstrapSchema = z.object({ nodes: z.array(memberIdSchema).max(1_000) })
-/** Bootstrap: an empty node that has met `nodes` asks for consent to create a cluster. */
+/** Asks a peer to consent to a new cluster of `nodes`: the nodes without data that the sender has found. */
 export const bootstrapRpc = rpc('may-begin', {
   request: bootstrapSchema,
   /** The reason for refusing, or null for consent. */
@@ -123,7 +129,7 @@ export const heartbeatSchema = z.object({
   member: memberIdSchema,
   starts: z.int().min(1),
   life: incarnationIdSchema,
-  /** The incarnation's age, which grows while the member writes to disk. */
+  /** A counter that grows while this run of the member writes to disk. It exposes older copies of the data directory. */
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
   isCopy: z.boolean().optional(),
@@ -135,12 +141,12 @@ export const heartbeatSchema = z.object({
   catalogVersion: index,
   catalogDigest: digestSchema,
   membersVersion: index,
-  /** The member list version up to which the sender has handed off its users' data. */
+  /** The latest member list version for which the sender has moved its users' data to their new server sets. */
   placedVersion: index,
   settledVersion: index,
   /** Data that the member lacks or has yet to hand off. Older releases omit it. */
   backlogs: backlogsSchema.optional(),
-  /** Nodes of sibling clusters (other live clusters with the same origin). Absent if there are none. */
+  /** Nodes of other live clusters that were restored or recovered from the same data. Absent if there are none. */
   siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
   /** Members to which the sender's direct link has failed. Absent if there are none. */
   unreachable: z.array(memberIdSchema).max(1_000).optional(),

@@ -6,9 +6,12 @@ import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { Dependencies } from './dependencies.ts'
 import { snapshotRequestRpc } from './messages.ts'
 
-/** Polling is needed because an announcement expires without an event. */
+/** How often to check whether the known primary has changed. Its announcement expires without an event. */
 const pollIntervalMs = 500
-/** A member that is in no announced configuration becomes a non-voter after this long without appends. */
+/**
+ * A node that the primary no longer announces as a voter or learner stops following the log after this long without
+ * appends.
+ */
 const appendSilenceMs = 1_000
 const snapshotRequestIntervalMs = 2_000
 const snapshotRequestTimeoutMs = 1_000
@@ -21,7 +24,10 @@ type PrimaryTrackerOptions = Dependencies<
 /** A primary and its term. */
 export type Primary = { readonly id: MemberId; readonly term: Term }
 
-/** Tracks the primary and the voters, and switches this node between the log and the catalog broadcast. */
+/**
+ * Tracks the primary and the voters. Switches this node between replicating the Raft log and, as a non-voter, receiving the
+ * catalog broadcast.
+ */
 export class PrimaryTracker {
   /** Emitted when the known primary changes, with null if there is none. */
   readonly changed = new Emitter<[primary: Primary | null]>()
@@ -75,7 +81,7 @@ export class PrimaryTracker {
     if (!this.followsLog()) return this.#options.announcer.lastReceived()?.voters ?? []
     const hint = this.#options.announcer.hint()
     const { config, appliedIndex, raft } = this.#options.raftDriver
-    // A demoted member receives no more entries, so its own log still lists it. The announcement is newer.
+    // Prefer the primary's announcement if it demotes this node, whose log gets no more entries and still lists it.
     const isHintNewer = hint !== null && hint.term >= raft.term && hint.configIndex > appliedIndex
     return isHintNewer && !hint.voters.includes(this.#options.selfId) ? hint.voters : config.voters
   }
@@ -107,8 +113,8 @@ export class PrimaryTracker {
   }
 
   /**
-   * Returns whether Raft messages from `member` are accepted. The local configuration is not enough: it lacks a primary
-   * elected while this node was offline, and a learner has none before its first append.
+   * Returns whether Raft messages from `member` are accepted. Checking the local Raft configuration is not enough: it may
+   * lack a primary elected while this node was offline, and it is empty on a new learner.
    */
   #isTrusted(member: MemberId): boolean {
     if (this.#options.members.get(member) !== null) return true
@@ -123,7 +129,7 @@ export class PrimaryTracker {
   receive(from: MemberId, message: RaftMessage): void {
     if (!this.#isTrusted(from)) return
     const { clock, incarnations, logger, raftDriver, stores } = this.#options
-    // Until verified, this directory may be stale and have lost votes. The candidate will retry.
+    // Don't vote until peers confirm that this node's data directory is current: a stale one may have lost earlier votes.
     if ((message.kind === 'pre-vote' || message.kind === 'vote') && !incarnations.isVerified) return
     if (message.kind !== 'append') return raftDriver.receive(from, message)
     this.#lastAppendMs = clock.monotonicMs()

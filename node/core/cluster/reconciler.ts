@@ -9,7 +9,7 @@ import { describeSelf } from './member.ts'
 import { snapshotRequestRpc } from './messages.ts'
 import { nextVoterChange } from './voters.ts'
 
-/** The reconciler also runs after each applied batch, so a membership change in progress does not wait for a tick. */
+/** How often the primary checks the set of voters. It also does so after each applied batch of log entries. */
 const reconcileIntervalMs = 200
 /** A tick this late means that the process stalled, so the failure detector's view is stale. */
 const stallThresholdMs = 3 * reconcileIntervalMs
@@ -45,7 +45,7 @@ export class Reconciler {
   #recordAcksDueMs = 0
   #lastTickAtMs: number
   #membersChangedAtMs: number
-  /** After a stall, voters don't change before this time, so that heartbeats can arrive first. */
+  /** The set of voters is not changed before this time, so that heartbeats can arrive after this process stalled. */
   #graceUntilMs = 0
   #isCreatingCluster = false
   #isChanging = false
@@ -56,7 +56,7 @@ export class Reconciler {
     this.#lastTickAtMs = options.clock.monotonicMs()
     this.#membersChangedAtMs = this.#lastTickAtMs
     options.rpc.handle(snapshotRequestRpc, (from) => this.#handleSnapshotRequest(from))
-    // Record it now, because this node may die before the member returns.
+    // Record a disconnected member's acknowledged log position now, because this node may die before it returns.
     options.rpc.disconnected.on((member) => this.#recordAck(member))
     options.raftDriver.snapshotWanted.on((member) => this.#sendSnapshot(member))
     options.raftDriver.applied.on(() => this.#reconcile())
@@ -105,7 +105,7 @@ export class Reconciler {
     if (lastTerm !== undefined) this.#options.incarnations.acknowledged(member, { lastTerm, lastIndex })
   }
 
-  /** Records positions periodically too, because this node may die before a member disconnects. */
+  /** Periodically records each member's acknowledged log position, in case this node dies before the member disconnects. */
   #recordAcks(): void {
     const nowMs = this.#options.clock.monotonicMs()
     if (nowMs < this.#recordAcksDueMs) return
@@ -203,8 +203,8 @@ export class Reconciler {
         raftDriver.input({ kind: 'snapshot-sent', to, ok: true, index })
       },
       (error: unknown) => {
-        // `conflict` is benign: the member's catalog advanced by broadcast meanwhile, and it now waits for the next
-        // snapshot.
+        // `conflict` is harmless: the member's catalog became newer than the snapshot during the transfer, so it waits for
+        // the next one.
         const level = isSoukError(error) && error.code === 'conflict' ? 'info' : 'warn'
         this.#options.logger[level]({ to, reason: String(error) }, 'a snapshot transfer failed; retrying')
         this.#options.clock.timer(snapshotRetryDelayMs, () => {

@@ -6,14 +6,17 @@ import type { Dependencies } from './dependencies.ts'
 import type { MemberRecord } from './member.ts'
 import { backlogsRpc } from './messages.ts'
 
-/** Longer than failure detection takes. After this the caller gets the progress and must retry. */
+/**
+ * How long a removal waits for other members to copy the member's data before it fails with a progress report. Longer than
+ * failure detection takes.
+ */
 const waitMs = 5_000
 const pollIntervalMs = 250
 const requestTimeoutMs = 2_500
 
 type RemovalGuardContext = Dependencies<'failureDetector' | 'members' | 'replication' | 'rpc'>
 
-/** Fetches fresh backlogs, because heartbeats may be a second old. Returns nothing for a dead member. */
+/** Asks a member what data it still lacks, because its heartbeat may be a second old. Returns nothing if it is dead. */
 async function requestReport(
   { rpc, failureDetector, replication }: RemovalGuardContext,
   { id, node }: MemberRecord,

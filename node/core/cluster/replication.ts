@@ -8,7 +8,10 @@ import { backlogsRpc } from './messages.ts'
 export type BacklogSource = {
   /** Called with every heartbeat, so it must be cheap. */
   backlog(): Omit<Backlog, 'kind'>
-  /** Adds all that `member` holds now to the backlog, or throws if it does not respond. Required for `pull` kinds. */
+  /**
+   * Adds to the backlog what `member` has and this node lacks, or throws if `member` does not respond. Required for data
+   * with `handOff: 'pull'`.
+   */
   compareWith?(member: MemberId): Promise<void>
 }
 
@@ -43,7 +46,7 @@ export class Replication {
     this.#kinds.set(data.kind, { data, source })
   }
 
-  /** Adds the description of its kind to each of a peer's backlogs. Kinds from a later release count as `pull`. */
+  /** Adds its `DataKind` to each of a peer's backlogs. A kind that this release does not know gets `handOff: 'pull'`. */
   describe(backlogs: readonly Backlog[]): (Backlog & DataKind)[] {
     return backlogs.map((backlog) => ({
       ...backlog,
@@ -51,7 +54,7 @@ export class Replication {
     }))
   }
 
-  /** Returns the current backlog of every kind. A removed member needs no more data, so it has only `push` kinds. */
+  /** Returns this node's backlog for each kind of data. A removed member reports only the data that it must still send. */
   backlogs(): Backlog[] {
     const { members, selfId } = this.#options
     const isRemoved = members.isRemoved(selfId)

@@ -19,7 +19,7 @@ export function userEvent<Data>(kind: string): UserEventKind<Data> {
 /** Cancels a subscription. */
 export type Unsubscribe = () => void
 
-/** A safety net: each listener holds a connection, and the HTTP layer limits those much earlier. */
+/** The maximum number of listeners on one node. A safety net: the HTTP layer's connection limit is much lower. */
 const listenersMax = 20_000
 
 type Listener = (event: UserEvent) => void

@@ -1,7 +1,7 @@
 import type { MemberId } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 
-/** A member as the primary sees it. A voter without such an entry was removed or replaced. */
+/** A member as the primary sees it when choosing voters. A voter that has no `VoterCandidate` was removed or replaced. */
 export type VoterCandidate = {
   readonly id: MemberId
   /** Voters are spread over zones. Members without a zone together count as one additional zone. */
@@ -10,7 +10,7 @@ export type VoterCandidate = {
   readonly alive: boolean
   /** True if its log is nearly complete, so that it would not delay commits as a voter. */
   readonly caughtUp: boolean
-  /** 0 while alive. */
+  /** How long the member has been dead, or 0 while it is alive. */
   readonly deadForMs: number
 }
 
@@ -48,7 +48,7 @@ export function targetVoterCount(eligibleCount: number): number {
   return eligibleCount >= 5 ? 5 : Math.max(1, Math.min(eligibleCount, 3))
 }
 
-/** The input with derived groups of members. */
+/** The input of a voter decision, with the groups of members that are derived from it. */
 type View = {
   readonly config: RaftConfig
   readonly self: MemberId
@@ -59,7 +59,7 @@ type View = {
   readonly isUnfit: (id: MemberId) => boolean
   /** The number of voters in this member's zone. */
   readonly votersInZone: (id: MemberId) => number
-  /** True if a voter should be replaced: it is unfit, long dead, or in a zone with too many voters. */
+  /** True if a voter should be replaced: it is removed, ineligible, long dead, or in a zone with too many voters. */
   readonly needsReplacement: boolean
   /** Learners that may be promoted now. */
   readonly ready: readonly MemberId[]
@@ -106,7 +106,7 @@ function isResponsive(member: VoterCandidate | undefined): boolean {
   return member?.alive === true && member.caughtUp
 }
 
-/** Ranks the spares: learners first, then greedily by the zone that would have the fewest voters. */
+/** Ranks the non-voters that could become voters: learners first, then by the zone that would have the fewest voters. */
 function rankSpares(
   spares: readonly VoterCandidate[],
   zonesOfVoters: readonly VoterCandidate['zone'][],
@@ -147,14 +147,14 @@ function findSuccessor({ config, self, member, isUnfit }: View): MemberId | null
   return others.find((id) => member(id)?.caughtUp === true) ?? null
 }
 
-/** Four voters are only transitional: go to five if a spare exists, else back to three. */
+/** Moves on from four voters, which tolerate no more failures than three: to five if possible, else back to three. */
 function leaveFour(view: View): VoterDecision {
   const [next] = view.ready
   if (next !== undefined) return promote(view, next)
   return view.spares.length > 0 ? adjustLearners(view, 1, 0) : removeWorst(view)
 }
 
-/** Adds a replacement first. The surplus voter is removed in a later step. */
+/** Replaces a voter, if needed, by first promoting a learner. The old voter is removed in a later step. */
 function replaceOne(view: View): VoterDecision {
   if (!view.needsReplacement) return adjustLearners(view, 0)
   const [next] = view.ready
@@ -189,8 +189,8 @@ function promote({ config }: View, member: MemberId): VoterDecision {
 }
 
 /**
- * Removes the least useful voter other than the primary: unfit first, then dead, then from the largest zone. Above all it
- * prefers a removal that leaves a responsive majority, so with two of five dead, a dead voter goes before a live unfit one.
+ * Removes the least useful voter other than the primary: removed or ineligible first, then dead, then from the largest
+ * zone. Keeping a responsive majority takes priority over that order.
  */
 function removeWorst({ config, self, isUnfit, member, votersInZone }: View): VoterDecision {
   const canRespond = (id: MemberId): boolean => id === self || isResponsive(member(id))

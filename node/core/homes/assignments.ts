@@ -15,7 +15,7 @@ const activityWriteIntervalMs = 60_000
 
 type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; activityWrittenAtMs: number }
 
-/** Caches home assignments, which only ever increase. Members of a user's server set also persist them. */
+/** Caches home assignments, each replaced only by a higher (epoch, home). Members of the server set also persist them. */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
   readonly #local: Pick<HomeLocal, 'records'>
@@ -105,8 +105,8 @@ export class AssignmentStore {
   }
 
   /**
-   * With `toleratesDiskFull`, a full disk keeps the older row. A restart then forgets that another member is the home
-   * server, which is harmless: a node queries the server set before it first serves a user.
+   * Writes a user's assignment to disk. With `toleratesDiskFull`, a full disk leaves the older row there. That is harmless,
+   * because after a restart a node queries the server set before it serves a user.
    */
   async #write(user: UserId, entry: CacheEntry, toleratesDiskFull = false): Promise<void> {
     entry.writing += 1

@@ -10,9 +10,10 @@ type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**
- * Tracks the hand-off of user data after a placement change, and has the log drop earlier placements once no data depends on
- * them. Phase 1 (`placedVersion`): every member scans its data under the new placement, so none writes to earlier sets
- * anymore. Phase 2 (`settledVersion`): every member waits until what it held by then is replicated in the new sets.
+ * Tracks the move of users' data to new server sets after the member list changes, and has the earlier sets forgotten once
+ * they are not needed. Phase 1 (`placedVersion`): every member scans its data under the new list, so none writes to earlier
+ * sets anymore. Phase 2 (`settledVersion`): every member waits until the data that it had at that point is replicated in
+ * the new sets.
  */
 export class HandOffTracker {
   readonly #context: HomeContext
@@ -29,7 +30,10 @@ export class HandOffTracker {
     context.members.changed.on(() => this.#dropFounderPlacements())
   }
 
-  /** Drops the founder's single-node placements if it has served no user, so that its death blocks no read quorum. */
+  /**
+   * Forgets the server sets from when this node was the only member, if it has served no user. Otherwise reads would still
+   * need a response from this node, and fail if it died.
+   */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
     const first = members.placements().findLast((list) => list.members.some(({ id }) => id !== selfId))
@@ -42,7 +46,10 @@ export class HandOffTracker {
     if (version > this.#scanned.version) this.#scanned = this.#now(version)
   }
 
-  /** Advances both phases. On the primary, also proposes `member.settled` when all members are done. */
+  /**
+   * Updates this node's progress in moving users' data to new server sets. On the primary, also proposes `member.settled`
+   * once all members are done.
+   */
   tick(): void {
     const { members, log, failureDetector } = this.#context
     if (!members.selfIsMember()) return
@@ -52,13 +59,14 @@ export class HandOffTracker {
     if (clusterPlacedVersion > this.#placed.version) this.#placed = this.#now(clusterPlacedVersion)
     const before = this.#own.settledVersion
     this.#own = { ...this.#own, settledVersion: this.#reached(before, this.#placed) }
-    // The primary is waiting for this, and in a large cluster the next heartbeat is seconds away.
+    // Send a heartbeat as soon as this node has moved all its data: the primary waits for it, and the next regular one may
+    // be seconds away.
     if (before < members.version() && this.#own.settledVersion === members.version())
       failureDetector.announce()
     if (log.isPrimary()) this.#proposeSettled(this.#minVersion('settledVersion'))
   }
 
-  /** Proposes to drop the placements that were superseded by member list `version` or earlier. */
+  /** Proposes to forget the server sets that member list `version`, or an earlier one, has superseded. */
   #proposeSettled(version: LogIndex): void {
     const { log, members, logger } = this.#context
     const superseding = members.placements().slice(0, -1)
@@ -84,7 +92,7 @@ export class HandOffTracker {
     return version > before && !this.#homes.data.hasWaitedSince(atMs) ? version : before
   }
 
-  /** Returns the minimum over all members. A member without a heartbeat counts as 0. */
+  /** Returns the lowest member list version that any member reports for `phase`. One without a heartbeat counts as 0. */
   #minVersion(phase: keyof PlacementVersions): LogIndex {
     const { members, failureDetector, selfId } = this.#context
     const reports = members.list().map(({ id }) => (id === selfId ? this.#own : failureDetector.get(id)))

@@ -7,12 +7,12 @@ import { LivenessProbe } from './liveness-probe.ts'
 import type { HomeRequest } from './messages.ts'
 import { classifyFailure, noHome } from './retry-policy.ts'
 
-/** The deadline of a client's request, including retries. A takeover takes at most a second. */
+/** The deadline of a client's request, including retries. Failing over to a new home server takes at most a second. */
 const requestTimeoutMs = 8_000
 /** How long to keep retrying while no member of the server set is reachable. */
 const unreachableTimeoutMs = 1_000
 const retryDelayMs = 100
-/** Bounds the attempts when each fails at once. Normally the deadline comes first. */
+/** The maximum number of attempts per request, in case each fails at once. Normally the deadline comes first. */
 const attemptsMax = 20
 
 type Homes = {
@@ -23,7 +23,7 @@ type Homes = {
 type RequestOptions = {
   /** `keyed` and `unkeyed` are writes with and without an idempotency key. Before it is forwarded, a write gets a `key`. */
   readonly kind: 'read' | 'keyed' | 'unkeyed'
-  /** Extends the deadline. */
+  /** Extra time added to the deadline, for a request that is slow to process. */
   readonly workMs?: number
 }
 
@@ -115,7 +115,7 @@ export class HomeClient {
       return home
     } catch (error) {
       if (!isSoukError(error)) throw error
-      // Every candidate has already given a reason, so retrying is futile.
+      // No home server is left to try, and one reported `disk-full` or `behind`, so fail with that error now.
       if (state.reason !== null) throw this.#finalError(state, state.reason)
       state.unreachableSinceMs ??= clock.monotonicMs()
       if (clock.monotonicMs() - state.unreachableSinceMs > unreachableTimeoutMs)

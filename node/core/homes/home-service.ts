@@ -10,9 +10,12 @@ import type { HomeRequest } from './messages.ts'
 import { notHome, retryableError } from './retry-policy.ts'
 import type { UserData } from './user-data.ts'
 
-/** Backpressure: about half a second of work for a busy node. */
+/** The maximum number of forwarded requests in flight, about half a second of work. More get `overloaded`. */
 const forwardedMax = 500
-/** Shorter than the liveness probe needs to trigger a takeover. */
+/**
+ * After an event loop stall this long, another member may have taken over this node's users, so their data is read from the
+ * replicas again.
+ */
 const stallThresholdMs = 500
 const stallCheckIntervalMs = 200
 
@@ -20,7 +23,7 @@ type Homes = { readonly assignments: AssignmentStore; readonly data: UserData; i
 
 /** How a home server handles an RPC. */
 export type HomeHandler<Request, Response> = {
-  /** Runs once this node is the user's home server and has activated the user's data. */
+  /** Runs once this node is the user's home server and has read the user's data from a quorum of replicas. */
   handle(request: Request, from: MemberId): Promise<Response>
   /** Returns whether the request counts as activity of the user. By default, all do. */
   isVisit?(request: Request): boolean
@@ -78,7 +81,7 @@ export class HomeService {
     try {
       return await this.#context.catalogHooks.hooks.waitForVersion(version)
     } catch (error) {
-      // The version is too far ahead to wait for.
+      // The caller's catalog version is too far ahead of this node's to wait for.
       if (isSoukError(error)) return false
       throw error
     }
@@ -94,7 +97,7 @@ export class HomeService {
     await this.#context.incarnations.verified()
     this.#detectStall()
     if (homes.isHome(user)) await homes.data.activate(user)
-    // Activation queries other members, and may have revealed a higher assignment.
+    // Check again: loading the user's data from other members may have revealed a newer home server.
     if (!homes.isHome(user) || this.#context.members.refusal() !== null)
       throw notHome(homes.assignments.record(user))
     if (handler.isVisit?.(request) ?? true) {
@@ -104,7 +107,7 @@ export class HomeService {
     return await handler.handle(request, from)
   }
 
-  /** Deactivates all users after a stall, during which another member may have taken over. */
+  /** Marks all users' data as possibly stale after a process stall, during which another member may have served them. */
   #detectStall(): void {
     const nowMs = this.#context.clock.monotonicMs()
     if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.#homes.data.deactivateAll()

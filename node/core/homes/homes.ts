@@ -28,9 +28,9 @@ import { noHome } from './retry-policy.ts'
 import { selectHome, isHigher } from './selection.ts'
 import { noUserData, type UserData } from './user-data.ts'
 
-/** Rounds per search. Each round excludes a member or learns a higher assignment, so a few suffice. */
+/** The maximum rounds of queries to find a home server. Each rules out a member or learns a newer assignment. */
 const roundsMax = 4
-/** Only for an application without `UserData`. */
+/** How often to report progress after a change of server sets, if no module stores user data and reports it itself. */
 const handOffIntervalMs = 1_000
 /** Size of the server set cache. */
 const cachedUsersMax = 20_000
@@ -86,7 +86,7 @@ export class Homes {
     context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
-  /** Registers the one module that keeps data at home servers. That module drives `handOff`. */
+  /** Registers the one module that keeps user data at home servers. It must report its progress to `handOff`. */
   attach(data: UserData): void {
     assert(this.data === noUserData, 'only one module can attach user data')
     this.data = data
@@ -181,7 +181,7 @@ export class Homes {
 
   /**
    * Adopts an assignment if it is higher than the local one, and returns whether it was. A member of the server set
-   * persists it first. If this node was the home server, the user is deactivated.
+   * persists it first. If this node was the home server, it marks the user's data as possibly stale.
    */
   async adopt(user: UserId, record: HomeAssignment | null): Promise<boolean> {
     if (record === null || !isHigher(record, this.record(user))) return false
@@ -193,7 +193,7 @@ export class Homes {
       persist: this.isInSet(user),
       isHome: record.home === selfId,
     })
-    // Even if this node stays the home server: another member may have served the user in between.
+    // Mark the user's data as stale even if this node stays the home server: another may have served the user in between.
     if (wasHome) this.data.deactivate(user)
     return await adopted
   }
@@ -241,7 +241,7 @@ export class Homes {
    * @throws `no-home` if no member of the server set can serve.
    */
   async find(user: UserId, options: FindOptions = {}): Promise<HomeAssignment> {
-    // A rejected node can't replicate, so the next home server would miss the changes that it accepted.
+    // Serve no user while the other members reject this node: it could not replicate the changes that it accepted.
     const refusal = this.#context.members.refusal()
     if (refusal !== null) throw noHome(refusal)
     const cached = this.#findLocally(user, options)

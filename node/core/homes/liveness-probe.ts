@@ -5,10 +5,10 @@ import { pingRpc } from './messages.ts'
 
 /** While a response is outstanding, the member is pinged at this interval. */
 const pingIntervalMs = 100
-/** One pass of a busy event loop can take 150 ms at each end, and longer with a slow disk. */
+/** A member counts as unresponsive if a ping takes this long. A busy event loop alone can add 150 ms at each end. */
 const pingTimeoutMs = 500
 
-/** A timeout that fires later than this shows that this process stalled. */
+/** If a ping's timeout fires more than this late, this process stalled, and the member is not blamed. */
 const stallToleranceMs = 50
 
 type ProbeState = {

@@ -5,9 +5,9 @@ import type { HomeContext } from './context.ts'
 import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
 import { isHigher, type LookupResponse } from './selection.ts'
 
-/** What an unresponsive member costs a lookup. A closed port fails at once. */
+/** The timeout for asking a member who a user's home server is. A closed port fails at once. */
 const lookupTimeoutMs = 500
-/** Longer, because the new home server writes its assignment to disk. */
+/** The timeout for appointing a new home server, which includes its write of the assignment to disk. */
 const assumeTimeoutMs = 1_000
 
 type LocalAssignments = {

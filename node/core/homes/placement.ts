@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import { effectiveCapacity, type PlacementMember } from '../cluster/capacity/overload.ts'
 
-/** As many bits as a double holds exactly. */
+/** The number of hash bits used for a score: as many as a double holds exactly. */
 const hashBits = 52
 
 /** Hashes a user and a member to a uniform number in the open interval (0, 1). */
@@ -17,7 +17,7 @@ function unitHash(user: UserId, member: MemberId): number {
   return (bits + 0.5) / 2 ** hashBits
 }
 
-/** The probability that a member has the highest score is proportional to its effective capacity. */
+/** Returns a member's score for a user. Its chance of scoring highest is proportional to its effective capacity. */
 function rendezvousScore(user: UserId, member: PlacementMember): number {
   return -effectiveCapacity(member) / Math.log(unitHash(user, member.id))
 }
@@ -42,14 +42,14 @@ export function serverSet(user: UserId, members: readonly PlacementMember[], siz
 /** A member's load according to its last heartbeat. */
 export type Load = { readonly users: number; readonly loadPercent: number; readonly capacity: number }
 
-/** CPU loads within one step count as equal, because they fluctuate. */
+/** CPU loads are compared in buckets of this many percentage points, because they fluctuate. */
 const loadStepPercent = 25
 
 function usersPerCapacity(load: Load): number {
   return load.capacity > 0 ? load.users / load.capacity : Number.POSITIVE_INFINITY
 }
 
-/** Returns the least loaded candidate, by CPU step and then users per capacity, or null. Ties go to the first. */
+/** Returns the least loaded candidate, by rounded CPU load and then users per capacity, or null. Ties go to the first. */
 export function leastLoaded(
   candidates: readonly MemberId[],
   getLoad: (member: MemberId) => Load,
@@ -75,11 +75,11 @@ export function fewestUsers(
 
 /** Rebalancing starts when a member has this many times another's users per capacity. */
 const migrationRatio = 1.5
-/** It also needs this absolute difference, because small counts vary by chance. */
+/** Rebalancing starts only if two members also differ by this many users, because small counts vary by chance. */
 const migrationUsersMin = 20
-/** Rebalancing stops at this ratio, well within the documented 10%. */
+/** Rebalancing stops when the ratio between two members' users per capacity has fallen to this value. */
 const migrationEndRatio = 1.04
-/** Rebalancing also stops at this absolute difference. Each move changes the difference by two. */
+/** Rebalancing stops when two members differ by at most this many users. Each move changes the difference by two. */
 const migrationEndUsers = 2
 /** The CPU difference, in percentage points, at which idle users move. Wide, so that they don't move back and forth. */
 const migrationLoadPercent = 50

@@ -18,7 +18,7 @@ const rebalanceIntervalMs = 1_000
 const drainUsersMax = 100
 /** Users moved per tick to balance load. Few, so that heartbeats show the effect before the next tick. */
 const balancedUsersMax = 10
-/** Recently served users considered per tick. The rest are considered after their next request. */
+/** The maximum number of recently served users that one tick considers moving. Others wait for their next request. */
 const visitorsMax = 1_000
 /** Assignments scanned per tick. The next tick continues at the cursor. */
 const rowsPerTickMax = 500
@@ -91,19 +91,19 @@ export class Rebalancer {
       const left = { ...own, users: own.users - moved }
       const fewer = this.#findTargetByUsers(row.user, left)
       isUneven = isUneven === true || fewer !== null
-      // Only idle users move because of CPU load, which may have passed before an active user returns.
+      // High CPU load moves only idle users, because the load may be over by an active user's next request.
       const target = fewer ?? (isIdle(row) ? this.#findTargetByCpu(row.user, left) : null)
       if (target === null || !(await this.#move(row, target))) continue
       this.#homes.countAssigned(target)
       moved += 1
     }
-    // With no candidate user this tick says nothing about the balance, so keep the state.
+    // If there was no user to consider (`isUneven` is null), the balance is unknown, so keep the previous state.
     this.#isBalancing = isUneven ?? this.#isBalancing
   }
 
   /**
-   * Mixes active and idle users. If active users moved first, a returning member would become the busiest before it had its
-   * share.
+   * Shuffles the users to move, mixing active and idle ones. If active users moved first, a restarted member would become
+   * the busiest before it had its share of users.
    */
   #shuffled(rows: readonly AssignmentRow[]): AssignmentRow[] {
     const { random } = this.#context

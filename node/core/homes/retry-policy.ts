@@ -30,7 +30,8 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
     case 'outcome-unknown':
       return 'unknown'
     case 'no-home':
-      // Without an assignment, the member is the home server but lacks part of the user's data.
+      // A `no-home` error that names no assignment is final: it comes from the home server, which lacks some of the user's
+      // data.
       return 'record' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':

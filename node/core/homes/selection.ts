@@ -55,8 +55,8 @@ type HomeSelection =
   | { readonly kind: 'unreachable' }
 
 /**
- * Keeps the home server if it has confirmed the highest known assignment and need not drain. Otherwise picks a new one at
- * the next epoch.
+ * Keeps the home server if it has confirmed the highest known assignment and need not give up its users. Otherwise picks a
+ * new one at the next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
   const best = [...input.responses.values()].map(({ record }) => record).reduce(maxAssignment, input.record)

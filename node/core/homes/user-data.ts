@@ -4,9 +4,9 @@ import type { MemberId, UserId } from '../../util/ids.ts'
 export type UserData = {
   /** Reads a quorum of the user's replicas, unless that is already done. Called before the user is served. */
   activate(user: UserId): Promise<void>
-  /** Activates a new user, without any reads. */
+  /** Prepares to serve a new user, who has no data to read from the replicas. */
   activateNew(user: UserId): void
-  /** Called when another member may have served the user. */
+  /** Marks the user's data as possibly stale, because another member may have served the user. */
   deactivate(user: UserId): void
   deactivateAll(): void
   /** Sends the user's data to the next home server. Resolves false unless that member confirms the same content. */

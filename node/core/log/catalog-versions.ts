@@ -3,11 +3,14 @@ import type { CatalogVersion, Digest } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import type { Meta } from '../sqlite/meta.ts'
 
-/** Versions retained for lagging members. A member that is further behind catches up faster from a snapshot. */
+/** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */
 const versionsMax = 2_000
 /** Total size of the retained versions, about that of a large catalog's snapshot. */
 const versionsSizeBytesMax = 64 * 1024 * 1024
-/** The higher limit while a member downloads a snapshot and needs later versions. Beyond it, the member must start over. */
+/**
+ * The size limit of retained catalog versions while a member downloads a snapshot and needs the versions after it. Beyond
+ * this, the member must start over.
+ */
 const versionsHeldSizeBytesMax = 256 * 1024 * 1024
 
 /** One version's changes, in a form that only the catalog module knows. */
@@ -24,7 +27,7 @@ export class VersionTable {
   readonly #meta: Meta
   /** Cached total size of the retained versions. Null if it must be recomputed. */
   #sizeBytes: number | null = null
-  /** Returns the version of the oldest snapshot being downloaded, whose successors must be retained, or null. */
+  /** Returns the catalog version of the oldest snapshot being downloaded, or null. Later versions must be retained. */
   oldestNeeded: () => CatalogVersion | null = () => null
 
   constructor(connection: Connection, meta: Meta) {

@@ -32,8 +32,8 @@ interface ChangeSource<Page extends ChangePage> {
 }
 
 /**
- * Returns the index through which a page is complete. Lists are in log order: one that reached its limit is complete
- * through its last row, any other through `newest`.
+ * Returns the log index through which a page of changes is complete. Each of `lists` is in log order. One that reached its
+ * `limit` is complete through its last row, any other through `newest`.
  */
 export function pageEnd(
   newest: LogIndex,
@@ -69,7 +69,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     return this.#source.watermark() < this.#target
   }
 
-  /** Records that changes exist through `index`, and starts pulling if the watermark is lower. */
+  /** Records that changes exist through log index `index`, and starts pulling them if this node lacks any. */
   pullThrough(index: LogIndex): void {
     this.#target = Math.max(this.#target, index)
     if (this.#isPulling || this.#target <= this.#source.watermark()) return
@@ -79,7 +79,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
       (isDone) => {
         this.#isPulling = false
         if (!isDone) this.#retryLater()
-        // The target may have advanced during the pull.
+        // Check again, because newer changes may have been announced during the pull.
         else this.#context.clock.defer(() => this.pullThrough(0))
       },
       (error: unknown) => {
@@ -101,7 +101,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
       const page = await this.#nextPage(this.#source.watermark())
       if (page === null) return false
       if (!this.#context.clock.isStopped) await this.#source.storePage(page)
-      // Reading and storing a local page may both be synchronous, which would block the event loop.
+      // Yield between pages: local ones may be read and stored synchronously, so this loop could block the event loop.
       if (this.isBehind()) await yieldToEventLoop(this.#context.clock)
     }
     return true

@@ -23,9 +23,9 @@ const proposeTimeoutMs = 5_000
 const attemptTimeoutMs = 1_500
 /** The delay between attempts. A change of primary ends it early. */
 const retryDelayMs = 50
-/** Bounds memory, because each command in flight holds its body. */
+/** The maximum number of proposals in flight at one node. Bounds memory, because each holds its command body. */
 const commandsInFlightMax = 10_000
-/** Leaves headroom below the 4 MiB limit of a log entry. */
+/** The maximum size of a command, which leaves headroom below the 4 MiB limit of a log entry. */
 const commandSizeBytesMax = 3 * 1024 * 1024
 /** How long `waitLocal` waits for this node to apply the command. */
 const applyWaitMs = 2_000
@@ -61,7 +61,7 @@ export class LogClient {
     })
     options.shop.replaced.on((by) => {
       if (by !== 'full') return
-      // A snapshot does not reveal which commands committed.
+      // Fail proposals that the installed snapshot covers as `outcome-unknown`: it does not show which ones committed.
       for (const index of this.#entries.keys())
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
@@ -140,7 +140,7 @@ export class LogClient {
           return await this.#attempt(primary.id, id, body, Math.min(remainingMs, attemptTimeoutMs))
         } catch (error) {
           const verdict = classifyFailure(error)
-          // A command that this primary rejects may still be in the log from an attempt at the previous primary.
+          // After an attempt with an unknown outcome, a rejection is inconclusive: the earlier attempt may still commit.
           if (verdict === 'final') throw maybeSent && !isInvalidCommand(error) ? outcomeUnknown() : error
           if (verdict === 'unknown') maybeSent = true
           // A primary with a full disk transfers its role, so a retry helps unless it is the only voter.
@@ -204,8 +204,8 @@ export class LogClient {
   }
 
   /**
-   * A new primary accepts commands before it has a lease. That is safe, because they can commit only after the first entry
-   * of its term, and it saves the caller a retry.
+   * Returns whether this node accepts commands as primary. A new primary does so before it has a lease, which saves callers
+   * a retry. That is safe, because they can commit only after the first entry of its term.
    */
   #acceptsCommands(): boolean {
     const { raft, halted } = this.#options.raftDriver

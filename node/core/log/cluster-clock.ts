@@ -61,7 +61,8 @@ export class ClusterClock implements ClusterTime {
   /** Moves toward the cluster time that the primary announced. */
   onAnnouncement(announcedMs: number): void {
     const isNonVoter = this.#options.shop.replicationMode() === 'broadcast'
-    // The downtime is unknown, so a non-voter accepts the first announcement unbounded. Voters catch up from the log.
+    // A restarted non-voter jumps to the first announced time, because it can't know how long it was down. Voters get the
+    // time from the log.
     const isFirst = this.#timeMs === 0 || (isNonVoter && !this.#hasAnnouncement)
     this.#hasAnnouncement ||= isNonVoter
     const timeMs = isFirst ? announcedMs : followClusterTimeMs(this.#timeMs, announcedMs, this.#elapsedMs())

@@ -2,14 +2,14 @@
 
 import { dayMs } from '../../util/ids.ts'
 
-/** Caps one step, in case the monotonic clock jumps, as on a restored virtual machine. */
+/** The most that one update advances cluster time, in case the monotonic clock jumps, as on a restored virtual machine. */
 const stepMaxMs = 10 * 60_000
 /** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
 const earliestMs = 20_000 * dayMs
 /** The rate limits for slewing toward the wall clock. They keep every expiry accurate to within 10%. */
 const rateMin = 0.9
 const rateMax = 1.1
-/** The rate limit for following announcements, which arrive in bursts. */
+/** A secondary's cluster time advances at most this many times faster than real time to catch up with the primary's. */
 const followRateMax = 2
 /** The largest backward step that counts as an ordinary clock correction. */
 const correctionMaxMs = 60_000

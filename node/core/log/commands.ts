@@ -51,9 +51,15 @@ type Definition<Rows, Body, Value, Stored> = {
   readonly result?: z.ZodType
   /** Changes the rows on every voter. It must be deterministic: no clock, no randomness and no I/O. */
   readonly apply: (rows: Rows, body: Body, position: EntryPosition) => ApplyOutcome<Value>
-  /** Set if clients may retry for 24 hours with an Idempotency-Key. Other commands are retried only by nodes, for a minute. */
+  /**
+   * Set to keep the result for 24 hours, for clients that retry with an Idempotency-Key. Other commands are retried only by
+   * nodes, for a minute.
+   */
   readonly isRepeatableForDay?: true
-  /** Derives the result of a duplicate from permanent rows, so that none must be stored. Returns null for a new command. */
+  /**
+   * Recomputes the result of a retried command from the tables, so that it need not be stored. Returns null if the command
+   * is new.
+   */
   derive?(rows: Rows, body: Body): NoInfer<Value> | null
   /** Shrinks a result for storage by dropping what `restore` can rebuild. Every voter stores 24 hours of results. */
   shrink?(value: NoInfer<Value>): Stored

@@ -5,11 +5,14 @@ import type { MemberProgress } from '../raft/types.ts'
 import { productionLimits, type Limits } from './limits.ts'
 import type { LogStore } from './store.ts'
 
-/** The log is also compacted above this size, beyond which a compressed snapshot is faster than replaying it. */
+/** The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying it. */
 export const logSizeBytesMax = 32 * 1024 * 1024
 /** Entries that a lagging member or a snapshot download needs are retained up to this count. */
 export const retainedEntriesMax = 200_000
-/** The size limit of those retained entries. A slower member gets a snapshot, so that it cannot fill other disks. */
+/**
+ * The maximum size of the log entries kept for a lagging member. Beyond it the member gets a snapshot, so that it cannot
+ * fill other members' disks.
+ */
 export const retainedSizeBytesMax = 256 * 1024 * 1024
 /** The maximum number of bytes that one compaction deletes. */
 export const stepSizeBytesMax = 4 * 1024 * 1024

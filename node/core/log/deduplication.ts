@@ -6,7 +6,7 @@ import type { Connection } from '../sqlite/connection.ts'
  * minute.
  */
 const entriesMax = 200_000
-/** The capacity for 24-hour results: 100 changes per second all day, which takes 2 GB. A bulk import makes 6 per second. */
+/** The maximum number of command results kept for 24 hours: 100 per second all day, which takes 2 GB. */
 const dayRowsMax = 10_000_000
 /** Expired rows deleted per insert: more than one so that the table shrinks, but few enough to keep commands fast. */
 const pruneRowsMax = 8

@@ -81,7 +81,7 @@ export class RaftDriver {
     this.#raft = this.#coreFromDisk()
     stores.shop.replaced.on((by) => {
       if (by !== 'full') return
-      // Otherwise the entries that the snapshot includes would be applied again.
+      // Reload the applied index after a snapshot install, or the entries in the snapshot would be applied again.
       this.#applier.reload()
       this.#isRepairing = this.halted !== null
     })
@@ -96,7 +96,7 @@ export class RaftDriver {
       random: () => random.next(),
       log: stores.log,
       hardState: stores.log.hardState(),
-      // Not the applied index: on a full disk, an installed snapshot may be ahead of the log.
+      // Use the commit index, not the applied index: on a full disk, an installed snapshot may be ahead of the log.
       committedIndex: this.#commitIndex,
     })
   }
@@ -246,8 +246,9 @@ export class RaftDriver {
   }
 
   /**
-   * Tells the core whether this node may campaign. A voter may not while it needs a snapshot, has halted, or is in
-   * broadcast mode, but it still votes and acknowledges. A primary first attempts a transfer, then steps down.
+   * Tells the Raft core whether this node may campaign. It may not while it needs a snapshot, has halted, or has stopped
+   * applying the log, but it still votes and acknowledges. A primary in that state first attempts a transfer, then steps
+   * down.
    */
   #updateCanLead(): void {
     const can =
@@ -286,7 +287,10 @@ export class RaftDriver {
     }
   }
 
-  /** Writes and fsyncs a step. If it returns false, as on a full disk, the step's remaining messages must not be sent. */
+  /**
+   * Writes and fsyncs the log entries, term and vote from one Raft step. If it returns false, as on a full disk, the step's
+   * remaining messages must not be sent.
+   */
   async #persist(effects: RaftEffects, sentThrough: LogIndex): Promise<boolean> {
     const { metrics, clock, stores } = this.#options
     const startMs = clock.monotonicMs()
@@ -321,7 +325,7 @@ export class RaftDriver {
       metrics.add('log_disk_full_total')
       logger.error({ role: former.role, successor }, 'the disk is full; log writes are paused')
     }
-    // The old core's lease is already dropped, so the successor may campaign at once.
+    // Tell the successor to campaign at once. That is safe, because this node has already given up its lease as primary.
     if (successor !== null && former.term === this.#raft.term)
       transport.send(successor, { kind: 'timeout-now', term: former.term })
     this.#waiters.rollBack(effects, error, sentThrough)
@@ -349,7 +353,7 @@ export class RaftDriver {
   }
 
   #apply(): void {
-    // In broadcast mode, applying an old log would apply the same catalog versions twice.
+    // A non-voter gets the catalog by broadcast, so applying its leftover log would apply the same versions twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
     const { clock, metrics } = this.#options
     const startMs = clock.monotonicMs()

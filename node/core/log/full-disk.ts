@@ -6,7 +6,7 @@ import type { RaftInput } from '../raft/types.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import type { LogStore } from './store.ts'
 
-/** The maximum delay between disk probes. Each failure costs a reload of the log. */
+/** The maximum delay between attempts to write to a full disk. Each failed write forces a reload of the log. */
 const retryDelayMaxMs = 4_000
 /** The delay before applying is retried. Each failed attempt applies and rolls back a whole batch. */
 const applyRetryDelayMs = 500
@@ -21,8 +21,9 @@ export class DiskFullGuard {
   #isApplyBlocked = false
 
   /**
-   * `electionTimeoutMs` is the maximum election timeout. A rebuilt core has forgotten the last heartbeat, so it must not
-   * vote until the primary's lease has expired (dissertation 6.4.1).
+   * `electionTimeoutMs`, the maximum election timeout, is the shortest pause after a failed write. The failure resets the
+   * Raft core, which forgets the last heartbeat, so this node must not vote until the primary's lease has expired (Raft
+   * dissertation, 6.4.1).
    */
   constructor(ports: { log: LogStore; clock: Clock; logger: Logger }, electionTimeoutMs: number) {
     this.#ports = ports

@@ -7,7 +7,7 @@ export const stepEntriesMax = 1_000
 export const productionLimits = {
   logEntriesMax,
   logStepEntriesMax: stepEntriesMax,
-  /** Far below the frame limit, to keep head-of-line blocking short. */
+  /** The size of a snapshot chunk. Far below the frame limit, so that other messages don't wait long behind one. */
   snapshotChunkSizeBytes: 512 * 1024,
 }
 

@@ -18,7 +18,10 @@ export type CommandResult = z.infer<typeof commandResultSchema>
 /** A report from a command to listeners on the node that applied it. Unlike the result, it is neither stored nor sent. */
 export type Effect = { readonly type: unknown; readonly data: unknown }
 
-/** Defines a type of effect. The returned function creates one for `succeeded`, and selects them in `collectEffects`. */
+/**
+ * Defines a type of effect: a local notification from an applied command. The returned function creates one to pass to
+ * `succeeded`, and also identifies the type in `collectEffects`.
+ */
 export function effect<Data = void>(): (data: Data) => Effect {
   const type = (data: Data): Effect => ({ type, data })
   return type

@@ -106,7 +106,7 @@ export class VoterReads {
         try {
           return await this.#queryAt(voter, message, current, Math.min(remainingMs, queryAttemptTimeoutMs))
         } catch (error) {
-          // An invalid query, such as one with a foreign cursor, would fail at every voter.
+          // Don't retry an invalid query, such as one with another cluster's cursor: it would fail at every voter.
           if (!isSoukError(error) || error.code === 'invalid-request') throw error
           lastError = error
         }

@@ -75,7 +75,7 @@ export class LogRows {
     this.meta.set('diverged', reason)
   }
 
-  /** Returns the persisted cluster time, or 0 if there is none. Rows expire by this time, never by `atMs`. */
+  /** Returns the persisted cluster time (the replicated clock by which rows expire), or 0 if there is none. */
   logTimeMs(): number {
     return this.meta.get('log_time_ms', 0)
   }

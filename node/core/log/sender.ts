@@ -22,7 +22,10 @@ export function partitionAppends(messages: RaftEffects['messages']): [Outgoing[]
   return [messages.filter(isAppend), messages.filter((outgoing) => !isAppend(outgoing))]
 }
 
-/** Sends Raft messages. A heartbeat that only announces a commit is deferred by one cycle, in case an append carries it. */
+/**
+ * Sends Raft messages. A heartbeat that only announces a new commit index is held until the driver's next cycle, because an
+ * append in that cycle may announce it anyway.
+ */
 export class RaftSender {
   readonly #transport: Transport
   #deferred: Outgoing[] = []
@@ -31,7 +34,7 @@ export class RaftSender {
     this.#transport = transport
   }
 
-  /** Whether deferred heartbeats need another cycle soon. */
+  /** Whether heartbeats are being held back. If so, the driver must soon run again to send them. */
   get hasDeferred(): boolean {
     return this.#deferred.length > 0
   }

@@ -8,7 +8,7 @@ import type { Schema } from '../sqlite/open.ts'
 import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
 
-/** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations. */
+/** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations (runs of a node). */
 export const logSchema: Schema = {
   title: 'log.db',
   applicationId: 0x536f756b, // "Souk"
@@ -84,11 +84,14 @@ export type Identity = {
   readonly clusterId: ClusterId | null
 }
 
-/** The size is needed after every applied batch, but querying SQLite is expensive, so it is estimated in between. */
+/**
+ * The size of `log.db` is measured again after this many appended bytes. In between it is estimated, because it is needed
+ * after every applied batch and querying SQLite is expensive.
+ */
 const measureAfterBytes = 256 * 1024
 /**
- * Retained incarnations, at about 60 bytes each: enough for one restart per minute for a week. A peer that knows only an
- * older one suspects a rollback, and the node must rejoin.
+ * How many of its own incarnations (runs) a node remembers: one restart per minute for a week, at 60 bytes each. If a peer
+ * knows only an older one, the data directory looks restored from a copy, and the node must rejoin.
  */
 const incarnationsMax = 10_000
 const selectEntry = 'SELECT "index", term, kind, data FROM entries WHERE "index" = ?'
@@ -126,7 +129,7 @@ export class LogStore implements LogReader {
   #measuredBytes: number | null = null
   #addedBytes = 0
 
-  /** Durably records the start of incarnation `incarnationId`. With null, it loads the last incarnation instead. */
+  /** Durably records `incarnationId` as the id of this new run of the node. With null, it loads the last run instead. */
   constructor(connection: Connection, incarnationId: IncarnationId | null) {
     this.#connection = connection
     if (incarnationId !== null) this.#beginIncarnation(incarnationId)
@@ -302,7 +305,10 @@ export class LogStore implements LogReader {
     return this.#incarnation
   }
 
-  /** Returns whether this directory has run the given incarnation up to at least `age`. */
+  /**
+   * Returns whether this data directory has recorded the given incarnation (one run of the node) up to at least `age`, a
+   * counter that grows while the node writes.
+   */
   hasIncarnation({ id, age }: { id: IncarnationId; age: number }): boolean {
     return this.#connection.one('SELECT 1 FROM lives WHERE id = ? AND age >= ?', id, age) !== undefined
   }
@@ -313,7 +319,10 @@ export class LogStore implements LogReader {
     return this.#connection.one<KnownIncarnation>(sql, peer) ?? null
   }
 
-  /** Stores the peers' incarnations (null deletes one), and increments this node's age if `incrementAge` is set. */
+  /**
+   * Stores the latest known incarnation (run) of each peer; null deletes it. With `incrementAge`, it also advances the
+   * counter by which peers detect a rollback of this node's data.
+   */
   saveIncarnations(incrementAge: boolean, known: ReadonlyMap<MemberId, KnownIncarnation | null>): void {
     const own = { ...this.#incarnation, age: this.#incarnation.age + (incrementAge ? 1 : 0) }
     this.#connection.transaction(() => {

@@ -1,7 +1,7 @@
 import type { LogIndex } from '../../util/ids.ts'
 import type { LogEntry } from '../raft/types.ts'
 
-/** Holds a few seconds of entries at full load. Members that are further behind are served from disk. */
+/** The size limit of the log cache: a few seconds of entries at full load. Older entries are read from disk. */
 const tailSizeBytesMax = 16 * 1024 * 1024
 const entryOverheadBytes = 100
 
@@ -13,7 +13,7 @@ export function entrySizeBytes(entry: LogEntry): number {
 /** An in-memory cache of the newest contiguous log entries, so that replication rarely reads the disk. */
 export class LogTail {
   readonly #entries = new Map<LogIndex, LogEntry>()
-  /** Meaningless while the cache is empty. */
+  /** The index of the oldest cached entry. It is meaningless while the cache is empty. */
   #firstIndex = 0
   #sizeBytes = 0
 

@@ -6,15 +6,15 @@ import type { RaftInput, RaftOptions } from '../raft/types.ts'
 /** Ticks per heartbeat: fine enough for a fast election. Idle ticks cost nothing. */
 const heartbeatTicks = 4
 /**
- * A longer sleep would hide stalls. It is a multiple of the heartbeat, because Node.js wakes up even for a canceled timer,
- * and a follower is awake at those times anyway.
+ * The ticker sleeps at most this long, because it detects a stalled process by waking up late. Two whole heartbeat
+ * intervals cost no extra wake-ups, because a follower wakes up for each heartbeat anyway.
  */
 const sleepTicksMax = 2 * heartbeatTicks
 /** The lease as a fraction of the minimum election timeout. It tolerates 10% clock drift. */
 const leaseFraction = 0.8
-/** A timer that is later than this indicates a stall. */
+/** If the tick timer fires more than this many ticks late, the process counts as having stalled. */
 const lateTicksMax = 3
-/** The system clock's timers may fire slightly early. */
+/** A tick is delivered up to this fraction of a tick before it is due, because timers may fire slightly early. */
 const earlyTicksMax = 0.1
 
 type RaftTiming = Pick<RaftOptions, 'heartbeatTicks' | 'electionTicksMin' | 'electionTicksMax' | 'leaseMs'>

@@ -47,9 +47,12 @@ export function describeListenError(error: unknown): string {
   return /\bE[A-Z]{3,}: [^\n]+/.exec(text)?.[0] ?? (text.split('\n', 1)[0] as string)
 }
 
-/** DNS lookups share libuv's four threads with password hashing and file I/O, and can block one for seconds. */
+/**
+ * The limit of concurrent DNS lookups. Each can block one of libuv's four threads for seconds, and password hashing and
+ * file I/O need those threads too.
+ */
 const concurrentLookupsMax = 2
-/** Long enough for a caller to dial the address it has just resolved without a second lookup. */
+/** How long DNS results are cached: long enough to dial an address that was just resolved without a second lookup. */
 const dnsCacheTtlMs = 10_000
 
 /** The signature of `dns.lookup` with `all: true`. */

@@ -12,7 +12,7 @@ import { StreamPipe } from './stream.ts'
 
 /** Time allowed for flushing queued frames before a closing connection is aborted. */
 const closeTimeoutMs = 500
-/** Generous, so that an overloaded peer is not mistaken for a dead one. */
+/** A connection is aborted if a ping takes this long. It is generous, so that an overloaded peer does not seem dead. */
 const pingTimeoutMs = 5_000
 
 function toProtocolId(lane: Lane): string {
@@ -25,7 +25,7 @@ type ConnectionTrackerOptions = {
   readonly traffic: GossipTrafficCounter
 }
 
-/** Mirrors libp2p connections into the `PeerTable` and opens one stream per lane on each. */
+/** Mirrors libp2p connections into the `PeerTable`, and opens two streams (the `main` and `bulk` lanes) on each. */
 export class ConnectionTracker {
   readonly #options: ConnectionTrackerOptions
   readonly #entries = new Map<Connection, PeerConnection>()
@@ -147,7 +147,7 @@ export class ConnectionTracker {
     ping(connection).catch(giveUp).finally(cancel)
   }
 
-  /** Opens a lane's stream. Only the dialer does this, so each connection has exactly one stream per lane. */
+  /** Opens the `main` or `bulk` stream of a connection. Only the dialer does this, so each stream exists exactly once. */
   #openLane(connection: Connection, entry: PeerConnection, lane: Lane): void {
     connection.newStream(toProtocolId(lane)).then(
       (stream) => this.#attach(stream, connection, entry, lane),

@@ -32,14 +32,14 @@ export const relayFrameSchema = z.object({
   from: memberIdSchema,
   to: memberIdSchema,
   circuit: text().max(200),
-  /** The inner frame, parsed only by the destination. Null closes the circuit. */
+  /** The inner frame, parsed only by the destination. Null closes the relayed connection. */
   payload: z.unknown(),
 })
 /** The envelope in which a frame travels between two members through a third one. */
 export type RelayFrame = z.infer<typeof relayFrameSchema>
 
 const id = z.int().min(0)
-/** Validated later: against the schema of the topic, or by the requester. */
+/** A payload that frame parsing does not check. Gossip is validated later by its topic, a response by the requester. */
 const opaque = z.unknown().optional()
 const rawRequest = z.custom<RawRequest>(
   (raw) => typeof (raw as RawRequest | null)?.kind === 'string',
@@ -123,7 +123,7 @@ export function errorFromWire({ code, message, data, retryAfterSeconds }: WireEr
   return new SoukError(code, message, data, retryAfterSeconds === undefined ? {} : { retryAfterSeconds })
 }
 
-/** Lets a broadcast be encoded once. Safe because messages are immutable. */
+/** Caches encoded frames, so that a message to many peers is encoded once. This is safe because messages are immutable. */
 const encodingCache = new WeakMap<object, Buffer | null>()
 
 function getCacheKey(frame: Frame): object | null {

@@ -14,7 +14,10 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
  * previous release's newest.
  */
 export const peerProtocol = { oldest: 5, newest: 5 } as const
-/** Maximum number of recovery records in a hello. Members of clusters older than these are not fenced. */
+/**
+ * A hello lists at most this many past runs of `souk recover`. Members of a cluster that was replaced before those are not
+ * told to stop.
+ */
 export const recoveryRecordsMax = 4
 
 const term = z.int().min(0)
@@ -53,12 +56,12 @@ export const helloSchema = z.object({
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
-  /** The node's start count and (`life`) its current incarnation id. Both are durable before the first hello. */
+  /** The node's start count, and (`life`) the random id of its current run. Both are durable before the first hello. */
   starts: z.int().min(1),
   life: incarnationIdSchema,
-  /** The receiver's newest incarnation that the sender has seen, for rollback detection. */
+  /** The receiver's newest run that the sender has seen. A receiver with no record of it has rolled-back data. */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
-  /** Recovery records of the clusters that this one replaces. They fence the old members. */
+  /** Signed records of the clusters that this one replaced by `souk recover`. They make the old members stop. */
   successions: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,

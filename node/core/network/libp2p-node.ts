@@ -14,15 +14,21 @@ import type { PendingConnections } from './pending-connections.ts'
 
 /** Maximum number of unauthenticated connections: twice what 25 nodes on one host open when restarting together. */
 export const unauthenticatedConnectionsMax = 100
-/** Covers 25 nodes dialing both ways, pending connections, joining nodes and removed members. */
+/** The connection limit. It covers 25 nodes dialing both ways, pending connections, joining nodes and removed members. */
 const connectionsMax = 500
-/** A whole cluster on one host may restart at once. With libp2p's default of 5, 242 of 600 links failed. */
+/**
+ * The rate limit for inbound connections from one host. It is high because a whole cluster on one host may restart at once:
+ * with libp2p's default of 5, 242 of 600 links failed.
+ */
 const inboundConnectionsPerSecondMax = 1_000
-/** Above the limit of `PendingConnections`, so that libp2p accepts new connections while evicted ones close. */
+/**
+ * libp2p's own limit of pending inbound connections. It is far above ours (`PendingConnections`), so that libp2p still
+ * accepts new connections while the ones that we evicted are closing.
+ */
 const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
-/** Covers the lanes and gossip, each with a replacement stream while it closes. */
+/** The limit of inbound streams per connection: `main`, `bulk` and gossip, plus replacements while they close. */
 const inboundStreamsMax = 16
-/** Keeps a stalled Noise or yamux negotiation from holding a pending-connection slot. */
+/** The timeout for negotiating encryption and multiplexing, so that a stalled peer frees its pending-connection slot. */
 const upgradeTimeoutMs = 4_000
 /** Timeout of one dial. Short, so that dead hosts don't hold dial slots. */
 export const dialTimeoutMs = 3_000

@@ -17,7 +17,7 @@ export interface Pipe {
   flush(): void
   /** Lifts the handshake's frame size limit. */
   trusted(): void
-  /** Flushes the queue and closes the lane's entire connection. */
+  /** Flushes the queue and closes the whole connection, including its other streams. */
   close(reason: string): void
 }
 
@@ -26,7 +26,10 @@ const rejectionGraceMs = 300
 /** Maximum concurrent inbound requests per link. Further requests fail with `overloaded`. */
 const requestsInProgressMax = 1_024
 
-/** The protocol state of one lane to one peer: runs the handshake (proofs, then hellos), then dispatches frames. */
+/**
+ * The protocol state of one stream to one peer. It runs the handshake (each side proves the cluster secret, then describes
+ * itself in a hello), and then dispatches frames.
+ */
 export class Link {
   readonly connection: PeerConnection
   readonly peer: MemberId
@@ -238,7 +241,8 @@ export class Link {
     if (this.#closed) return
     const result = this.#pipe.send({ kind: 'answer', id, value })
     if (result === 'queued') return
-    // The request has run, so `overloaded` would wrongly imply no effect. The peer sees an unknown outcome instead.
+    // The response could not be queued. Do not reply `overloaded`, which promises that the request had no effect: it has
+    // run, so the peer must see an unknown outcome.
     const data = { peer: this.peer, request: kind, result }
     this.#host.throttled.log('warn', data, 'a response to a peer was dropped', `${result} ${this.peer}`)
     if (result === 'too-large')

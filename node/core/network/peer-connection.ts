@@ -10,7 +10,7 @@ export class PeerConnection {
   readonly peer: MemberId
   /** The member that relays this connection; null for a direct one. */
   readonly relay: MemberId | null
-  /** Number of relay router ticks since data last arrived. */
+  /** How many periodic liveness checks (`relay/router.ts`) have run since data last arrived. */
   idleTicks = 0
   readonly links = new Map<Lane, Link>()
   /** Whether the peer has proved the cluster secret. */
@@ -22,9 +22,9 @@ export class PeerConnection {
   /** Resolves when `open` becomes true. Rejects if the connection closes first. */
   readonly opened = Promise.withResolvers<void>()
   cancelTimer: CancelTimer = () => undefined
-  /** Whether the peer counts as connected: same cluster, not removed, and handshake complete on both lanes. */
+  /** Whether the peer counts as connected: same cluster, not removed, and handshake complete on both streams. */
   open = false
-  /** Deferred deliveries of messages that arrived before the other lane finished its handshake. */
+  /** Messages that arrived on one of the two streams before the other finished its handshake. They are delivered then. */
   readonly earlyDeliveries: (() => void)[] = []
   /** The address that this node dialed, or null for an inbound connection. */
   address: string | null = null

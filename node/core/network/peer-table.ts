@@ -19,9 +19,14 @@ const handshakeTimeoutMs = 5_000
 /** Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data directory. */
 const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
 
-/** Rejected peers are redialed every few seconds, so a rejection that has not recurred by now is resolved. */
+/**
+ * How long a rejected handshake is reported. Peers are redialed every few seconds, so a lasting rejection recurs sooner.
+ */
 const rejectionTtlMs = 10_000
-/** A peer sends about four messages on connecting. Raft and gossip resend any that are dropped. */
+/**
+ * How many messages are buffered until a connection's handshake completes. A peer sends about four on connecting, and Raft
+ * and gossip resend any that are dropped.
+ */
 const earlyMessagesMax = 16
 /** The minimum interval between repeats of a log line that a peer can trigger. */
 const throttleIntervalMs = 60_000
@@ -54,7 +59,7 @@ export class PeerTable {
   readonly #options: PeerTableOptions
   readonly #connections = new Map<MemberId, PeerConnection[]>()
   readonly #connected = new Map<MemberId, PeerInfo>()
-  /** Records outbound connections only, so that unauthenticated peers can't grow the map. */
+  /** The latest rejected handshake per peer. Only dialed peers are recorded, so that strangers can't grow the map. */
   readonly #rejections = new Map<MemberId, { error: SoukError; atMs: number }>()
   #removed = new Set<MemberId>()
   #handlers: TransportHandlers | null = null
@@ -99,7 +104,7 @@ export class PeerTable {
     this.#localHello = own
     if (!hasClusterChanged) return
     for (const connection of this.#all()) {
-      // Repeat the hello, so that members of the new cluster connect and members of other clusters disconnect.
+      // This node's cluster id changed. Repeat the hello, so that members of that cluster connect and others disconnect.
       for (const link of connection.links.values()) link.sendHello()
       this.#startHandshakeTimer(connection)
     }
@@ -207,14 +212,15 @@ export class PeerTable {
     return { ...this.#localHello, knows: this.#handlers?.knows(to) ?? null }
   }
 
-  /** Throws a `SoukError` to reject the peer, as does `accept`. */
+  /** Verifies a peer's proof of the cluster secret. Throws a `SoukError` to reject the peer. */
   acceptProof(from: MemberId, proof: Proof): void {
     this.#requireHandlers()
     checkProof(this.#options.signer, proof, from, this.#options.selfId)
   }
 
   accept(from: MemberId, hello: Hello): void {
-    // Must precede the cluster check: the hello of a recovered cluster carries the record that fences this one.
+    // Call `admit` before the cluster check. A peer from a cluster that replaced ours (`souk recover`) fails that check,
+    // but its hello tells this node to stop.
     this.#requireHandlers().admit({ id: from, hello })
     checkCluster(hello, this.#localHello?.clusterId ?? null)
   }
@@ -235,7 +241,7 @@ export class PeerTable {
     this.#options.onAuthenticated?.(connection)
   }
 
-  /** Opens the connection if both sides have now accepted the other's latest hello on both lanes. */
+  /** Marks the connection as open once both sides have accepted the other's latest hello on both of its streams. */
   linkReady(link: Link): void {
     const { connection } = link
     if (!connection.ready) return
@@ -248,7 +254,7 @@ export class PeerTable {
     connection.opened.resolve()
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
-    // Report a peer once per incarnation, not once per connection.
+    // Report a peer once per run of its process (`life`), not once per connection.
     if (known?.hello.life !== hello.life) {
       const info = { id: link.peer, hello }
       this.#connected.set(link.peer, info)
@@ -267,7 +273,7 @@ export class PeerTable {
     // Transient rejections, such as from a peer that is shutting down, are not recorded.
     if (isDialed && permanentRejectionCodes.has(error.code))
       this.#rejections.set(link.peer, { error, atMs: this.clock.monotonicMs() })
-    // Mutual rejections share a throttle key, as do all unauthenticated peers, which can invent any number of ids.
+    // Throttle this warning per peer. Unauthenticated peers share one throttle key, because they can invent ids.
     const isKnown = isDialed || connection.isAuthenticated
     this.throttled.log(
       'warn',
@@ -289,7 +295,10 @@ export class PeerTable {
     if (link.connection.relay === null) this.#whenOpen(link, () => this.#options.onRelay(link, frame))
   }
 
-  /** Delivers only after the peer has accepted our hello, which may reveal to it that its data directory is stale. */
+  /**
+   * Delivers a message only after the peer has accepted our hello. Until then the peer may be running on rolled-back data,
+   * which our hello would reveal to it.
+   */
   #whenOpen(link: Link, deliver: () => void): void {
     const { connection } = link
     if (this.#removed.has(link.peer) || !link.isSameCluster) return
@@ -316,13 +325,17 @@ export class PeerTable {
     return new SoukError('invalid-request', reason)
   }
 
-  /** Returns the lane of the newest open connection, or null. Older connections may belong to a past incarnation. */
+  /**
+   * Returns the given stream of the newest open connection, or null. Older connections may predate a restart of the peer.
+   */
   openLink(to: MemberId, lane: Lane): Link | null {
     const connection = this.connections(to).findLast(({ open }) => open)
     return connection?.links.get(lane) ?? null
   }
 
-  /** Returns the lane on which relay frames can be sent to a neighbor, or null if there is none. */
+  /**
+   * Returns the given stream of the newest open direct connection to `to`, for sending relay frames. Null if there is none.
+   */
   relayLink(to: MemberId, lane: Lane): Link | null {
     const connection = this.directConnections(to).findLast(({ open }) => open)
     return connection?.links.get(lane) ?? null

@@ -5,14 +5,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAddress, type Address, type DnsResolver } from './address.ts'
 import type { ProbeResult } from './port.ts'
 
-/** A timeout is inconclusive, so failover is then left to the election timeout. */
+/** The timeout of a probe. A timeout does not prove a crash, so failover then waits for the election timeout. */
 const probeTimeoutMs = 500
 /** The multistream-select 1.0 header that every dialer sends first. A live node echoes it. */
 const greeting = '\x13/multistream/1.0.0\n'
-/** A process that is being killed closes its connections slightly before its listening socket. */
+/**
+ * The delay before a reset probe is retried. A dying process closes its connections slightly before its listening socket.
+ */
 const retryDelayMs = 5
 
-/** This machine has no route for the address, typically because it lacks that IP version. */
+/** Error codes that mean this machine has no route to the address, typically because it lacks that IP version. */
 const noRouteCodes: ReadonlySet<unknown> = new Set(['ENETUNREACH', 'EADDRNOTAVAIL', 'EAFNOSUPPORT'])
 
 type Attempt = ProbeResult | 'no-route' | 'reset'

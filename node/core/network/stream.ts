@@ -13,9 +13,9 @@ import type { Link, Pipe, PipeResult } from './link.ts'
 import type { PeerTable } from './peer-table.ts'
 import type { Lane } from './port.ts'
 
-/** How many full frames may be queued before a further frame of each kind is dropped. */
+/** A frame of each kind is dropped if the send queue already holds more than this many times the maximum frame size. */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
-  // Raft and gossip resend, so they are dropped first. Two is one full batch in flight and the next.
+  // Raft and gossip frames are resent, so they are dropped first. The limit fits one full batch in flight and the next.
   raft: 2,
   gossip: 2,
   request: 3,
@@ -58,7 +58,8 @@ export class StreamPipe implements Pipe {
   constructor(options: StreamPipeOptions) {
     this.#options = options
     this.#stream = options.stream
-    // libp2p's own listener runs first and flushes its buffer in a microtask. This flush follows it.
+    // Resume writing when the stream has drained. Our flush is deferred so that it runs after libp2p has flushed its
+    // buffer.
     this.#stream.addEventListener('drain', () => this.#scheduleFlush())
     this.#stream.addEventListener('close', () => this.#end('the stream closed'))
     this.#stream.addEventListener('remoteCloseWrite', () => this.#end('the peer closed the stream'))
@@ -149,7 +150,7 @@ export class StreamPipe implements Pipe {
     return batch
   }
 
-  /** Aborts the whole connection, which is unusable without this lane. `Reconnector` opens a new one. */
+  /** Aborts the whole connection, which is unusable without this stream. `Reconnector` opens a new one. */
   #end(reason: string): void {
     if (this.#closing) return
     this.#closing = true

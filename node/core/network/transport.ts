@@ -238,7 +238,10 @@ class Libp2pTransport implements Transport {
     )
   }
 
-  /** Dials, reusing an in-flight dial: a joining node dials an address from `--join` and then again as a member's. */
+  /**
+   * Dials `p2p`, or joins a dial to it that is in flight. A joining node may dial an address twice: once from `--join`, and
+   * again when it learns that a member has that address.
+   */
   #connect(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
     if (peer !== null) return this.#dials.get(p2p) ?? this.#open(p2p, peer, timeoutMs)
     return this.#dials.getOrInsertComputed(p2p, () =>

@@ -7,11 +7,11 @@ import { becomeCandidate, becomeFollower, becomePreCandidate, becomePrimary } fr
 import type { RaftState } from './state.ts'
 import type { MessageOfKind } from './types.ts'
 
-/** The maximum jitter before the first campaign after `peer-gone`. `yieldToRival` resolves collisions. */
+/** The maximum random delay before campaigning once the primary is reported down. `yieldToRival` resolves collisions. */
 const goneSpreadTicks = 1
-/** `peer-gone` reports within this many maximum election timeouts count as a flapping link. */
+/** Two reports that the primary is down count as a flapping link if they are within this many maximum election timeouts. */
 const goneMemoryTimeouts = 10
-/** The initial backoff between fast failover campaigns. It doubles with each attempt. */
+/** The initial backoff between campaigns after the primary was reported down. It doubles with each attempt. */
 const retryTicks = 2
 
 /**
@@ -24,7 +24,10 @@ function mayCampaign(core: RaftState): boolean {
   return core.pendingConfigIndex > 0 && core.configs.committed.voters.includes(core.self)
 }
 
-/** Sets whether this member may lead. One that may not still gets ticks, so that its stickiness expires and it can vote. */
+/**
+ * Sets whether this member may become primary. If not, it still counts ticks, so that it notices a silent primary and can
+ * vote for a successor.
+ */
 export function setCanLead(core: RaftState, can: boolean): void {
   if (can && !core.canLead) core.resetElectionTimer()
   core.canLead = can
@@ -44,7 +47,7 @@ function isSticky(core: RaftState): boolean {
 export function tickElection(core: RaftState): void {
   core.ticksSincePrimary += 1
   if (!mayCampaign(core)) {
-    // A member that campaigns clears its primary then; this one needs a timeout instead.
+    // Forget a silent primary after a timeout. Other members do so when they campaign, but this one never campaigns.
     if (core.ticksSincePrimary >= core.options.electionTicksMax) core.primary = null
     return
   }

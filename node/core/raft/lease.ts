@@ -1,14 +1,20 @@
-/** Above this many unconfirmed rounds, every second one is dropped. That can only shorten the lease. */
+/**
+ * The limit of unconfirmed heartbeat rounds whose send times are kept. Above it, every second one is dropped, which can
+ * only shorten the lease.
+ */
 const roundsMax = 1024
 
-/** The primary's lease (dissertation 6.4.1). It runs from the send time of the latest round that a quorum acknowledged. */
+/**
+ * The primary's lease (dissertation 6.4.1). It runs from the send time of the latest heartbeat round that a quorum
+ * acknowledged.
+ */
 export class Lease {
   readonly #leaseMs: number
   #latestRound = 0
   /** Oldest first. */
   #rounds: { round: number; sentAtMs: number }[] = []
   #untilMs = -Infinity
-  /** Earlier rounds do not extend the lease, because they were sent before it was dropped for a transfer. */
+  /** The first heartbeat round that may extend the lease. Earlier ones were sent before the lease was given up. */
   #firstValidRound = 1
 
   constructor(leaseMs: number) {

@@ -13,7 +13,7 @@ export class Progress {
   state: ProgressState = 'probe'
   matchIndex: LogIndex = 0
   nextIndex: LogIndex
-  /** The latest round of this term that the member acknowledged. */
+  /** The latest heartbeat round of this term that the member acknowledged. */
   ackedRound = 0
   lastContactTick: number
   /** Whether the member has replied in this term. */

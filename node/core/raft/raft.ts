@@ -207,11 +207,11 @@ function finishAsPrimary(core: RaftState): void {
   confirm(core)
   if (core.hasCommittedInTerm) {
     if (core.reads.wantsRound) broadcastHeartbeat(core)
-    // Messages are sent after the step, so this step's round follows all reads that arrived in it.
+    // Assign the waiting reads to this step's heartbeat round. It is sent after the step, so after all of them arrived.
     if (core.isRoundBroadcast) core.reads.attach(core.round(), core.commitIndex)
   }
   replicate(core)
-  // A sole voter is its own quorum, so the round that just began is already confirmed.
+  // A sole voter is its own quorum, so it confirms the heartbeat round that just began without waiting for replies.
   confirm(core)
   const isRemoved = core.pendingConfigIndex === 0 && !core.isVoter(core.self)
   if (!isRemoved) return

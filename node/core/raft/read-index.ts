@@ -1,13 +1,13 @@
 import type { LogIndex } from '../../util/ids.ts'
 
-/** Further reads are rejected, so that a partitioned primary does not accumulate them. */
+/** The limit of pending linearizable reads. More are rejected, so that a partitioned primary does not accumulate them. */
 export const readsWaitingMax = 16_384
 
 type Batch = { round: number; index: LogIndex; refs: number[] }
 
 /** Pending linearizable reads (ReadIndex; dissertation 6.4). One heartbeat round confirms a whole batch. */
 export class ReadQueue {
-  /** Reads for which no round has been sent yet. */
+  /** Reads for which no heartbeat round has been sent yet. */
   #fresh: number[] = []
   /** Reads that wait for a quorum to acknowledge their round, oldest first. */
   #batches: Batch[] = []
@@ -21,7 +21,7 @@ export class ReadQueue {
     return true
   }
 
-  /** Whether a round should be sent: reads are queued, and no round for reads is in flight. */
+  /** Whether a heartbeat round should be sent: reads are queued, and no round for earlier reads is in flight. */
   get wantsRound(): boolean {
     return this.#fresh.length > 0 && this.#batches.length === 0
   }

@@ -11,7 +11,7 @@ import type { LogEntry, MessageOfKind } from './types.ts'
 
 /** The size limit of an append. It keeps heartbeats and votes from queuing for more than a few milliseconds. */
 export const appendBytesMax = 256 * 1024
-/** Keeps a member that catches up from disk from delaying the others. */
+/** The limit of appends to one member per step, so that a member that catches up from disk does not delay the others. */
 const appendsPerStepMax = 4
 
 /** Sends each member its missing entries, as far as flow control allows, and the new commit index. */
@@ -170,7 +170,7 @@ export function advanceCommit(core: RaftState): void {
   if (index > core.commitIndex && core.log.termAt(index) === core.term) core.commitThrough(index)
 }
 
-/** Returns the latest round that a quorum acknowledged in this term. */
+/** Returns the latest heartbeat round that a quorum acknowledged in this term. */
 export function confirmedRound(core: RaftState): number {
   const getAckedRound = perVoter(core, core.lease.latestRound, (progress) => progress.ackedRound)
   return reachedByMajority(core.config.voters, getAckedRound)

@@ -64,7 +64,9 @@ export class RaftState {
   votes = new Map<MemberId, boolean>()
   /** Whether the driver allows this member to become primary. */
   canLead = true
-  /** The number of recent `peer-gone` reports about a primary, for the backoff of fast failover. */
+  /**
+   * How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a flapping link.
+   */
   goneStreak = 0
   lastGoneTick = 0
   fastRetries: number | null = null
@@ -78,7 +80,7 @@ export class RaftState {
   lease: Lease
   readonly reads = new ReadQueue()
   transfer: Transfer | null = null
-  /** The round that this step sends, or 0 if it has sent none yet. */
+  /** The number of the heartbeat round that this step sends, or 0 if it has sent none yet. */
   #roundOfStep = 0
   /** Whether this step's round goes to every member, so that a quorum can acknowledge it. */
   isRoundBroadcast = false
@@ -139,7 +141,10 @@ export class RaftState {
     return this.configs.currentIndex > this.commitIndex ? this.configs.currentIndex : 0
   }
 
-  /** A new primary knows the true commit index only once this is true (dissertation 4.1 and 6.4). */
+  /**
+   * Whether this member is primary and has committed an entry in its term. Only then does it know the true commit index
+   * (dissertation 4.1 and 6.4).
+   */
   get hasCommittedInTerm(): boolean {
     return this.role === 'primary' && this.commitIndex >= this.termStartIndex
   }
@@ -167,7 +172,7 @@ export class RaftState {
     this.effects.messages.push({ to, message })
   }
 
-  /** Returns this step's round number, starting a new round on the first call. */
+  /** Returns the number of this step's heartbeat round, and starts a new round on the step's first call. */
   round(): number {
     if (this.#roundOfStep === 0) this.#roundOfStep = this.lease.beginRound(this.nowMs)
     return this.#roundOfStep

@@ -48,8 +48,8 @@ export function driveTransfer(core: RaftState, resend: boolean): void {
 }
 
 /**
- * Aborts a transfer after an election timeout. A target that was sent `timeout-now` could still campaign at any time,
- * bypassing stickiness, so the primary must then win a new term before it holds a lease again.
+ * Aborts a primary transfer after an election timeout. A target that was sent `timeout-now` could still win an election at
+ * any time, even during a lease, so the primary must then win a new term before it holds a lease again.
  */
 export function tickTransfer(core: RaftState): void {
   const transfer = core.transfer
@@ -62,7 +62,7 @@ export function tickTransfer(core: RaftState): void {
     core.transfer = null
     becomeFollower(core, core.term, null)
     campaign(core, true)
-    // The transfer ends with this election, which the target may still win.
+    // Keep the transfer pending until this election decides it, because the target may still win.
     core.transfer = transfer
   } else if (transfer.elapsedTicks >= electionTicksMin + electionTicksMax) {
     failTransfer(core)

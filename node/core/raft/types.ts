@@ -57,7 +57,10 @@ export type RaftMessage =
       previousTerm: Term
       entries: readonly LogEntry[]
       commitIndex: LogIndex
-      /** The primary's round number. A quorum of acknowledgments confirms the lease and reads as of its send time. */
+      /**
+       * A sequence number that replies echo. Once a quorum has echoed it, the sender knows that it was still primary when
+       * it sent this message, which renews its lease and confirms reads.
+       */
       round: number
     }
   | {

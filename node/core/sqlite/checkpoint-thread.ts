@@ -11,7 +11,10 @@ import { StorageError, assert } from '../../util/errors.ts'
 import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 
-/** Each round checkpoints what was written during the previous one. The WAL restarts only when fully checkpointed. */
+/**
+ * The limit of checkpoint passes per job. Each pass copies what was written during the previous one, because SQLite reuses
+ * the WAL from its start only when all of it is checkpointed.
+ */
 const roundsMax = 4
 
 function runJob({ file }: CheckpointJob): number {

@@ -5,7 +5,7 @@ export type CheckpointJob = { readonly file: string; readonly state: Int32Array 
 /** The values of `CheckpointJob.state`. */
 export const checkpointStates = { idle: 0, running: 1, failed: 2 } as const
 
-/** Checkpointing 64 MiB takes a second or two, so after this long the thread is stuck. */
+/** The longest wait for the checkpoint thread. Checkpointing 64 MiB takes a second or two, so by then it is stuck. */
 const waitMsMax = 30_000
 
 /** One thread serves all databases of the process. */

@@ -13,7 +13,9 @@ type Statement = Database.Statement<unknown[], unknown>
 /** A value that can be bound to a SQL parameter. */
 export type Value = string | number | Uint8Array | null
 
-/** SQL texts come from a finite set. Exceeding this limit means that one was built from input. */
+/**
+ * The limit of cached prepared statements. The SQL texts are a finite set, so exceeding it means SQL was built from input.
+ */
 const statementsMax = 1_000
 /** The number of WAL pages that triggers a background checkpoint. */
 const checkpointPages = 1_000
@@ -100,7 +102,7 @@ export class Connection {
     this.#failed = listener
   }
 
-  /** From now on, every durable write verifies that a restart would find it. Only for a file in WAL mode. */
+  /** Makes every later durable write verify that the files were not deleted or replaced. Only for a file in WAL mode. */
   watchFiles(): this {
     this.#files = this.#guard(() => new DatabaseFiles(this.file))
     return this
@@ -131,7 +133,7 @@ export class Connection {
       try {
         return statement.all(...values) as number[]
       } finally {
-        // The statement is cached and shared with `one` and `all`.
+        // Restore the default row format, because the cached statement is shared with `one` and `all`.
         statement.pluck(false)
       }
     })
@@ -210,7 +212,7 @@ export class Connection {
     if (this.#transactions % transactionsPerWalCheck !== 0 || !this.#checkpoints.isIdle) return
     const pages = this.one<{ log: number; checkpointed: number }>('PRAGMA wal_checkpoint(NOOP)')
     if (pages === undefined || pages.log - pages.checkpointed < checkpointPages) return
-    // The thread opens the file by its path.
+    // The checkpoint thread opens the file by its path, so first verify that the path still refers to this database.
     this.#verifyDurable()
     this.#checkpoints.begin()
   }
@@ -222,7 +224,7 @@ export class Connection {
   async wipe(pause: () => Promise<void>): Promise<void> {
     if (this.#database.memory) return
     const step = (): boolean => {
-      // The wiper opens the file by its path.
+      // The wiper opens the file by its path, so first verify that the path still refers to this database.
       this.#verifyDurable()
       return this.#wiper.step(this.#database)
     }

@@ -56,7 +56,10 @@ const frameHeaderSizeBytes = 24
 const walSaltOffset = 16
 const frameSaltOffset = 8
 const saltSizeBytes = 8
-/** Covers the header and the root pages of the first tables, which nearly every checkpoint changes. */
+/**
+ * How much of the start of the database file is compared to detect an overwrite. It covers the header and the root pages of
+ * the first tables, which nearly every checkpoint changes.
+ */
 const sampleSizeBytes = 16 * 1024
 
 /** The header of the `-shm` file. */
@@ -66,13 +69,13 @@ type WalIndex = {
   readonly frames: number
   /** Changes whenever the write-ahead log restarts. Each frame repeats it. */
   readonly salt: Buffer
-  /** Frames that are in the database file. */
+  /** The number of WAL frames that checkpoints have copied into the database file. */
   readonly backfilled: number
-  /** Raised before a checkpoint writes its first page, and by the recovery after a crash. */
+  /** The WAL frame up to which a checkpoint has begun to copy. SQLite raises it before writing, and in crash recovery. */
   readonly backfillAttempted: number
 }
 
-/** Returns null while a writer updates the header, which is stored twice for this purpose. */
+/** Parses the header of the `-shm` file. Returns null if its two copies differ, which means a writer is updating it. */
 function parseWalIndex(bytes: Buffer): WalIndex | null {
   const copy = bytes.subarray(walIndexCopySizeBytes, 2 * walIndexCopySizeBytes)
   if (!bytes.subarray(0, walIndexCopySizeBytes).equals(copy)) return null
@@ -149,7 +152,8 @@ export class DatabaseFiles {
 
   #compare(last: Observation, now: Observation): OpenFile | null {
     const { index } = now
-    // A write past the end of a truncated WAL leaves a hole in place of the earlier frames.
+    // Check an old frame as well as the newest. If another process truncated the WAL, SQLite keeps writing at its old
+    // offset, so new frames look intact while the earlier ones read as zeros.
     const lastFrames = last.index.salt.equals(index.salt) ? last.index.frames : 0
     if (!this.#hasFrames(index, [lastFrames || 1, index.frames])) return this.#wal
     return isOverwritten(last, now) ? this.#database : null

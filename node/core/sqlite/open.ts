@@ -21,7 +21,7 @@ export type Migration = string | { readonly additive: string }
 /** `readableSince` is the oldest schema version whose releases can still use the file. */
 type Format = { readonly version: number; readonly readableSince: number }
 
-/** `user_version` packs both numbers. Files from before 0.2.0 hold only the version. */
+/** `user_version` holds `readableSince * formatBase + version`. Files from before 0.2.0 hold only the version. */
 const formatBase = 0x10000
 
 /** Reads a database's schema version and the oldest version that is compatible with it. */
@@ -31,11 +31,13 @@ export function readFormat(database: Database.Database): Format {
   return { version, readableSince: Math.floor(number / formatBase) || version }
 }
 
-/** Only an external tool that reads the file holds a lock for long. */
+/** How long SQLite waits for a lock. Only an external tool that reads the file holds one for long. */
 const busyTimeoutMs = 5_000
-/** Larger files would delay startup by seconds, so their integrity is checked later on a worker thread. */
+/**
+ * The largest file whose integrity is checked at startup. Larger ones would take seconds, so a worker checks them later.
+ */
 const checkedSizeBytesMax = 64 * 1024 * 1024
-/** Enough rows to cover the tables that are fully loaded at startup. */
+/** How many rows per table are checked for invalid JSON: enough for the tables that are fully loaded at startup. */
 const parsedRowsMax = 200
 /** The WAL is truncated to this size after a checkpoint, to release the space of a write burst. */
 const journalSizeBytesMax = 64 * 1024 * 1024

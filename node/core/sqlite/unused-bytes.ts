@@ -29,7 +29,7 @@ type Layout = PageType & {
   readonly fragmentedBytes: number
 }
 
-/** Returns null for a page of another kind, and for a header that points outside the page. */
+/** Parses a b-tree page header. Returns null if the page is not a b-tree page, or the header points outside the page. */
 function parseLayout(page: Buffer, headerAt: number): Layout | null {
   const type = pageTypes.get(page.readUInt8(headerAt))
   if (type === undefined) return null

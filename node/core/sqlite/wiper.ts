@@ -8,11 +8,11 @@ import { WriteAheadLogReader } from './wal-reader.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 
-/** 4 MiB per step, which takes a few milliseconds. */
+/** How many pages one step of a wipe covers: 4 MiB, which takes a few milliseconds. */
 const pagesPerStep = 1_024
 /**
- * An overflow page starts with a page number. Below this count (128 GiB), its first byte cannot be mistaken for a b-tree
- * page type.
+ * The limit of pages in a file that can be wiped (128 GiB). An overflow page starts with a page number, and the first byte
+ * of a larger number could be mistaken for a b-tree page type.
  */
 const pagesMax = 2 ** 25
 
@@ -34,10 +34,13 @@ export class Wiper {
   readonly #checkpoints: Checkpointer
   /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
   #descriptor: number | null = null
-  /** Null between passes. */
+  /** Tracks which pages are written while a wipe is in progress. Null at other times. */
   #log: WriteAheadLogReader | null = null
   #wipedThrough = 0
-  /** Pages that were written after the pass had wiped them. SQLite renumbers pages when it balances a tree, with all their bytes. */
+  /**
+   * Pages that were written after they were wiped, and must be wiped again. When SQLite balances a b-tree, it can move a
+   * page that was not wiped yet to one of these page numbers.
+   */
   readonly #rewritten = new Set<number>()
 
   constructor(file: string, checkpoints: Checkpointer) {
@@ -45,7 +48,10 @@ export class Wiper {
     this.#checkpoints = checkpoints
   }
 
-  /** Call it after every commit, because the next one may restart the write-ahead log. */
+  /**
+   * Records which already wiped pages were written again. Call it after every commit, because the next one may overwrite
+   * the write-ahead log from its start.
+   */
   noteCommit(): void {
     for (const page of this.#log?.readNewPageNumbers() ?? [])
       if (page <= this.#wipedThrough) this.#rewritten.add(page)
@@ -68,7 +74,7 @@ export class Wiper {
     const last = Math.min(this.#wipedThrough + pagesPerStep, pageCount)
     for (let page = this.#wipedThrough + 1; page <= last; page += 1) pages.push(page)
     this.#wipedThrough = last
-    // SQLite would write the old bytes of a cached page back with its next change.
+    // Drop SQLite's page cache after zeroing. Otherwise it would write a cached page's old bytes back on its next change.
     if (zeroUnusedBytes({ descriptor, pageSizeBytes }, pages)) database.pragma('shrink_memory')
     return last === pageCount && this.#rewritten.size === 0
   }
@@ -95,7 +101,7 @@ export class Wiper {
     if (this.#descriptor !== null) await fdatasyncAsync(this.#descriptor)
   }
 
-  /** Call it after the database was closed. */
+  /** Releases the file descriptors. Call it only after the database was closed, because it drops SQLite's file locks. */
   close(): void {
     this.endPass()
     if (this.#descriptor !== null) closeSync(this.#descriptor)

@@ -14,7 +14,7 @@ const applyEntriesMax = 256
 /** Maximum bytes per transaction: about 12 ms of work. */
 const applySizeBytesMax = 128 * 1024
 
-/** `read` is null for config and no-op entries. */
+/** A log entry and its parsed command. `read` is null for config and no-op entries. */
 type ParsedEntry = { readonly entry: LogEntry; readonly read: Exclude<ReadEntry, { kind: 'unknown' }> | null }
 
 type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
@@ -120,7 +120,7 @@ export class Applier implements StateMachine {
     return parsed
   }
 
-  /** Called after the transaction, so that each failure is logged once. */
+  /** Logs why an entry's command failed. It runs after the transaction, so that a rerun batch logs each failure once. */
   #logFailure({ index, command, outcome }: AppliedEntry, read: ParsedEntry['read']): void {
     const failure = read?.kind === 'unreadable' ? read.failure : (outcome?.failure ?? null)
     if (failure === null) return

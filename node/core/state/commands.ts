@@ -19,9 +19,12 @@ function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string 
 
 /** All commands of an application, by kind. */
 export class CommandTable {
-  /** The rows of a node include those that each command needs, as `defineModule` has checked. */
+  /** The command definitions by kind. The row type is erased, because `defineModule` has checked each command's needs. */
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
-  /** The feature level that a node announces: the highest level of its commands. */
+  /**
+   * The highest level among this release's commands. A node announces it, so that newer commands are not proposed before
+   * every member supports them.
+   */
   readonly featureLevel: number
 
   /** @throws InvariantError if two commands have the same kind. */

@@ -56,7 +56,10 @@ export class ConsistencyChecker {
     })
   }
 
-  /** Returns false if the latest digest is current and already verified. */
+  /**
+   * Returns whether to propose a consistency check: the state changed, the last digest is not verified yet, or the cluster
+   * time is due to be persisted.
+   */
   #isDue(): boolean {
     const { shop, raftDriver, clusterTime } = this.#options
     if (clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
@@ -65,7 +68,9 @@ export class ConsistencyChecker {
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
   }
 
-  /** Fetches all voters' digests and compares them. One comparison runs at a time; the next check catches any skipped. */
+  /**
+   * Fetches and compares all voters' digests. It does nothing while a comparison runs; the next check makes up for that.
+   */
   #compareDigests(own: StateDigest): void {
     const { raftDriver, selfId, fatal } = this.#options
     const { voters } = raftDriver.config
@@ -119,7 +124,8 @@ export class ConsistencyChecker {
   #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {
     if (this.#options.raftDriver.halted !== null) return { digest: null }
     const own = this.#options.shop.stateDigests().find((each) => each.index === index)
-    // A diverged primary matches its own claim, so it detects the mismatch only through another voter's request.
+    // The caller's digest differs from ours, so compare with all voters. This is how a diverged primary finds out, because
+    // the digest that it proposes for a check always matches its own.
     if (own !== undefined && own.digest !== digest) this.#compareDigests(own)
     return { digest: own?.digest ?? null }
   }

@@ -3,12 +3,12 @@ import type { Baseline, StorageDefinition } from './layout.ts'
 /** The core's own tables and `meta` keys. */
 export const coreStorage: StorageDefinition = {
   tables: {
-    // The consistency check covers the members.
+    // `members` is not scrubbed, because the state digest that voters compare already covers it.
     members: { scope: 'every-node', backup: false, scrub: false },
     removed_members: { scope: 'every-node', backup: false },
-    // Retention differs between nodes.
+    // Not scrubbed (compared between nodes), because nodes retain different numbers of catalog versions.
     catalog_versions: { scope: 'every-node', backup: false, scrub: false, catalog: 'derived' },
-    // Different releases may word the same result differently.
+    // Not scrubbed (compared between voters), because different releases may word the same result differently.
     command_results: { scope: 'voters', backup: false, scrub: false },
     day_results: { scope: 'voters', scrub: false },
   },
@@ -19,7 +19,7 @@ export const coreStorage: StorageDefinition = {
     placements: { scope: 'every-node', backup: false },
     timelines: 'every-node',
     former_members: 'every-node',
-    // These change with every log entry, or describe the node itself.
+    // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the node itself.
     log_time_ms: { scope: 'every-node', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
     feed: { scope: 'voters', backup: false, scrub: false },

@@ -24,7 +24,7 @@ export type OpenOptions<Modules extends readonly Module[] = readonly Module[]> =
   readonly application: Application<Modules>
   /** Called only when the databases are first created. */
   readonly createIdentity: () => { readonly memberId: MemberId; readonly privateKey: Uint8Array }
-  /** Called at every start to generate the new incarnation id. */
+  /** Called at every start to generate the random id of this run of the node (its incarnation). */
   readonly createIncarnationId: () => IncarnationId
   /** Called once when a database becomes unusable or untrustworthy. The node must stop before sending anything else. */
   readonly onFailure?: (failure: StorageError) => void
@@ -43,9 +43,9 @@ export type StoresOf<Modules extends readonly Module[]> = Stores<
   Combined<Modules, 'localRows'>
 >
 
-/** What the owner of the databases can do with them. */
+/** Low-level access to the open databases: their connections, serialization and closing. */
 export type StoreHandles = {
-  /** Tests inject disk faults here. */
+  /** The raw SQLite connections, through which tests inject disk faults. */
   readonly connections: Connections
   /** Serializes in-memory databases as a crash would leave them, for `{memory: …}`. Call it only between transactions. */
   serialize(): { readonly [N in StoreName]: Buffer }
@@ -58,7 +58,10 @@ export type OpenedStores = Stores &
   StoreHandles & {
     /** Whether `shop.db` was missing or corrupt and starts empty, to be rebuilt from the log or a snapshot. */
     readonly shopWasRebuilt: boolean
-    /** Databases that were lost during the previous run and restored from that run's rescue copies. */
+    /**
+     * Databases whose files were deleted during the previous run, and were restored from the copies that it saved through
+     * its open file descriptors.
+     */
     readonly rescued: readonly StoreName[]
     readonly monitor: StorageMonitor
   }
@@ -78,7 +81,7 @@ export function connect<Result>(
     return connection
   }
   try {
-    // `shop.db` comes last, because opening it may set it aside, and a refused start must change nothing.
+    // Open `shop.db` last. Opening renames it if it is corrupt, and a start that fails on another file must change nothing.
     return finish({ log: track('log'), local: track('local'), shop: track('shop') })
   } catch (error) {
     for (const connection of opened) connection.close()
@@ -87,7 +90,7 @@ export function connect<Result>(
   }
 }
 
-/** Creates the table classes. `incarnation` is the one that starts now, or null if no node will run. */
+/** Creates the table classes. `incarnation` identifies the run of the node that starts now, or is null if none does. */
 export function createStores<Modules extends readonly Module[]>(
   application: Application<Modules>,
   storage: StorageBackend,
@@ -120,7 +123,7 @@ export function readClusterId(connections: Connections, name: StoreName): Cluste
   return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
 }
 
-/** Returns why an earlier run marked the directory as stale or fenced, or null. */
+/** Returns why an earlier run marked the data directory as unusable (rolled back, or its cluster replaced), or null. */
 export function readStaleReason({ log }: Connections): string | null {
   return log.one<{ superseded: string | null }>('SELECT superseded FROM node')?.superseded ?? null
 }

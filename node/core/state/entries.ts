@@ -8,7 +8,10 @@ import type { CommandTable } from './commands.ts'
 /** A command of a known kind whose body fails validation. */
 export type InvalidCommand = Pick<Command, 'id' | 'logTimeMs'> & { readonly failure: Error }
 
-/** A parsed log entry. `unknown` is a command from a newer release and halts applying. `unreadable` is not a command. */
+/**
+ * A parsed log entry: a valid or invalid command, an `unknown` one from a newer release, at which this node stops applying
+ * the log, or `unreadable` data that is no command at all.
+ */
 export type ReadEntry =
   | { readonly kind: 'command'; readonly command: Command }
   | { readonly kind: 'invalid'; readonly invalid: InvalidCommand }

@@ -4,7 +4,10 @@ import { assert } from '../../util/errors.ts'
 import { openMemory, type Migration, type Schema } from '../sqlite/open.ts'
 import { coreBaseline, coreStorage } from './core-schema.ts'
 
-/** Who has the rows: `every-node` puts them into the catalog snapshots of non-voters, so it rules out personal data. */
+/**
+ * Which nodes store the rows: all nodes, or only the voters. Rows of scope `every-node` are copied to non-voters, so they
+ * must not contain personal data.
+ */
 type Scope = 'every-node' | 'voters'
 
 /** How a table of `shop.db`, or a key of its `meta` table, is replicated. */
@@ -14,7 +17,10 @@ export type Declaration = {
   readonly backup?: false
   /** False if the scrubber must not compare the rows, because they differ between voters or another check covers them. */
   readonly scrub?: false
-  /** For rows that change only with the catalog version. The `json` column of the `source` table makes up its digest. */
+  /**
+   * Set for rows that change only with the catalog version. The catalog digest is computed from the `json` column of the
+   * one table marked `source`; other catalog rows are marked `derived`.
+   */
   readonly catalog?: 'source' | 'derived'
 }
 
@@ -37,7 +43,10 @@ export type StorageDefinition = {
   readonly meta: Declarations<Scope | Declaration>
   /** The module's tables and `meta` keys in `local.db`, which the core does not replicate. */
   readonly local?: { readonly tables: readonly string[]; readonly meta?: readonly string[] }
-  /** Migrations by the schema version that they produce. Versions count across all modules, after the baseline. */
+  /**
+   * Schema migrations, keyed by the schema version that each produces. All modules share one sequence of versions, which
+   * continues after the application's `Baseline` migrations.
+   */
   readonly migrations?: Partial<PerDatabase<{ readonly [version: number]: Migration }>>
   /** A file that exports `runningDigest: RunningDigestSpec`. A worker thread loads it, so it should import little. */
   readonly runningDigest?: URL
@@ -45,7 +54,10 @@ export type StorageDefinition = {
   readonly snapshotStats?: Declarations<string>
 }
 
-/** The released migrations of an application. They create the core's tables too. */
+/**
+ * The migrations that an application has already released, which run before those of its modules. They also create the
+ * core's tables.
+ */
 export type Baseline = PerDatabase<readonly Migration[]>
 
 /** The storage of an application. Plain data, so that worker threads get it without loading the modules. */
@@ -54,7 +66,7 @@ export type Layout = {
   readonly tables: Declarations
   readonly meta: Declarations
   readonly localMeta: readonly string[]
-  /** URLs by module name. */
+  /** Module name → URL of the file that exports the module's `RunningDigestSpec`. */
   readonly runningDigests: Declarations<string>
   readonly snapshotStats: Declarations<string>
 }
@@ -104,7 +116,10 @@ function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: 
   return { title, applicationId: applicationIds[name], migrations }
 }
 
-/** Checks a fresh database, because a node's own file may have the tables of a newer release. */
+/**
+ * Asserts that a module declares every table of the schema. It inspects a new in-memory database, because after a downgrade
+ * the node's own file may have extra tables.
+ */
 function checkOwners(schema: Schema, declared: readonly string[]): void {
   const database = openMemory(schema.title, schema, undefined)
   const sql = `SELECT name FROM pragma_table_list WHERE type <> 'shadow' AND name NOT GLOB 'sqlite_*' AND name <> 'meta'`

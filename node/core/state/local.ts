@@ -20,7 +20,7 @@ export class LocalDatabase {
     for (const module of modules) addRows(this, module.localRows?.({ connection, meta: this.#meta }))
   }
 
-  /** Runs `work` in one transaction. Used to group-commit the writes of many users. */
+  /** Runs `work` in one transaction, so that the writes of many users can share one commit. */
   transaction<T>(work: () => T, durability?: Durability): T {
     return this.#connection.transaction(work, durability)
   }

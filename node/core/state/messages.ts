@@ -9,10 +9,10 @@ export const stateDigestSchema = z.object({ index: z.int().min(1), digest: diges
 /** A voter's state digest at a log index. */
 export type StateDigest = z.infer<typeof stateDigestSchema>
 
-/** Sends the requester's digest at a check's index, and returns the receiver's digest at that index. */
+/** Sends the requester's state digest at a log index, and returns the receiver's digest at the same index. */
 export const stateDigestRpc = rpc('state-digest', {
   request: z.object({ mark: stateDigestSchema }),
-  /** Null if the receiver has not applied that check, no longer has its digest, or has halted. */
+  /** Null if the receiver has not applied the log through that index, no longer has the digest, or has halted. */
   response: z.object({ digest: digestSchema.nullable() }),
 })
 
@@ -21,7 +21,7 @@ export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
     /** The format version of `shop.db`. Rows of different formats can't be compared. */
     format: index,
-    /** Whether the position is a log index or a catalog version. */
+    /** Whether each node reports its replication progress as a log index or as a catalog version. */
     scope: z.enum(['log', 'catalog']),
     table: text().max(100),
     after: z
@@ -32,7 +32,10 @@ export const scrubRangeRpc = rpc('scrub-range', {
   response: z.object({ sample: z.object({ position: index, digest: digestSchema }).nullable() }),
 })
 
-/** Returns whether a scrubber pass that started within the last `withinMs` found the primary's rows intact. */
+/**
+ * Asks the primary whether a scrubber pass (a comparison of its rows with the voters') that started within the last
+ * `withinMs` found its rows intact.
+ */
 export const scrubVerifyRpc = rpc('scrub-verify', {
   request: z.object({ withinMs: index }),
   response: z.object({ isVerified: z.boolean() }),

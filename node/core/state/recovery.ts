@@ -1,6 +1,6 @@
 /**
- * The storage side of `souk recover`: rebinds a survivor's databases to a new cluster. A marker file blocks startup until
- * all three are done, and a repeated recovery skips the finished ones.
+ * The storage side of `souk recover`: assigns a surviving node's three databases to a new cluster. A marker file blocks
+ * startup until all three are rewritten, and a repeated recovery skips those that already are.
  */
 
 import { StorageError } from '../../util/errors.ts'
@@ -23,7 +23,7 @@ import {
 } from './databases.ts'
 import { DirectoryStorage, type StoreName } from './storage.ts'
 
-/** A survivor's databases, with the steps of a recovery. */
+/** The databases of the node that `souk recover` turns into a new cluster, with one method per recovery step. */
 export type RecoveryStores = ReturnType<typeof openForRecovery<readonly Module[]>>
 
 /** Opens and locks a stopped node's databases for recovery. @throws StorageError if they are missing, corrupt or in use. */
@@ -46,9 +46,12 @@ export function openForRecovery<Modules extends readonly Module[]>(
       begin: (marker: object) => storage.beginRecovery(marker),
       finish: () => storage.unmark('recovering'),
       readClusterId: (name: StoreName) => readClusterId(connections, name),
-      /** Returns why this directory is fenced, or null. */
+      /** Returns the reason why an earlier run marked this data directory as stale or fenced, or null. */
       superseded: () => readStaleReason(connections),
-      /** Rewrites `shop.db`: `member` is the only member, and the catalog version and applied index join the new timeline. */
+      /**
+       * Rewrites `shop.db` for the new cluster: `member` becomes the only member, and the catalog version and applied index
+       * skip ahead, so that the old cluster's numbers are not reused.
+       */
       rebindShop: (clusterId: ClusterId, member: MemberRecord, logStart: AppliedState) =>
         rebindShop(stores, clusterId, member, logStart),
       /** Rewrites `local.db`: this node becomes the home server of every user it knows. */
@@ -58,7 +61,10 @@ export function openForRecovery<Modules extends readonly Module[]>(
           connections.local.run('UPDATE sessions SET epoch = epoch + 1, home = ?', member)
           setClusterId(connections.local, clusterId)
         }),
-      /** Rewrites `log.db` to an empty log with no peer incarnations. Call it last: its cluster id is authoritative. */
+      /**
+       * Empties the Raft log in `log.db` and forgets the peers. Call it last, because the cluster id in `log.db` decides
+       * which cluster the node belongs to.
+       */
       rebindLog: (record: RecoveryRecord, logStart: AppliedState) => rebindLog(stores, record, logStart),
     }
   })
@@ -98,10 +104,11 @@ function rebindShop(
 ): void {
   shop.transaction((tables) => {
     for (const { id } of tables.members.all()) if (id !== member.id) tables.members.remove(id)
-    // Removed members are never dialed, but the former members must be reached in order to fence them.
+    // Clear the list of removed members, which are never dialed: this node must reach the old cluster's members to make
+    // them stop serving.
     connection.run('DELETE FROM removed_members')
     tables.members.put(member)
-    // User data held only by the other members is lost, so no earlier placement needs to be consulted.
+    // Clear the history of server set layouts. It locates user data on other members, and that data is now lost.
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)
     tables.versions.skipTo(skipAhead(tables.versions.current().version, clusterId))

@@ -6,7 +6,7 @@ import type { Connection } from '../sqlite/connection.ts'
 import { select, type Declaration, type Layout } from './layout.ts'
 import type { StateDigest } from './messages.ts'
 
-/** The keys that no log entry writes. */
+/** The `meta` keys that `startFromLog` keeps, because replaying the log would not restore them. */
 const permanentKeys = ['cluster_id', 'timelines', 'former_members']
 
 /** The core's own tables in `shop.db`. */

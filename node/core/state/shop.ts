@@ -77,7 +77,10 @@ export class ShopDatabase extends CoreRows {
     await this.connection.wipe(pause)
   }
 
-  /** Deletes set-aside databases and partial rescue copies, because personal data can't be erased inside them. */
+  /**
+   * Deletes leftover database files (corrupt, replaced or partly copied), because personal data can't be erased inside
+   * them.
+   */
   async removeSetAsideFiles(): Promise<void> {
     if (this.#directory === null) return
     for (const name of await readdir(this.#directory))
@@ -89,7 +92,10 @@ export class ShopDatabase extends CoreRows {
     this.connection.close()
   }
 
-  /** Returns the state that an incoming snapshot must not be older than. After divergence, any catalog version will do. */
+  /**
+   * Returns the state that an incoming snapshot must not be older than. If this node's rows have diverged from the other
+   * voters', a snapshot with any catalog version is accepted.
+   */
   #minimumState(): ShopState {
     const state = readShopState(this)
     return this.diverged() === null ? state : { ...state, catalog: { ...state.catalog, version: 0 } }

@@ -12,10 +12,10 @@ import { succeeded, effect } from '../log/outcome.ts'
 import { stateDigestSchema, type StateDigest } from './messages.ts'
 import type { ShopDatabase } from './shop.ts'
 
-/** Reports this voter's digest, if it differs from the one that a `state.check` claimed. */
+/** Reports this voter's state digest if it differs from the one that the proposer put in a `state.check` command. */
 export const digestMismatch = effect<StateDigest>()
 
-/** A new primary's claim, or another voter's request, may refer to a check that is a few back. */
+/** How many recent state digests a voter keeps. A new primary or another voter may ask to compare an older one. */
 const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */
@@ -41,7 +41,10 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
   return hash('sha256', JSON.stringify(state.filter((part) => part !== undefined)), 'hex') as Digest
 }
 
-/** Records the state digest. The result is always null: results must be deterministic, so a mismatch is an effect. */
+/**
+ * Makes every voter record its state digest. A mismatch with the proposer's digest is reported as a side effect, because a
+ * command's result must be the same on all voters.
+ */
 export const checkState = command('state.check', {
   level: 2,
   /** `claim` is the proposer's digest from an earlier check. */

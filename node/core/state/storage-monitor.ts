@@ -1,7 +1,7 @@
 import { CorruptDatabaseError, StorageError } from '../../util/errors.ts'
 import { storeNames, type StorageBackend, type StoreName, type Connections } from './storage.ts'
 
-/** Only `shop.db` is corrupt. It has been marked, and the next start rebuilds it. */
+/** Thrown when only `shop.db` is corrupt. The corruption is recorded on disk, and the next start rebuilds the file. */
 export class CorruptShopError extends CorruptDatabaseError {}
 
 type FailureListener = (failure: StorageError) => void
@@ -34,7 +34,7 @@ export class StorageMonitor {
     if (this.#hasFailed) return
     this.#hasFailed = true
     for (const name of storeNames) this.#connections[name].refuseWrites(first)
-    // An I/O error may be the symptom of a lost file, and the other databases may have been hit too.
+    // Check all three databases: the cause of an I/O error may be a deleted file, and the others may be deleted too.
     const failures = this.#findFailures(first)
     const marked = [...failures].map(([name, failure]) => this.#mark(name, failure))
     const others = marked.filter((failure) => !(failure instanceof CorruptShopError))
@@ -42,9 +42,8 @@ export class StorageMonitor {
   }
 
   /**
-   * Copies each database whose files are lost into the data directory, where the next start finds it. Call this only after a
-   * failure. Returns the databases that this call copied.
-   *
+   * Copies each open database whose files were deleted or replaced back into the data directory, for the next start. Call
+   * this only after a storage failure. Returns the databases that this call copied.
    * @throws when a copy can't be written. The call can be repeated.
    */
   async rescue(): Promise<StoreName[]> {
@@ -64,7 +63,7 @@ export class StorageMonitor {
     return failures
   }
 
-  /** Marks a corrupt database. Startup checks only part of a large file, so it would otherwise miss the corruption. */
+  /** Records on disk that a database is corrupt. Startup checks only part of a large file, and could otherwise miss it. */
   #mark(name: StoreName, failure: StorageError): StorageError {
     if (!(failure instanceof CorruptDatabaseError)) return failure
     try {

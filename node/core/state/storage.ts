@@ -44,7 +44,10 @@ export interface StorageBackend {
   readonly title: string
   /** The data directory, or null for memory. */
   readonly directory: string | null
-  /** Databases that were restored from their rescue copies on opening. */
+  /**
+   * Databases whose files were deleted or replaced during the last run, and were restored on opening from the copies that
+   * the node saved before it stopped.
+   */
   readonly rescued: readonly StoreName[]
   has(name: StoreName): boolean
   open(name: StoreName): Connection
@@ -53,7 +56,7 @@ export interface StorageBackend {
   setAside?(name: StoreName): void
   /** Makes `open` throw `CorruptDatabaseError`, even after a restart, until the database is set aside. */
   markUnusable?(name: StoreName, failure: StorageError): void
-  /** If an open database's files were lost, writes a rescue copy for the next start. Returns whether it wrote one. */
+  /** If an open database's files were deleted or replaced, saves a copy for the next start. Returns whether it did. */
   rescue?(name: StoreName, connection: Connection): Promise<boolean>
   /** Returns an error if the directory's lock file was deleted or replaced, otherwise null. */
   findLockLoss?(): StorageError | null
@@ -102,7 +105,7 @@ export class MemoryStorage implements StorageBackend {
 const ownerOnlyDirectory = 0o700
 /** Suffix of the marker file that records why a database must not be opened. */
 const unusableSuffix = '.unusable'
-/** Suffix of the rescue copy of a database whose files were lost while the node was running. */
+/** Suffix of the copy that a running node saves of an open database whose files were deleted or replaced. */
 const rescuedSuffix = '.rescued'
 
 const sidecars = ['', '-wal', '-shm', '-journal'] as const
@@ -191,7 +194,8 @@ export class DirectoryStorage implements StorageBackend {
     }
     this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
     for (const name of this.rescued) {
-      // The rescue copy holds the acknowledged writes, so it wins over any file that took its place.
+      // The last run saved this copy after the database's file was deleted or replaced. It holds the acknowledged writes,
+      // so it wins over any file that took the original's place.
       this.setAside(name, 'replaced')
       renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
       syncDirectory(directory)
@@ -238,17 +242,18 @@ export class DirectoryStorage implements StorageBackend {
     if (!(loss instanceof UnlinkedFileError) || existsSync(path)) return false
     makeDirectory(this.directory)
     if (this.findLockLoss() !== null) {
-      // Throws if another process has taken the directory over.
+      // Lock the directory again, since the lock file is gone. This throws if another process has locked it meanwhile.
       const lost = this.#lock
       this.#lock = lockDirectory(this.directory)
       lost.release()
     }
-    // Mark first: after a crash during the copy, the next start must not mistake the directory for a new node's.
+    // Mark the database as unusable before copying it. Otherwise, after a crash during the copy, the next start would find
+    // no database and start as a new node.
     this.markUnusable(name, loss)
     const part = `${path}-new`
     for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
     writeFileSync(part, '', { mode: ownerOnly })
-    // SQLite reads through its still-open descriptors, and fsyncs the copy.
+    // The backup works although the file is deleted, because SQLite still has it open. SQLite also fsyncs the copy.
     await connection.database.backup(part)
     renameSync(part, path)
     syncDirectory(this.directory)

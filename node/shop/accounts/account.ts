@@ -48,5 +48,8 @@ export const addressesMax = 20
 /** The public profile of a guest or an account. */
 export type UserInfo = { id: UserId; kind: 'guest' | 'account'; email?: string; name?: string }
 
-/** An authenticated user. The session token carries `sessionsSince` and is valid until the account's value increases. */
+/**
+ * An authenticated user. `sessionsSince` is the log index at which the account's sessions were last revoked. The session
+ * token carries it, and becomes invalid when the account's value increases.
+ */
 export type AuthenticatedUser = { user: UserInfo; assignment: HomeLocation; sessionsSince: LogIndex }

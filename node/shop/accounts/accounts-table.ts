@@ -28,7 +28,10 @@ type RevokedTokens = { readonly index: LogIndex; readonly tokens: readonly Revok
 /** Must match the expression of the SQL index, or SQLite will not use that index. */
 const sessionsSince = `json_extract(json, '$.sessionsSince')`
 
-/** Expired rows deleted per log entry. Each entry adds only one row, so the table shrinks. */
+/**
+ * Expired `revoked_tokens` rows deleted per token revocation command. Each command adds only one row, so expired rows can't
+ * pile up.
+ */
 const purgeBatchSize = 4
 
 /** Tables `accounts`, `erased_accounts` and `revoked_tokens`. */

@@ -34,18 +34,24 @@ import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassw
 import { followRevocations } from './revocation-puller.ts'
 import { Revocations } from './revocations.ts'
 
-/** With one live member in a hundred and server sets of three, all attempts fail about 2% of the time. */
+/**
+ * Random ids tried for a new guest to find one whose server set has a live member. Even with one live member in a hundred,
+ * all attempts fail only about 2% of the time.
+ */
 const guestIdAttemptsMax = 128
 /** Most guest cart merges that wait for a retry. */
 const pendingMergesMax = 1_000
-/** About ten minutes with backoff. After that the guest's cart stays unmerged. */
+/**
+ * Attempts to merge a guest's cart into the account's after a login, about ten minutes with backoff. After that the cart
+ * stays unmerged.
+ */
 const mergeAttemptsMax = 120
 /** Timeout of the linearizable read of a profile, after which a stale read is tried. */
 const describeTimeoutMs = 1_000
 const staleReadTimeoutMs = 500
 /** Characters of the cluster id that go into a session token. */
 const clusterPrefixLength = 8
-/** Must match `accountRecordSchema`. */
+/** Longest e-mail address in a lookup. Must match the limit in `accountRecordSchema`. */
 const emailLengthMax = 254
 
 /** Finds an account by its e-mail, ignoring case. */
@@ -63,7 +69,10 @@ const accountsAfter = query('accounts', {
 })
 
 type Credentials = { readonly email: string; readonly password: string; readonly guest?: UserId }
-/** `since` is the account's `sessionsSince` at the time the reset was requested. */
+/**
+ * The input of a password reset. `since` is the account's `sessionsSince` (the log index of its last session revocation)
+ * when the link was requested. A reset changes that value, so a link works only once.
+ */
 type PasswordReset = Omit<Credentials, 'email'> & { readonly user: UserId; readonly since: LogIndex }
 type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
@@ -135,7 +144,10 @@ export class UserService {
     })
   }
 
-  /** Handles a retry: logs in to the account of the first attempt, or creates it anew if it has been erased since. */
+  /**
+   * Handles a retried registration: logs in to the account that the first attempt created, or creates it again if it has
+   * been erased since.
+   */
   async #registerAgain(account: AccountRecord, input: Registration): Promise<AuthenticatedUser> {
     try {
       return await this.logIn(input)
@@ -257,7 +269,7 @@ export class UserService {
     const { hasher } = this.#context
     const account = await this.#accountById(user)
     if ((account.sessionsSince ?? 0) !== since) {
-      // This may be a retry of a reset whose response was lost.
+      // The link is no longer valid. If the new password is already set, this is a retry after a lost response: log in.
       if (await hasher.verify(password, account.passwordHash))
         return await this.#completeLogin(account, guest)
       throw new SoukError('forbidden', 'this link has already been used')
@@ -273,7 +285,10 @@ export class UserService {
     await this.endSessions(revokeSessions, { user })
   }
 
-  /** Proposes a command that revokes sessions. This node rejects them before it responds; the others pull the change. */
+  /**
+   * Proposes a command that revokes an account's sessions. This node rejects those sessions by the time it responds; other
+   * nodes do once they have pulled the change.
+   */
   async endSessions<Body extends { readonly user: UserId }>(
     command: CommandDefinition<never, Body, { sessionsSince: LogIndex }>,
     body: NoInfer<Body>,
@@ -352,7 +367,10 @@ export class UserService {
     return this.#context.stores.local.revocations.has(session)
   }
 
-  /** Accepts tokens from before a cluster recovery, but not from before a restore, which loses later revocations. */
+  /**
+   * Returns whether session tokens issued by `cluster` are valid. They survive `souk recover`, but not a restore, which
+   * loses the revocations made after the backup.
+   */
   #acceptsTokensFrom(cluster: string): boolean {
     if (cluster === this.cluster()) return true
     return this.#context.stores.log.recoveryRecords().some(({ from }) => from.startsWith(cluster))

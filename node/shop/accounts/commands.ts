@@ -43,7 +43,7 @@ export const createAccount = command('account.create', {
       return failed('email-taken', 'an account with this e-mail address exists already')
     if (tables.accounts.get(account.id) !== null)
       return failed('conflict', 'an account with this id exists already')
-    // Nodes permanently drop all data of an erased id, so it can't be reused.
+    // Reject the id of an erased account, because every node permanently discards data with that id.
     if (tables.accounts.isErased(account.id)) return failed('conflict', 'the account with this id was erased')
     tables.accounts.put(account)
     updateDigest(tables, null, accountText(account))

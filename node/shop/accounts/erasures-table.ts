@@ -4,7 +4,10 @@ import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 /** The guests and orders that one log entry erased. Their ids are random and contain no personal data. */
 type Erasure = { index: LogIndex; guests: UserId[]; orders: OrderId[] }
 
-/** An account's erasure in progress. The orders of `user` (the account or a linked guest) are done through `afterIndex`. */
+/**
+ * An account's erasure in progress. The orders of `user` (the account or a guest linked to it) have been processed through
+ * log index `afterIndex`.
+ */
 export type ErasureJob = { readonly account: UserId; readonly user: UserId; readonly afterIndex: LogIndex }
 
 /** Tables `erasures` and `erasure_jobs`. */
@@ -32,7 +35,10 @@ export class ErasureTable {
       }))
   }
 
-  /** Returns whether the account was erased by `account.erase`, which defers open orders, rather than `account.delete`. */
+  /**
+   * Returns whether the account was erased by `account.erase`, which keeps the contact data of open orders until they
+   * close, rather than by `account.delete`.
+   */
   keepsOpenOrders(account: UserId): boolean {
     const sql = 'SELECT 1 FROM erased_accounts JOIN erasures ON "index" = erased_index WHERE user = ?'
     return this.#connection.one(sql, account) !== undefined

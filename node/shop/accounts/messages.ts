@@ -15,7 +15,10 @@ const revocationsRpc = rpc('accounts-since', {
     /** These users' sessions that began before `index` are revoked. Includes linked guests. */
     loggedOff: z.array(z.object({ index, user: userIdSchema })),
     erased: z.array(z.object({ index, user: userIdSchema })),
-    /** Log entries that erased personal data, with the orders that staff selected. Their guests are in `erased`. */
+    /**
+     * Log entries that erased personal data, with the orders that staff selected for erasure. The guests that these entries
+     * erased are listed in `erased`.
+     */
     erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })).optional(),
     revoked: z.array(z.object({ index, tokens: z.array(revokedTokenSchema) })),
     throughIndex: index,
@@ -36,5 +39,8 @@ export const revocationChanges = changes({
   rpc: revocationsRpc,
 })
 
-/** The sender's revocation watermark, which tells a starting node how far behind it is. */
+/**
+ * Adds to the member list message the log index through which the sender has session revocations, so that a starting node
+ * knows how far it must catch up.
+ */
 export const accountsMemberList = fields(memberListSchema, { accountsIndex: index })

@@ -5,13 +5,16 @@ import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
 import { accountsMemberList, revocationChanges } from './messages.ts'
 
-/** Logged-out accounts per page, and as many erased ones: at most 3 MB with their guests. */
+/** Most logged-out accounts, and most erased accounts, in one page of revocations: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
-/** Linked guests, newest first, whose sessions are revoked with their account's. Older guests expire anyway. */
+/**
+ * Revoking an account's sessions also revokes those of this many of its newest linked guests (guests who logged in to it).
+ * Older guests expire anyway.
+ */
 const guestsPerAccountMax = 50
-/** Log entries of up to 100 tokens each: 350 kB per page. */
+/** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
 const revokedPerPageMax = 50
-/** Log entries of up to 200 guests and orders each: 400 kB per page. */
+/** Most erasure entries in one page of revocations. With up to 200 guests and orders each, that is 400 kB. */
 const erasuresPerPageMax = 20
 /** How long a starting node delays readiness to catch up on revocations. */
 const catchUpTimeoutMs = 10_000

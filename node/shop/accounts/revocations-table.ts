@@ -4,7 +4,7 @@ import type { LogIndex, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { RevokedToken } from './account.ts'
 
-/** About one megabyte. */
+/** Most sessions whose revocation status is cached, which takes about one megabyte. */
 const cacheEntriesMax = 10_000
 
 /** This node's list of revoked sessions: tables `revoked_tokens` and `sessions_since`. */

@@ -10,10 +10,10 @@ const retryDelayMs = 1_000
 /** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
 const fallbackProposeDelayMs = 10_000
 const purgeIntervalMs = 600_000
-/** One batch blocks the event loop for about 20 ms. */
+/** Expired token revocations deleted per batch. One batch blocks the event loop for about 20 ms. */
 const purgeBatchSize = 5_000
 const purgeBatchDelayMs = 1_000
-/** Gossiped tokens that expire later than this are ignored as invalid. */
+/** A gossiped revocation is ignored as invalid if its token expires more than this far in the future. */
 const lifetimeMaxMs = 400 * 86_400_000
 
 /**
@@ -23,7 +23,10 @@ const lifetimeMaxMs = 400 * 86_400_000
 export class Revocations {
   readonly #context: AccountContext
   #isProposing = false
-  /** The next batch starts after this id, so that gossip cycles through all tokens while there is no primary. */
+  /**
+   * The id of the last revoked token sent. The next batch starts after it, so that gossip cycles through all uncommitted
+   * revocations while there is no primary.
+   */
   #cursor = ''
   #isScheduled = false
 
@@ -96,7 +99,7 @@ export class Revocations {
     })
   }
 
-  /** Gossip is faster than the log, and works without a primary. */
+  /** Stores token revocations received by gossip, which is faster than the log and works without a primary. */
   #onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
     const { stores, clusterTime, logger } = this.#context
     const nowMs = clusterTime.nowMs()

@@ -15,7 +15,10 @@ import { CartExport, readCartPage } from './cart-export.ts'
 import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part } from './file.ts'
 import { backupCartsRpc, backupOpenRpc } from './messages.ts'
 
-/** Copying a 20 GB database takes minutes. A voter that dies meanwhile is still detected at once. */
+/**
+ * How long a backup waits for a voter to create its snapshot, since copying a 20 GB database takes minutes. If the voter
+ * dies, the wait ends at once.
+ */
 const openTimeoutMs = 15 * 60_000
 /** Timeout of one `backup-open` RPC, whose response may be lost. A retry continues with the same snapshot. */
 const requestTimeoutMs = 30_000

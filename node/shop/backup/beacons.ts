@@ -5,7 +5,10 @@ import { clusterIdSchema, text } from '../../util/id-schemas.ts'
 import type { ClusterId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
 
-/** A cluster's heartbeat in the backup directory. Readers watch for a new `nonce`, so no clocks are compared. */
+/**
+ * Schema of a beacon: a heartbeat file that a cluster writes to the backup directory. Readers know that the cluster is
+ * alive when `nonce` changes, so no clocks are compared.
+ */
 export const beaconSchema = z.object({
   cluster: clusterIdSchema,
   origin: clusterIdSchema,
@@ -28,9 +31,9 @@ export interface BeaconStore {
 type BeaconExchangeOptions = Core & { readonly store: BeaconStore | null }
 
 /**
- * Detects sibling clusters (split brain) through a shared `--backup-to` directory, without a common secret or a network
- * route. A restored or recovered cluster always writes its beacon; the original cluster writes only when it sees a live
- * sibling.
+ * Detects split brain through heartbeat files (beacons) in a shared `--backup-to` directory, which needs no common secret
+ * or network route. A restored or recovered cluster always writes its beacon. The original cluster writes one only when it
+ * sees another live cluster that was created from its data.
  */
 export class BeaconExchange {
   readonly #options: BeaconExchangeOptions

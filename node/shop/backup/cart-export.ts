@@ -8,12 +8,15 @@ import { backupCartsRpc, type CartCopy } from './messages.ts'
 
 /** Carts scanned per request, which takes a few milliseconds. */
 const cartsScannedMax = 200
-/** Soft limit: the last cart of a page may exceed it. */
+/** Size at which a page of exported carts ends. The page's last cart may exceed it. */
 const pageSizeBytesMax = 1024 * 1024
-/** A reader holds one part in memory. In a large cluster the pages of all members together are too big for one part. */
+/**
+ * Limits one section of carts in the backup file, which a restore holds in memory. In a large cluster, one page from every
+ * member would be too much for a single section.
+ */
 const partBounds = { countMax: Number.POSITIVE_INFINITY, sizeBytesMax: 8 * 1024 * 1024 }
 const requestTimeoutMs = 5_000
-/** An unresponsive member is retried, because its connection may only have dropped. */
+/** Requests for a page of carts before the backup skips that member. Its connection may only have dropped briefly. */
 const attemptsMax = 4
 const retryDelayMs = 500
 
@@ -22,8 +25,8 @@ type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = RequestOf<typeof backupCartsRpc>
 
 /**
- * Serves one page of `backup-carts` from disk, without loading cart documents. A cart may lack order outcomes after
- * `settledIndex`, which the restored node applies at startup.
+ * Serves one page of `backup-carts` from disk, without decoding the carts. They may still contain items sold after log
+ * index `settledIndex`, which a restored node removes at startup.
  */
 export function readCartPage(carts: CartTable, { after, until, known }: PageRequest): Page {
   const settledIndex = carts.soldWatermark()
@@ -106,7 +109,8 @@ export class CartExport {
     const allMembers = members.list().map(({ id }) => id)
     const others = allMembers.filter((member) => member !== selfId)
     await fetchFrom(others, until)
-    // During a hand-off a cart may leave its old member before that is read, and reach its new member after that was read.
+    // While carts move between members, read all members twice. A single pass could miss a cart by reading its new member
+    // before the move and its old member after it.
     if (members.placements().length > 1) await fetchFrom(allMembers, until)
     const through = ends.reduce(minCursor, null)
     if (through !== null) for (const user of copies.keys()) if (user > through) copies.delete(user)

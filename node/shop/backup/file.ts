@@ -17,7 +17,10 @@ import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts
 const magic = Buffer.from('soukbak1')
 const kinds = ['digest', 'carts', 'shop', 'summary', 'picture'] as const
 const headerSizeBytes = 5
-/** Larger than any cart page or snapshot chunk. Keeps a corrupt length field from exhausting memory. */
+/**
+ * Largest section of a backup file, above any page of carts or snapshot chunk. The limit keeps a corrupt length field from
+ * exhausting memory.
+ */
 const partSizeBytesMax = 64 * 1024 * 1024
 
 type PartKind = (typeof kinds)[number]

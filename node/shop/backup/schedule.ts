@@ -13,7 +13,10 @@ import {
   type BackupStatus,
 } from './scheduler-choice.ts'
 
-/** Matches the heartbeat interval, since heartbeats carry the backup status. */
+/**
+ * How often a node checks whether a backup is due. Matches the interval of heartbeats, which carry the other members'
+ * backup status.
+ */
 const pollIntervalMs = 1_000
 /** After a failure a member leaves backups to the others for this long. Disks are rarely repaired sooner. */
 const failureBackoffMs = 10 * 60_000
@@ -90,7 +93,7 @@ export class BackupScheduler {
     return { state: this.#isTaking ? 'taking' : isFailed ? 'failed' : 'ready', newestAtMs: this.#newestAtMs }
   }
 
-  /** Returns the candidates in join order, with the primary last because it is the busiest. */
+  /** Returns the members that may take the next backup, in join order, with the primary last because it is the busiest. */
   #candidates(): BackupCandidate[] {
     const { members, failureDetector, log } = this.#context
     const candidates = members.list().flatMap(({ id }) => {

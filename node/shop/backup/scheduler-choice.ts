@@ -14,7 +14,7 @@ export function newestBackupAtMs(statuses: readonly BackupStatus[]): number {
   return statuses.reduce((newest, { newestAtMs }) => Math.max(newest, newestAtMs), 0)
 }
 
-/** How long each candidate waits for the candidate before it, whose clock may differ. */
+/** Once a backup is due, each member in line waits this much longer than the one before it, whose clock may differ. */
 const staggerMs = 10_000
 
 /**

@@ -3,13 +3,21 @@ import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
-/** An evicted cart is activated again at its next use. */
+/**
+ * Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at its next use.
+ */
 const activeCartsMax = 20_000
 const retriesPerTickMax = 20
-/** Activation attempts while the epoch keeps changing. After that the cart is served as incomplete. */
+/**
+ * Most quorum reads in a row for a cart whose home assignment keeps changing. After that the cart is served, but flagged as
+ * possibly missing changes.
+ */
 const attemptsMax = 3
 
-/** Tracks the carts that this home server serves. Each is activated by a quorum read, once per assignment epoch. */
+/**
+ * Tracks which carts this home server has activated, that is, brought up to date by a quorum read. That is needed once per
+ * epoch of the cart's home assignment.
+ */
 export class CartActivation {
   readonly #context: CartContext
   readonly #fetch: (user: UserId) => Promise<boolean>
@@ -91,7 +99,8 @@ export class CartActivation {
   async retryIncomplete(): Promise<void> {
     for (const user of this.#incomplete.values().take(retriesPerTickMax).toArray()) {
       this.#incomplete.delete(user)
-      // Deactivate, because a membership change can make this node the home server again at the same epoch.
+      // Forget that the cart was read from a quorum. A membership change can make this node its home server again at the
+      // same epoch, and it must then read the cart again.
       if (!this.#context.homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
       else {
         this.#incomplete.add(user)

@@ -14,7 +14,10 @@ import { currencySchema } from '../../util/money.ts'
 export const quantityMax = 999
 /** Most lines in one order. */
 export const orderLinesMax = 500
-/** Longest hash of a displayed cart: 64 hex digits, a dot, and up to five bytes per price in base64. */
+/**
+ * Maximum length of the cart `hash` that clients see: 64 hex digits, a dot, and in base64 up to five bytes for each line's
+ * price.
+ */
 export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3)
 
 const linesSchema = z.array(z.object({ sku: skuSchema, quantity: z.int() }))
@@ -40,7 +43,7 @@ export const cartViewSchema = z.object({
   total: z.number(),
   currency: currencySchema,
   hash: text(),
-  /** False if acknowledged changes may be missing, because a takeover has not reached its read quorum. */
+  /** False if acknowledged changes may be missing, because a new home server could not yet read a quorum of replicas. */
   complete: z.boolean(),
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
   /** Items that a merge from another replica added and that the shopper has not seen yet. */

@@ -64,7 +64,10 @@ function splitEdits(edits: Uint8Array): Uint8Array[] {
   return all
 }
 
-/** Treats corrupt JSON as no acknowledgments, so anti-entropy checks all members again. */
+/**
+ * Parses which content hash each member has acknowledged. Corrupt JSON counts as no acknowledgments, so that anti-entropy
+ * checks all members again.
+ */
 function parseDelivered(json: string): CartHead['delivered'] {
   try {
     return JSON.parse(json) as CartHead['delivered']
@@ -152,7 +155,10 @@ export class CartTable {
     return this.#connection.all<{ user: UserId }>(sql, end, end, limit).map(({ user }) => user)
   }
 
-  /** Returns a page of the users who have a cart, in id order. `unfinished` selects carts with `isUnfinished`. */
+  /**
+   * Returns a page of the users who have a cart, in id order. `unfinished` selects only carts with a pending order, and
+   * guest carts that were merged into an account.
+   */
   users(after: UserId | null, limit: number, which: 'all' | 'unfinished' = 'all'): UserId[] {
     const condition = which === 'all' ? '' : 'AND is_unfinished = 1'
     const sql = `SELECT user FROM carts WHERE user > ? ${condition} ORDER BY user LIMIT ?`

@@ -28,7 +28,7 @@ import { CartStore, type CartTransaction, type Change } from './store.ts'
 import type { BacklogCounts } from './sync-backlog.ts'
 import { buildCartView } from './view.ts'
 
-/** Interval between retries of takeovers that missed their read quorum. */
+/** Interval at which a new home server retries the quorum read of carts for which too few replicas responded. */
 const retryIntervalMs = 1_000
 
 function getQuantity(document: CartDocument, sku: Sku): number {
@@ -54,7 +54,7 @@ export class CartService {
   readonly #redactor: CartRedactor
   /** Emitted when a cart changes on its home server. `view` is lazy, so unwatched carts are not priced. */
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
-  /** Emitted for an intent that has been pending for a while, or was found during a takeover. */
+  /** Emitted for an order intent that has been pending for a while, or that a new home server found in a cart. */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
   /** Emitted when a member subscribes to a cart whose home server is this node. */
   readonly subscribed = new Emitter<[user: UserId, subscriber: MemberId]>()
@@ -97,7 +97,7 @@ export class CartService {
     this.#connect()
   }
 
-  /** Connects the parts to each other and to the core. */
+  /** Registers the listeners that connect cart storage, replication and anti-entropy to each other and to the core. */
   #connect(): void {
     const context = this.#context
     this.#activation.activated.on((user) => this.#onActivated(user))
@@ -105,7 +105,7 @@ export class CartService {
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
       this.#activation.markCorrupt(user)
-      // Deferred, because the event fires in the middle of reading the cart.
+      // Schedule the repair for a later tick, because corruption is reported in the middle of reading the cart.
       context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
     })
     context.fields.provide(cartsHeartbeat, () => {
@@ -146,7 +146,10 @@ export class CartService {
     return { ...counts, undelivered, held: this.#context.stores.local.carts.count() }
   }
 
-  /** Reads the cart from its home server. Only the purpose `visit` counts as activity. Throws like `HomeCaller`. */
+  /**
+   * Reads the cart from its home server. Only the purpose `visit` counts as activity of the shopper. Throws like
+   * `HomeCaller`.
+   */
   async view(user: UserId, purpose: ViewPurpose = 'visit'): Promise<CartView> {
     return (await this.#callView({ user, purpose }, { kind: 'read' })).cart
   }
@@ -205,9 +208,11 @@ export class CartService {
       change.kind === 'add' || (change.kind === 'set' && change.quantity > getQuantity(document, change.sku))
     const request = key === undefined ? undefined : requestKey(user, key, change)
     const { update } = document.edit(change, writer, request)
-    // Checked after the edit, so that a retry never fails. Throwing rolls the edit back.
+    // Check that the SKU is for sale only if the edit changed the cart, so that a retry of an applied change never fails.
+    // Throwing rolls the edit back.
     if (raises && update !== null) checkForSale(change.sku, stores.shop.products.sku(change.sku))
-    // A retried change may first have run on a home server that lacked some entries, so verify its effect.
+    // Report the cart as incomplete if a retried change is not reflected in it. The first attempt may have run on a home
+    // server that lacked some of the entries to remove.
     const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, change))
     const committed = await transaction.commit()
     lock.release()
@@ -226,7 +231,10 @@ export class CartService {
     return { cart: { ...cart, complete: cart.complete && wasComplete }, acks, wanted }
   }
 
-  /** Activates the user's cart and acquires its lock, which `read`, `begin` and `applyOutcomeLocked` require. */
+  /**
+   * Brings the cart up to date with a quorum read if needed, and acquires its lock, which `read`, `begin` and
+   * `applyOutcomeLocked` require.
+   */
   async lock(user: UserId): Promise<Lock> {
     await this.#activation.activate(user)
     return await this.#store.lock(user)
@@ -246,7 +254,8 @@ export class CartService {
 
   #checkIsHome(user: UserId): void {
     if (this.#context.homes.isHome(user)) return
-    // An erasure deletes the assignment too. The request must fail, not move on to another home server.
+    // Check for an erased user first: erasure also deletes the home assignment, and the request must then fail instead of
+    // moving on to another home server.
     this.#store.checkNotErased(user)
     throw notHome(this.#context.homes.record(user))
   }
@@ -287,7 +296,8 @@ export class CartService {
     if (!this.#context.homes.isHome(user)) return
     if (merged !== undefined) {
       this.#context.metrics.add('cart_merges_total')
-      // No notice during activation, when the whole cart arrives by merges.
+      // Tell the shopper about merged items, except during a new home server's first quorum read, in which the whole cart
+      // arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
     }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
@@ -341,7 +351,8 @@ export class CartService {
     const untilMs = clock.monotonicMs() + pullWaitMs
     const isComplete = await this.#takeover.pull(user)
     const visible = this.peek(user)?.checkout().tags ?? []
-    // Not written behind: the order may be another user's, whose outcome the other replicas won't pull.
+    // Remove sold entries with an awaited write, not a buffered one: the order may be another user's, so the other replicas
+    // won't learn of it from the order outcomes that they pull.
     for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))
       await this.#store.update(user, (cart) =>
         applyOrderOutcome(cart, order, { status: 'placed', tags }, false),
@@ -349,7 +360,7 @@ export class CartService {
     return isComplete
   }
 
-  /** Pushes a newly activated cart to the live members of its server set. */
+  /** Pushes a cart to the live members of its server set, after this node has read it from a quorum as its home server. */
   #onActivated(user: UserId): void {
     this.#antiEntropy.check(user, 'change')
     if (this.#store.get(user) === null) return

@@ -12,7 +12,10 @@ import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
 const mergeTimeoutMs = 3_000
-/** Interval for merging changes that reach a guest's cart after the login. They are rare, and durable meanwhile. */
+/**
+ * Interval at which changes that reach a guest's cart after the login are merged into the account's cart. Such changes are
+ * rare, and are stored safely until then.
+ */
 const lateIntervalMs = 2_000
 /** Most guest carts queued for another merge. The rest are queued at their next change. */
 const lateGuestsMax = 10_000
@@ -160,7 +163,7 @@ export class GuestMerger {
       const { home } = await this.#context.homes.find(guest, { mustConfirm: true })
       if (home !== this.#context.selfId) return await this.#requestMerge(home, { guest, account })
       await this.#carts.activate(guest)
-      // Activation may have discovered a newer home server.
+      // Check again, because the quorum read of the guest's cart may have discovered a newer home server.
       if (this.#context.homes.isHome(guest)) return await this.#forwardCart(guest, account)
     }
     throw noHome('the guest’s home server is changing')
@@ -183,7 +186,10 @@ export class GuestMerger {
     return { bytes: (await this.#forwardCart(guest, account)).toBase64() }
   }
 
-  /** Marks even an empty cart, because another replica may have entries that have not arrived yet. */
+  /**
+   * Marks the guest's cart as merged into `account`, and returns it encoded. An empty cart is marked too, because another
+   * replica may have entries that have not arrived yet.
+   */
   async #forwardCart(guest: UserId, account: UserId): Promise<Uint8Array> {
     return await this.#carts.mutate(guest, (cart) => {
       cart.setForwardedTo(account)

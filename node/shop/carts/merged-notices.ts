@@ -4,7 +4,10 @@ import type { Sku, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 
 const cartsMax = 10_000
-/** How long a notice is repeated after it was first shown, in case that response was lost. */
+/**
+ * How long the notice that a merge added items to a cart is repeated after it was first shown, in case that response was
+ * lost.
+ */
 const shownForMs = 10_000
 
 type Notice = { readonly lines: Map<Sku, number>; firstShownAtMs: number | null }

@@ -10,9 +10,12 @@ import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
-/** Half a frame, which leaves room for the envelope and the last cart. */
+/**
+ * Most bytes of carts in one message: half a network frame, which leaves room for the other fields and for a last cart that
+ * crosses the limit.
+ */
 const cartsSizeBytesMax = frameSizeBytesMax / 2
-/** Larger than any server set. */
+/** Most members that a message can list as holding a cart, which is more than any server set has. */
 const holdersMax = 32
 
 const index = z.int().min(0)
@@ -92,7 +95,8 @@ export const cartPushRpc = rpc('cart-push', {
     records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
     membersVersion: index,
   }),
-  // A removed member may hold the only copy of acknowledged changes (guarantee P5). It could also rejoin to push them.
+  // Accept pushes from removed members, which may hold the only copy of acknowledged changes (guarantee P5). This grants
+  // nothing new, since they could rejoin and push then.
   openTo: 'removed-members',
 })
 
@@ -103,7 +107,7 @@ export const cartPullRpc = rpc('cart-pull', {
     record: homeAssignmentSchema.nullable(),
     bytes: base64.nullable(),
     hash: hash.nullable(),
-    /** Absent before release 0.4. */
+    /** The version of the responder's member list. Releases before 0.4 don't send it. */
     membersVersion: index.default(0),
   }),
 })

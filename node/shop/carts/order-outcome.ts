@@ -14,19 +14,24 @@ export function applyOrderOutcome(
 ): void {
   const { document, hash: before, delivered } = cart
   applyToDocument(document, order, outcome)
-  // Replicas can differ after a refusal: only the home server learns which orders bought its entries.
+  // Only the home server, and only if the order was not refused, assumes that up-to-date replicas reach the same content.
+  // After a refusal, it alone learns which other orders bought the cart's entries.
   if (!isHome || outcome.status === 'refused') return
   const after = document.contentHash()
   for (const [member, hash] of Object.entries(delivered)) if (hash === before) delivered[member] = after
 }
 
-/** A refusal with `soldTags` is recorded even after one without, because it removes those entries. */
+/**
+ * Applies an order's outcome to the cart document. A refusal that lists entries sold by other orders (`soldTags`) is
+ * applied even if a refusal is already recorded, because it removes those entries.
+ */
 function applyToDocument(document: CartDocument, order: OrderId, outcome: OrderOutcome): void {
   const hasIntent = document.intents().some((intent) => intent.id === order)
   switch (outcome.status) {
     case 'placed':
       if (hasIntent && document.getOutcome(order)?.status !== 'placed') document.recordOutcome(order, outcome)
-      // Even if the outcome is already recorded: an earlier delivery may have listed only some of the tags.
+      // Remove the sold entries even if the outcome is already recorded, because an earlier message may have listed only
+      // some of them.
       else document.markSold(order, outcome.tags)
       return
     case 'refused': {

@@ -38,7 +38,7 @@ export function decodeCartToken(shown: string): { hash: string; prices: readonly
   let weight = 1
   for (const byte of Buffer.from(encoded, 'base64url')) {
     value += (byte & 0x7f) * weight
-    // Without a bound on the weight, a long run of padding bytes makes it infinite and the price NaN.
+    // Limit the varint's weight too: a long run of 0x80 bytes would otherwise make it infinite, and the price NaN.
     if (value > priceAmountMax || weight > priceAmountMax) return { hash, prices: null }
     if (byte < 0x80) {
       prices.push(value)

@@ -7,7 +7,7 @@ import type { CartStore } from './store.ts'
 import { hasPersonalData, type StoredCart } from './stored-cart.ts'
 
 const intervalMs = 2_000
-/** Queue limit. Carts beyond it are found again at their next change or by the next scan. */
+/** Most carts queued for removal of contact data. Others are found again at their next change or by the next scan. */
 const waitingMax = 10_000
 
 function needsRedaction(document: CartDocument): boolean {

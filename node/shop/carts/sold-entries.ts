@@ -11,10 +11,13 @@ import type { Tag } from '../../util/ids.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 
-/** Long enough for an election, and bounded because carts must work without a primary. */
+/**
+ * Longest wait for the voters to report which cart entries are sold. It allows for a quick election, but is bounded because
+ * carts must work without a primary.
+ */
 const timeoutMaxMs = 500
 
-/** Finds the orders that bought any of the tags. The orders module serves it. */
+/** Finds the orders that bought any of the cart entries with these ids (`tags`). The orders module handles it. */
 export const salesQuery = query('sold-entries', {
   request: z.object({ tags: z.array(tagSchema) }),
   response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
@@ -23,8 +26,8 @@ export const salesQuery = query('sold-entries', {
 export type Sale = z.infer<typeof salesQuery.response>[number]
 
 /**
- * Returns the orders that bought any of the tags, by a linearizable read. Returns none if no quorum responds within
- * `leftMs` (at most 500 ms); the outcome puller then updates the cart later.
+ * Returns the orders that bought any of the cart entries with these ids (`tags`), by a linearizable read. Returns none if
+ * no quorum responds within `leftMs` (at most 500 ms); sold entries are then removed later, in the background.
  */
 export async function findSales(
   { clock, log, logger }: CartContext,

@@ -15,14 +15,14 @@ import { LruMap } from '../../util/lru.ts'
 import type { CartContent, CartHead, CartRow, CartContext } from './carts-table.ts'
 import { StoredCart, hasPersonalData, type CartSources } from './stored-cart.ts'
 
-/** About 1 kB each, without the document. */
+/** Maximum carts whose metadata is cached in memory. Each takes about 1 kB, not counting its CRDT document. */
 const cartsInMemoryMax = 10_000
-/** Up to about 50 kB each. */
+/** Maximum cart documents kept loaded in memory. Each takes up to about 50 kB. */
 const openDocumentsMax = 2_000
 /** Content hash of a cart that never had an entry. */
 const emptyHash = CartDocument.create({ clientId: 0, lineage: newLineage(new Uint8Array(12)) }).contentHash()
 const hourMs = 3_600_000
-/** Carts whose acks are stored per transaction. A membership change can affect every cart. */
+/** Maximum carts whose replica acks are written in one transaction. A membership change can affect every cart. */
 const deliveredPerWriteMax = 500
 
 /** A change between two content hashes. `delta` is null if only the full state can convey it. */
@@ -31,7 +31,7 @@ export type Change = { readonly before: string; readonly after: string; readonly
 type CommitOptions = {
   /** Runs in the SQLite transaction that writes the cart. */
   readonly alsoWrite?: () => void
-  /** The change can be rederived from the log, so it is written behind instead of awaited. */
+  /** If true, the commit does not wait for the disk write. Only for changes that can be derived from the log again. */
   readonly isWriteBehind?: boolean
   /** Set if the change came from a peer: the lines that it made visible. */
   readonly merged?: readonly CartLine[]
@@ -55,7 +55,7 @@ export class CartStore {
     read: (cart) => this.#loadOrRepair(cart),
     writer: (user) => writerId(user, this.#context.incarnationId, this.#commit.failures + this.#discardCount),
   }
-  /** Acks that are not on disk yet. Losing them only costs another probe. */
+  /** Per cart, the replica acks that are not on disk yet. If a crash loses them, the members are simply asked again. */
   readonly #dirtyAcks = new Map<UserId, CartHead['delivered']>()
   /** The write-behind buffer. Reads must prefer it to the database. */
   readonly #writeBehind = new Map<UserId, CartRow>()
@@ -65,8 +65,8 @@ export class CartStore {
   readonly corrupted = new Emitter<[user: UserId]>()
 
   /**
-   * Counts the carts deleted or found corrupt since startup, and is part of the writer id. A replica that returns later may
-   * lack entries that this node wrote, and the old writer id would reuse their dots.
+   * Counts the carts deleted or found corrupt since startup. It is part of this node's CRDT writer id, so the id changes
+   * after such a loss. Otherwise the node could reuse the ids of lost entries that other replicas still have.
    */
   #discardCount = 0
 
@@ -282,7 +282,10 @@ export class CartStore {
     cart.setHash(after)
   }
 
-  /** Queues a write-behind. It joins the next group commit, so no later acknowledged change overtakes it. */
+  /**
+   * Queues a cart write without waiting for it. It joins the next group commit, so it is on disk before any later change is
+   * acknowledged.
+   */
   #storeLater(row: CartRow): void {
     const { user } = row
     const { carts } = this.#context.stores.local
@@ -304,8 +307,8 @@ export class CartStore {
   }
 
   /**
-   * Appends a delta without loading the document. Returns false unless it is a plain edit of exactly the stored content and
-   * fits the delta limit. Throws like `CartDocument.merge`.
+   * Appends a delta without loading the document. Returns false, and stores nothing, unless the delta turns the stored hash
+   * `before` into `after` and the cart has room for another delta. Throws like `CartDocument.merge`.
    */
   async append(user: UserId, { before, after, delta }: Change & { delta: Uint8Array }): Promise<boolean> {
     using _lock = await this.lock(user)

@@ -4,9 +4,15 @@ import type { UserId } from '../../util/ids.ts'
 import type { LruMap } from '../../util/lru.ts'
 import type { CartHead } from './carts-table.ts'
 
-/** A replica at most this many changes behind can adopt a compacted document without merging. */
+/**
+ * How many recent content hashes a cart remembers. A compacted document lists them, so that a replica with one of these
+ * hashes can adopt it without merging.
+ */
 const recentHashesMax = 8
-/** About forty deltas. Loading replays them all, and rewriting the whole cart costs as much as ten. */
+/**
+ * Maximum total size of the deltas appended to a stored cart (about forty) before the whole cart is rewritten. Bounded,
+ * because loading the cart replays every delta.
+ */
 const editsSizeBytesMax = 4_096
 
 /** Returns whether an intent has any of the details that the shopper entered. */
@@ -75,7 +81,10 @@ export class StoredCart {
     this.#sources.documents.delete(this)
   }
 
-  /** Resets the metadata after corruption. Also renews the writer id, so that the dots of lost entries are not reused. */
+  /**
+   * Resets the metadata after corruption. Also renews the CRDT writer id, so that new entries don't reuse the ids of lost
+   * ones.
+   */
   resetTo(hash: string): void {
     this.hash = hash
     this.recentHashes = [hash]

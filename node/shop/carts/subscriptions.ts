@@ -10,11 +10,11 @@ import { cartUpdateRpc } from './messages.ts'
 /** Interval for checking whether a subscribed cart has a new home server. */
 const pollIntervalMs = 1_000
 const renewIntervalMs = 10_000
-/** Longer than two renewal intervals, so that a subscription survives one lost message. */
+/** How long a subscription lasts unless renewed. Over two renewal intervals, so it survives one lost renewal. */
 const subscriptionTtlMs = 25_000
-/** Enough for the shopper event streams of several nodes. */
+/** Maximum carts for which this home server accepts subscriptions from other nodes. */
 const subscribedCartsMax = 20_000
-/** Limits the burst of renewals after a home server fails. */
+/** Maximum subscriptions renewed per poll, which limits the burst of requests after a home server fails. */
 const renewalsPerPollMax = 500
 const notifyTimeoutMs = 1_000
 
@@ -74,7 +74,7 @@ export class CartSubscriptions {
     const { clock, failureDetector, homes } = this.#context
     const nowMs = clock.monotonicMs()
     const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
-      // A request to a failed home server can outlast the poll interval.
+      // Skip a subscription whose renewal is still in flight: a request to a failed home server can outlast a poll.
       if (isRenewing) return false
       const isSame = home === homes.record(user)?.home && home !== null && failureDetector.alive(home)
       return !isSame || renewAtMs <= nowMs
@@ -139,7 +139,7 @@ export class CartSubscriptions {
     this.#context.rpc
       .request(member, cartUpdateRpc, { user, cart }, { timeoutMs: notifyTimeoutMs })
       .catch((error: unknown) => {
-        // A lost update is repaired when the subscriber renews.
+        // Ignore a failed notification: the subscriber gets the current cart when it renews its subscription.
         if (!isSoukError(error)) throw error
       })
   }

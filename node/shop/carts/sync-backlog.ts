@@ -56,7 +56,7 @@ class Tally {
     this.oldestMs = Math.min(this.oldestMs, this.#oldestSeenMs)
   }
 
-  /** Every cart was observed since `beginPass`, so the bound can be raised to the exact value. */
+  /** Ends a scan of all carts that began with `beginPass`, and sets `oldestMs` to the earliest time that it saw. */
   endPass(): void {
     if (this.count > 0) this.oldestMs = this.#oldestSeenMs
   }
@@ -109,7 +109,7 @@ export class SyncBacklog {
     }
   }
 
-  /** Returns false only if no cart has been under-replicated continuously since `atMs`. */
+  /** Returns whether some cart has been under-replicated continuously since `atMs`. May give a false positive. */
   hasWaitedSince(atMs: number): boolean {
     return this.#anyUnderReplicated.oldestMs <= atMs
   }

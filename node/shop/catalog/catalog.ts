@@ -34,15 +34,15 @@ import { synonyms } from './synonyms.ts'
 
 /** How long a read waits for a catalog version that this node does not have yet. */
 const behindWaitMs = 1_500
-/** Limits the requests that wait for a version, because each holds a connection. */
+/** Maximum requests that may wait for a catalog version at once, because each holds a connection. */
 const behindWaitersMax = 1_000
-/** A requested version this far beyond all known versions can't have come from this cluster. */
+/** A request for a catalog version more than this far beyond the highest known one is rejected as not from this cluster. */
 const versionsAheadMax = 10_000
-/** Generous, because an import batch writes hundreds of rows on every voter. */
+/** Timeout for committing a catalog change. Long, because an import batch writes hundreds of rows on every voter. */
 const changeTimeoutMs = 15_000
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
-/** Short, because an administrator is waiting and a voter normally responds in milliseconds. */
+/** Timeout for reading the catalog history from a voter. Short, because an administrator is waiting. */
 const historyTimeoutMs = 1_500
 /** How often changed products are loaded into the in-memory columns in the background. */
 const prepareListsIntervalMs = 400
@@ -81,7 +81,8 @@ export class CatalogService {
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
     this.#prepareLists()
     options.shop.replaced.on(() => this.#prepareLists())
-    // Otherwise the first list request after an import would block the event loop to load all changed products.
+    // Load changed products in the background, so that the first list request after an import does not block the event loop
+    // to load them all.
     every(options.clock, prepareListsIntervalMs, () => this.#prepareLists())
     this.#loadSynonyms()
     options.settings.onChange(() => this.#loadSynonyms())

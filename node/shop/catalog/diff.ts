@@ -1,6 +1,6 @@
 import { fieldChangesMax, type FieldChange, type ProductFields, type Variant } from './product.ts'
 
-/** Longer values are truncated: the history is for display, not for undo. */
+/** Maximum length of a field value in the catalog history. Longer ones are truncated, as they are only displayed. */
 const textLengthMax = 200
 
 const textFields = ['title', 'description', 'vendor', 'category', 'status'] as const

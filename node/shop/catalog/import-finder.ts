@@ -4,7 +4,7 @@ import { SoukError } from '../../util/errors.ts'
 import { overloaded } from '../../util/timing.ts'
 import { importJobsRpc, importPreviewedRpc } from './messages.ts'
 
-/** Short, because the admin UI polls every second. */
+/** Timeout for asking a peer about its import jobs. Short, because the admin UI polls every second. */
 const requestTimeoutMs = 2_000
 
 type FindImports = (id: string | null) => readonly object[]

@@ -27,7 +27,7 @@ export const catalogModule = defineModule({
   topics: [catalogTopic],
   commands: [changeCatalog],
   tables: {
-    // `CatalogScrubber` checks the products against the catalog digest, which is also part of the state digest.
+    // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog digest.
     products: { scope: 'every-node', catalog: 'source', scrub: false },
     variants: { scope: 'every-node', catalog: 'derived' },
     product_search: { scope: 'every-node', catalog: 'derived' },

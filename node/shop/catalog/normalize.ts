@@ -1,6 +1,6 @@
 import type { Product } from './product.ts'
 
-/** Bounds the index size. Titles with an equal key are sorted by handle. */
+/** Maximum length of a title's sort key, which bounds the index size. Titles with equal keys are sorted by handle. */
 const titleKeyLengthMax = 80
 const marks = /\p{M}/gu
 

@@ -21,7 +21,10 @@ export type ProductQuery = {
   limit: number
   cursor?: string
 }
-/** The corrected query that ran because the original matched nothing. With `some`, results match only some of its words. */
+/**
+ * The query `q` that ran instead of one that matched nothing. `fits` says whether the results match all of its words or
+ * only some.
+ */
 export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' }
 /** A page of products. `items` holds their stored JSON, so the hot path does no parsing. */
 export type ProductPage = {

@@ -21,13 +21,19 @@ import { CatalogScrubber } from './scrubber.ts'
 const pullSizeBytesMax = 2 * 1024 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
-/** Delay between an announcement and a pull, in case the cheaper broadcast is still in flight. */
+/**
+ * How long to wait before pulling a catalog version that a peer says it has. Its broadcast may still be in flight, which
+ * makes the pull unnecessary.
+ */
 const announcedDelayMs = 60
-/** How long an announced version stays valid. Members repeat announcements every one or two seconds. */
+/**
+ * How long a catalog version that a peer reported counts toward the highest known version. Peers repeat their reports every
+ * one or two seconds.
+ */
 const announcementTtlMs = 10_000
 /** Grace period before a lagging node counts as behind. Under steady writes every node lags briefly. */
 const behindAfterMs = 2_000
-/** Maximum number of broadcast digests retained until the log delivers their versions. */
+/** Maximum digests of broadcast catalog versions that are kept for comparison until the log delivers those versions. */
 const pendingDigestsMax = 256
 
 /** Keeps the local catalog up to date: voters and learners from the log, other members by broadcast and pull. */
@@ -114,7 +120,7 @@ export class CatalogReplicator {
       if (this.#options.raftDriver.isPrimary()) {
         this.#options.metrics.add('catalog_broadcasts_total')
         this.#options.rpc.publish(catalogTopic, record)
-        // A newly connected member may miss the broadcast. The announcement makes it pull.
+        // A newly connected member may miss the broadcast, so also announce the version number, which makes it pull.
         this.#options.announcer.announceSoon()
       }
     }

@@ -11,13 +11,13 @@ import type { CatalogRows } from './rows.ts'
 
 /** Delays the first scrub so that it does not compete with startup. */
 const firstDelayMs = 1_000
-/** Bit rot is slow, and hashing 100,000 products takes about 0.5 s of CPU. */
+/** Interval between catalog scrubs. Long, because bit rot is rare and hashing 100,000 products takes 0.5 s of CPU. */
 const intervalMs = 10 * 60_000
 /** Rows hashed per event loop tick, which takes a few milliseconds. */
 const sliceRows = 500
 /** Minimum interval between scrubs triggered by a digest mismatch with a peer. */
 const suspicionPauseMs = 10_000
-/** A voter vouches for its catalog only if its last scrub is more recent than this. */
+/** A voter tells peers that its catalog is intact only if its last scrub ended less than this long ago. */
 const freshMs = 10_000
 /** Bounds of the exponential backoff between attempts. */
 const retryDelayMinMs = 1_000
@@ -128,7 +128,10 @@ export class CatalogScrubber {
     }
   }
 
-  /** Hashes all products in slices. If the catalog changes, it restarts with slices twice as large, so it terminates. */
+  /**
+   * Hashes all products, yielding to the event loop between batches. If the catalog changes meanwhile, it starts over with
+   * batches twice as large, so that it finishes even under constant writes.
+   */
   async #computeDigest(): Promise<Digest> {
     const { shop, clock, state } = this.#options
     for (let rows = sliceRows; ; rows *= 2) {
@@ -171,7 +174,7 @@ export class CatalogScrubber {
     if (isIntact && agreed === digest) return this.#markHealthy()
     if (!primaryTracker.followsLog() && isIntact)
       this.#problem = `catalog version ${version} differs from that of the voters`
-    // A voter whose recorded digest differs from the other voters' is left to the consistency check.
+    // Don't repair a voter whose stored digest differs from the other voters': the state consistency check handles that.
     if (primaryTracker.followsLog() && agreed !== digest) return this.#retry()
     await this.#repair()
   }
@@ -237,7 +240,10 @@ export class CatalogScrubber {
     return first !== undefined && isAgreed && digests.every((digest) => digest === first) ? first : null
   }
 
-  /** Returns true if the last scrub is recent. Otherwise starts a scrub, so that the peer's retry can succeed. */
+  /**
+   * Returns true if the last scrub is recent. Otherwise starts one, so that a peer that asks for the digest again gets a
+   * freshly verified answer.
+   */
   #isFresh(): boolean {
     if (this.#options.clock.monotonicMs() - this.#endedAtMs < freshMs) return true
     if (!this.#isRunning && this.#problem === null) this.#schedule(0)

@@ -4,7 +4,7 @@ import type { Setting } from '../settings/setting.ts'
 
 /** Maximum number of synonym groups. */
 export const synonymGroupsMax = 500
-/** Limited because each synonym slows a search down. */
+/** Maximum synonyms in one group. Limited because each synonym slows a search down. */
 export const synonymsPerGroupMax = 10
 /** Maximum length of a synonym, in characters. */
 export const synonymLengthMax = 60

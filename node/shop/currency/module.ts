@@ -1,6 +1,6 @@
 /**
- * The shop's currency is fixed by the first log entry, and travels with the member list. Its digits are stored with it, so
- * that no update of a currency table can change what an amount means.
+ * The shop's currency is fixed by the first log entry, and is sent to nodes with the member list. Its number of decimal
+ * places is stored too, so that a release with newer currency data can't change what a stored amount means.
  */
 
 import { z } from 'zod'
@@ -35,7 +35,7 @@ function toFields(currency: Currency) {
 
 function createCurrencyService({ fields: messages, members, nodeConfig, stores }: Core<CurrencyRows>) {
   const initial = initialCurrency(nodeConfig.currency)
-  // Cached, because a new voter clears its rows before it replays the log.
+  // Keep the currency in memory, because a node that becomes a voter clears its tables before it replays the log.
   let known = stores.shop.currency.get()
   members.changed.on((list) => {
     known = stores.shop.currency.get() ?? known
@@ -83,7 +83,7 @@ export const currencyModule = defineModule({
   digest: (rows) => {
     const currency = rows.currency.get()
     if (currency === null) return null
-    // Digests of old shops contain only the code.
+    // Omit the decimal places if they equal the pre-0.6.0 default, so that the digests of older shops don't change.
     const isLegacy = currency.digits === legacyCurrency(currency.code).digits
     return isLegacy ? currency.code : `${currency.code}/${currency.digits}`
   },

@@ -16,7 +16,10 @@ function eraseOrder(tables: OrderRows, order: OrderHead): void {
   else tables.orders.markErasurePending(order.id)
 }
 
-/** Erases the next batch of orders of the job's account and its linked guests. Returns the guests visited. */
+/**
+ * Erases the next batch of orders of the job's account, and of the guests who later logged in to it. Returns the guests
+ * visited.
+ */
 function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
   const { account } = job
   let { user, afterIndex } = job
@@ -70,7 +73,7 @@ export const continueErasure = command('erasure.continue', {
   },
 })
 
-/** Erases orders, and the guests who placed them unless they are linked to an account. Skips unknown ids. */
+/** Erases orders, and the guests who placed them unless those have since logged in to an account. Skips unknown ids. */
 export const eraseOrders = command('orders.erase', {
   level: 9,
   body: z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
@@ -93,7 +96,7 @@ export function eraseRestored(
   for (const user of users) {
     const account = tables.accounts.get(user)
     if (account !== null) deleteAccount(tables, account, index)
-    // Also runs without an account: the user may have registered after the backup was taken.
+    // Erase the user's orders even if the backup has no such account: the user may have registered after it was taken.
     tables.erasures.putJob({ account: user, user, afterIndex: 0 })
   }
   for (let job = tables.erasures.nextJob(); job !== null; job = tables.erasures.nextJob())

@@ -10,7 +10,10 @@ import type { OrderContext } from '../orders/orders-table.ts'
 import { eraseOrders, eraseAccount, continueErasure } from './commands.ts'
 import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax, type ErasureReport } from './erasure.ts'
 
-/** Contacts scanned per query (about 10 ms). An index would duplicate every e-mail address and slow down every order. */
+/**
+ * Maximum order contacts that one query scans for an e-mail address (about 10 ms). There is no index, because it would
+ * duplicate every address and slow down every order.
+ */
 const contactsPerQueryMax = 2_000
 const continueIntervalMs = 2_000
 

@@ -4,9 +4,12 @@ import { repeatingTask, pause } from '../../util/timing.ts'
 import type { AccountContext } from '../accounts/accounts-table.ts'
 
 const pollIntervalMs = 2_000
-/** Delay before a purge. Lets the outbox and carts drop their copies, and batches erasures. */
+/**
+ * Delay between noticing an erasure and wiping the files. Pending orders and carts can drop their copies of the data
+ * meanwhile, and one wipe covers several erasures.
+ */
 const delayMs = 10_000
-/** Pause between wipe steps of 4 MiB. */
+/** Pause after each 4 MiB step of wiping erased data from a database file. */
 const stepPauseMs = 100
 /** An unfinished purge logs a warning at this interval. */
 const overdueMs = 600_000
@@ -51,13 +54,13 @@ export class Purger {
     await stores.shop.removeSetAsideFiles()
     for (const store of [stores.shop, stores.log, stores.local])
       await store.wipe(() => this.#wait(stepPauseMs))
-    // A snapshot installed meanwhile may predate the erasure.
+    // Don't record the purge as done if a snapshot was installed meanwhile: it may still contain the erased data.
     if (replacements !== this.#replacements) return
     stores.local.revocations.setPurgedIndex(index)
     logger.info({ index }, 'purged erased data from all files')
   }
 
-  /** Returns whether no table still has data erased through `index`. `RaftDriver` compacts a voter's log. */
+  /** Returns whether this node's tables and Raft log are free of the data that was erased up to log index `index`. */
   async #areRowsGone(index: LogIndex): Promise<boolean> {
     const { stores, primaryTracker, snapshots, selfId } = this.#context
     if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
@@ -67,16 +70,17 @@ export class Purger {
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
     if (stores.shop.applied().index === 0) return true
-    // A former voter has stale orders and accounts that no erasure reaches. A catalog snapshot drops them.
+    // A former voter still has orders and accounts, but no longer applies erasures to them. Installing a catalog-only
+    // snapshot deletes them.
     const primary = primaryTracker.primary()
     if (primary !== null) await snapshots.pullCatalog(primary.id)
     return false
   }
 
   /**
-   * Compacts a former voter's log up to the committed entry that the primary last announced, as a snapshot would (Raft,
-   * section 7). Its own last entry can't be used, because it may be uncommitted. The dropped entries are not needed: the
-   * node only follows the log again after a full snapshot.
+   * Discards the Raft log of a node that is no longer a voter, because it may contain erased data. Compacts it as a
+   * snapshot would, up to an entry that the primary announced as committed; the log's own last entry may be uncommitted.
+   * This is safe, because the node needs a full snapshot before it can follow the log again.
    * @returns Whether the log has no entry at or before `erasedIndex`.
    */
   #compactFormerLog(erasedIndex: LogIndex): boolean {

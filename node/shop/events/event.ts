@@ -37,11 +37,14 @@ export const shopEventSchema = z.object({
   order: orderRecordSchema.optional(),
   /** The account's current state. Absent if it was deleted. */
   account: z.object({ id: userIdSchema, email: text(), name: text().optional() }).optional(),
-  /** For a password reset: the account's `sessionsSince` at the time. Absent if its sessions were revoked since then. */
+  /**
+   * For a password reset: the log index at which the account's sessions were last revoked. Absent if they were revoked
+   * again after the reset was requested.
+   */
   sessionsSince: z.int().min(0).optional(),
   /** The product's current JSON. Absent if it was deleted. */
   product: text().optional(),
-  /** For `shop.restored`: the number of the last event that survived, if any. */
+  /** For `shop.restored`: the number of the last event that the restored data contains, if any. */
   fork: z.int().min(1).optional(),
 })
 /** An event of the feed. */

@@ -3,8 +3,8 @@ import type { Meta } from '../../core/sqlite/meta.ts'
 import type { EventType } from './event.ts'
 
 /**
- * A row of `shop_events`. `statuses` is the length of the order's history at the time of an order event, the account's
- * `sessionsSince` for a password reset, and otherwise null.
+ * A row of `shop_events`. For an order event, `statuses` is the length of the order's history at that time. For a password
+ * reset, it is the log index at which the account's sessions were last revoked. Otherwise it is null.
  */
 export type EventRow = {
   readonly number: number

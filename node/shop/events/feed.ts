@@ -32,7 +32,10 @@ const responseSchema = z.union([
   z.object({
     problem: z.enum(['too-old', 'not-begun']),
     newest: z.int(),
-    /** Present if the cursor is from another timeline. */
+    /**
+     * Present if the cursor names an event that this cluster never had or lost in a restore: the last event that the reader
+     * shares with it, or null if unknown.
+     */
     fork: z.int().nullable().optional(),
   }),
 ])

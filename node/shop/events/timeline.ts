@@ -1,21 +1,28 @@
 import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
 
-/** A timeline, with the points at which the shop's counters forked. */
+/**
+ * A timeline (the history that begins with a restore or recovery), with the order and event numbers at which it branched
+ * from the original cluster.
+ */
 export type ShopTimeline = Timeline & {
-  /** The last order number that both clusters share, or 0. */
+  /** The last order number that the restored cluster shares with the original one, or 0. */
   readonly forkOrder: number
-  /** The last event that both clusters share, or 0 if none was retained. */
+  /** The last event that the restored cluster shares with the original one, or 0 if none was retained. */
   readonly forkEvent: number
   /** The number of this timeline's `shop.restored` event. */
   readonly firstEvent: number
 }
 
-/** More events than a parent can write after a fork, but far fewer than the 10¹² or more by which a fork skips ahead. */
+/**
+ * A feed cursor less than this far past a restore point is taken to name an event that the restore lost. No cluster writes
+ * that many events, and a restored cluster's event numbers jump ahead by 10¹² or more.
+ */
 const lostEventsMax = 1e9
 
 /**
- * Returns the last event shared with a reader whose cursor comes from an ancestor timeline. Returns null for any other
- * cursor, because a sibling may have forked at any earlier event.
+ * For a feed cursor that names an event lost in one of this cluster's restores, returns the last event that the restore
+ * kept. Returns null for any other cursor, such as one from another cluster restored from the same shop, because it is
+ * unknown which events that cluster shares with this one.
  */
 export function findFork(timelines: readonly ShopTimeline[], cursor: number): number | null {
   const isAfter = ({ forkEvent }: ShopTimeline): boolean =>

@@ -1,17 +1,21 @@
 /** Flow control for image replication: adapts the number of concurrent requests to the disk and the network. */
 
 const windowMax = 16
-/** Raft shares the connection and the disk, so a round may delay it by at most this much. */
+/**
+ * Target for the queueing delay that one round of concurrent image fetches may cause. Low, because Raft uses the same
+ * connection and disk.
+ */
 const queueingMsMax = 200
-/** Well below a peer's limit on queued response bytes per connection. */
+/** Maximum bytes requested in one round of image fetches. Well below a peer's limit on queued response bytes. */
 const roundSizeBytesMax = 12 * 1024 * 1024
 
 /** A completed request of a round. */
 export type Transfer = { readonly sizeBytes: number; readonly durationMs: number }
 
 /**
- * Returns the concurrency of the next round: 1 to 16, and at most twice this round's successes. Only the spread between the
- * first and last response counts as queueing, so latency alone does not shrink the window (as in TCP Vegas).
+ * Returns how many images to fetch concurrently in the next round: 1 to 16, and at most twice this round's successes. It
+ * shrinks as the time between the round's first and last response grows, which indicates queueing. Latency alone does not
+ * shrink it (as in TCP Vegas).
  */
 export function nextWindow(transfers: readonly Transfer[]): number {
   const durationsMs = transfers.map(({ durationMs }) => durationMs)

@@ -10,7 +10,7 @@ import { tryParseJson } from '../../util/json.ts'
 import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
 
 const lengthSizeBytes = 4
-/** Each size takes about 90 bytes of header. */
+/** Maximum size of an image file's JSON header, which takes about 90 bytes per resolution. */
 const headerSizeBytesMax = 1_020
 
 const positive = z.int().min(1)

@@ -8,7 +8,7 @@ export const imageNameSchema = text().regex(/^[0-9a-f]{32}$/) as unknown as z.Zo
 
 /** The widths in pixels to which an image is resized, up to its original width. */
 export const imageWidths = [160, 320, 640, 1280, 2048] as const
-/** Maximum total size of all sizes of an image, so that it fits in one message between nodes. */
+/** Maximum bytes of all resolutions of an image together, so that they fit in one message between nodes. */
 export const imageSizeBytesMax = 4 * 1024 * 1024
 
 /** One size of an image, encoded as WebP. */

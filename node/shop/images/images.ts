@@ -6,13 +6,19 @@ import { imageSizeBytesMax, type ImageName, type ImageSize } from './image.ts'
 import type { ImageContext, ImageInventory } from './inventory.ts'
 import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
-/** The timeout is enough to send 4 MB over a slow link between data centers. */
+/** RPC options for transferring an image. The timeout allows for 4 MB over a slow link between data centers. */
 const transferOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
 /** Overall deadline of an upload or fetch, for which a client is waiting. */
 const operationTimeoutMs = 15_000
-/** Applies even with `--cart-acks 1`, because a removed member hands off its carts but not its images. */
+/**
+ * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does not push its
+ * images to others, so a single copy could be lost.
+ */
 const replicasMin = 2
-/** Limits concurrent on-demand fetches. Each takes about 10 MB, and any visitor can trigger them with unknown names. */
+/**
+ * Maximum concurrent fetches from peers for images that visitors request. Each takes about 10 MB of memory, and anyone can
+ * trigger one by requesting an unknown name.
+ */
 const fetchesMax = 16
 
 /** The result of an upload. `acks` is the number of durable copies, and `wanted` is `--cart-acks`. */
@@ -80,7 +86,8 @@ export class ImageService {
         logger.debug({ member, reason: error.message }, 'failed to replicate a new image to a member')
       }
     }
-    // This node may have been removed without knowing it yet. Peers would then never fetch its only copy.
+    // Fail if this node has the only copy and may have been removed from the cluster, which a live peer's refusal suggests.
+    // No peer would ever fetch that copy.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
     if (acks < wanted) logger.warn({ image: name, acks, wanted }, 'a new image is under-replicated')

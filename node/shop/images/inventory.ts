@@ -77,7 +77,7 @@ export class ImageInventory {
     return this.#arrivals.length === 0 ? null : `${this.#context.incarnationId}:${this.#arrivals.length}`
   }
 
-  /** Returns the images that arrived after `cursor`. A cursor from an earlier incarnation restarts at the beginning. */
+  /** Returns the images that arrived after `cursor`. A cursor from before this node's restart starts at the beginning. */
   page(cursor: string | null): ImagePage {
     const prefix = `${this.#context.incarnationId}:`
     const start = cursor?.startsWith(prefix) === true ? Number(cursor.slice(prefix.length)) || 0 : 0

@@ -36,5 +36,5 @@ export const imageGetRpc = rpc('picture-get', {
   response: z.object({ file: file.nullable() }),
 })
 
-/** A cursor that changes whenever the member stores a new image. */
+/** The heartbeat field with the end of the member's image list. It changes whenever the member stores a new image. */
 export const imagesHeartbeat = fields(heartbeatSchema, { imageCursor: cursor.optional() })

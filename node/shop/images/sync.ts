@@ -13,13 +13,19 @@ import type { StoredImage } from './storage.ts'
 
 /** Retry interval after a failed request or write. Other work is triggered by events. */
 const retryIntervalMs = 2_000
-/** Absent images are retried, because an operator may restore a file. */
+/** How often to ask again for images that no live member had, because an operator may have restored the file. */
 const retryAbsentIntervalMs = 600_000
 const listOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
-/** How long a comparison waits for newly found images. Shorter than the timeout of the member removal that requests it. */
+/**
+ * How long to wait for missing images to be fetched after comparing image lists with a member. Shorter than the timeout of
+ * the member removal that asks for the comparison.
+ */
 const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
-/** Minimum interval between reviews of absent images, because each scans the whole catalog. */
+/**
+ * Minimum interval between checks of whether the images that no member has are still referenced. Each check scans the whole
+ * catalog.
+ */
 const reviewIntervalMs = 5_000
 const productsLoggedMax = 20
 
@@ -33,7 +39,9 @@ export class ImageSync {
   readonly #images: ImageService
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
-  /** The fetch queue. Wanting an image again replaces its entry object, which an in-flight fetch detects. */
+  /**
+   * The images to fetch. Queuing one again replaces its object, which tells a fetch in flight not to give it up as missing.
+   */
   readonly #wanted = new Map<ImageName, StoredImage>()
   /** Images that every live member has reported missing. */
   readonly #absent = new Map<ImageName, StoredImage>()
@@ -41,7 +49,10 @@ export class ImageSync {
   #scanned: CatalogVersion | null = null
   /** Counts snapshot installations, to detect one that invalidates a running scan. */
   #replacements = 0
-  /** The catalog version at the last review of `#absent`. Null if `#absent` has grown since. */
+  /**
+   * The catalog version at which the missing images (`#absent`) were last checked for references. Null if more have gone
+   * missing since.
+   */
   #reviewed: CatalogVersion | null = null
   #reviewedAtMs = Number.NEGATIVE_INFINITY
   /** Counts the rounds that ended with an empty backlog. */
@@ -98,7 +109,8 @@ export class ImageSync {
       wake()
     })
     catalogReplicator.changed.on(() => {
-      // Scans synchronously, so that a change without new images never makes this node report a backlog.
+      // Scan the new catalog version for images at once, so that a change that adds none never makes this node report that
+      // it is behind.
       if (this.#scanned === catalogReplicator.state().version - 1) this.#scanVersion(this.#scanned + 1)
       wake()
     })
@@ -158,7 +170,8 @@ export class ImageSync {
       throw new SoukError('conflict', 'the member is unreachable')
     await this.#inventory.checkFiles()
     await this.#list(member)
-    // Waits for a round: under steady uploads every listing finds new images, so an immediate report would never be clean.
+    // Wait for the newly listed images to be fetched. Otherwise, under steady uploads, this node would always report a
+    // backlog after a comparison.
     this.#rounds.schedule()
     await this.#caughtUp.reached(this.#completeRounds + 1, catchUpTimeoutMs)
   }
@@ -228,7 +241,10 @@ export class ImageSync {
     if (replacements === this.#replacements) this.#scanned = version
   }
 
-  /** Fetches the next window of images concurrently. Returns true if at least one was stored or found to be absent. */
+  /**
+   * Fetches the next batch of queued images concurrently. Returns true if at least one was stored or found missing on every
+   * live member.
+   */
   async #fetchWindow(): Promise<boolean> {
     const { clock } = this.#context
     const images = [...this.#wanted.values().take(this.#window)]
@@ -269,7 +285,10 @@ export class ImageSync {
     return hasChanged && clock.monotonicMs() - this.#reviewedAtMs >= reviewIntervalMs
   }
 
-  /** Drops absent images that are unreferenced, unless a member that is down may have them. Logs the referenced ones. */
+  /**
+   * Reviews the images that no live member has. If all members are up, forgets the unreferenced ones and logs a warning
+   * about the rest.
+   */
   async #review(): Promise<void> {
     const { catalogReplicator, clock, logger, members } = this.#context
     const { version } = catalogReplicator.state()

@@ -31,12 +31,15 @@ export type EventMessage = {
   readonly sentence: string
 }
 
-/** Returns the events between two member lists. Matches by name, because to an operator a wiped node is the same node. */
+/**
+ * Returns the events between two member lists. Matches members by name, not id, because a node that rejoins with an empty
+ * disk is the same node to an operator.
+ */
 export function describeMemberChanges(
   before: readonly MemberRecord[],
   after: readonly MemberRecord[],
 ): EventMessage[] {
-  // The first list after startup is no change.
+  // The first member list after startup produces no events, because there is nothing to compare it with.
   if (before.length === 0) return []
   const old = new Map(before.map((member) => [member.node, member]))
   const now = new Map(after.map((member) => [member.node, member]))
@@ -131,7 +134,8 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']
   const handedOverTerm = report?.handedOverTerm ?? 0
-  // A primary with a full disk loses its lease without an acknowledged transfer.
+  // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its role without
+  // recording a transfer.
   if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
     const cause = isEligible ? 'an operator asked for it' : 'it is no longer eligible to vote'
     return `${node} handed over, because ${trouble ?? (isDraining ? 'it is draining' : cause)}`

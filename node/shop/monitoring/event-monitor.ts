@@ -17,9 +17,9 @@ import { readSelfReport } from './self-report.ts'
 import type { StatsHistory } from './stats-history.ts'
 
 const pollIntervalMs = 500
-/** How long to wait for the former primary to report why it stepped down. Longer than a typical stall. */
+/** How long to wait for the former primary to report why it stepped down. Longer than a typical process pause. */
 const reasonWaitMs = 3_000
-/** A stall explains a change of primary that happens within this time of its report. */
+/** A process pause of the former primary is given as the cause of a change of primary if it was reported this recently. */
 const stallRelevanceMs = 10_000
 const backfillTimeoutMs = 2_000
 const backfillAttemptsMax = 10
@@ -77,7 +77,8 @@ export class EventMonitor {
     const former = this.#primary
     this.#primary = primary
     this.#flushPendingChange(true)
-    // A starting node gets this event, with its cause, from the backfill.
+    // A node that has just started records no event for the existing primary. It copies that event from a peer, with its
+    // cause.
     if (former === null && primary.id !== this.#options.selfId) return
     if (former === null || former.id === primary.id) return this.#recordPrimary(primary, null)
     this.#pendingChange = { primary, former, sinceMs: this.#options.clock.monotonicMs() }
@@ -136,7 +137,7 @@ export class EventMonitor {
       clusterEvents.record(describeReturn(node, clock.monotonicMs() - sinceMs))
   }
 
-  /** Starts the downtime of members that were already down when this node started. */
+  /** Starts measuring the downtime of members that were already down when this node started. */
   #trackAbsent(): void {
     const { clock, members, failureDetector } = this.#options
     if (!failureDetector.isWarmedUp()) return

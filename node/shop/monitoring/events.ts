@@ -44,7 +44,7 @@ export class ClusterEvents {
   /** Prepends the events that another member observed before this node started. */
   backfill(events: readonly ClusterEvent[]): void {
     const [first] = this.#events
-    // Both nodes have observed the events since this node started.
+    // Detects a peer's event that this node has also recorded since it started, so that it is not listed twice.
     const isOwn = ({ at, sentence }: ClusterEvent): boolean =>
       at > this.#startedAt && this.#events.some((own) => own.sentence === sentence)
     const earlier = events.filter((event) => first === undefined || (event.at < first.at && !isOwn(event)))

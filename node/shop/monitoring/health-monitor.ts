@@ -6,14 +6,16 @@ import type { Health } from './health.ts'
 import type { StatusReporter } from './status.ts'
 
 const pollIntervalMs = 500
-/** A poll this late means that the process stalled, so the elapsed time says nothing about the incident. */
+/**
+ * A gap this long between health polls means that the process was paused. The timer for logging an incident then restarts.
+ */
 const stallThresholdMs = 4 * pollIntervalMs
 /** An incident is logged only after this long, which exceeds any election, restart or failure detection. */
 const incidentAfterMs = 10_000
 
 type HealthMonitorOptions = Environment & { clusterEvents: ClusterEvents; status: StatusReporter }
 
-/** Returns a key that stays the same as long as the remedy does. */
+/** Returns a key that identifies an incident: the kind and nodes of the worst issue, or else the health state. */
 function toIncidentKey({ state, troubles: [worst] }: Health): string {
   return state === 'troubled' ? `${worst?.kind} ${worst?.nodes.join(' ')}` : state
 }
@@ -41,7 +43,7 @@ export class HealthMonitor {
     const nowMs = this.#options.clock.monotonicMs()
     const hasStalled = nowMs - this.#polledAtMs > stallThresholdMs
     this.#polledAtMs = nowMs
-    // `Discovery` logs why a node is in no cluster.
+    // Don't treat being outside a cluster as an incident here, because `Discovery` already logs the reason.
     const isOutside = health.troubles[0]?.kind === 'not-a-member'
     const incident = isOutside ? 'well' : toIncidentKey(health)
     if (incident !== this.#incident) this.#onIncidentChanged(incident, nowMs)

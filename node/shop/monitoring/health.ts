@@ -60,7 +60,7 @@ export type MemberState = {
   /** The number of the member's under-replicated carts, and the age of the oldest. */
   readonly underReplicatedCarts: number
   readonly oldestUnderReplicatedMs: number
-  /** True while the member's weight is reduced. */
+  /** True while the member is assigned fewer shoppers because it is overloaded. */
   readonly isOverloaded: boolean
   /** Null until the member has compared its data with its peers. */
   readonly backlogs: BacklogReport['backlogs']
@@ -77,20 +77,23 @@ export type HealthInput = {
   readonly refusal: string | null
   /** The primary, if this node knows one with a valid lease. */
   readonly primary: string | null
-  /** Empty until this incarnation has received an announcement. */
+  /** The voters. On a non-voter, empty until it has heard from a primary since it started. */
   readonly voters: readonly Voter[]
   /** The members that are eligible to vote. */
   readonly eligible: readonly Voter[]
   /** Why this voter can't become primary: its disk is full, or its state machine has halted. */
   readonly fault: string | null
   readonly members: readonly MemberState[]
-  /** Nodes of sibling clusters (other live clusters with the same origin). */
+  /** The nodes of other live clusters that stem from the same shop, for example through a restored backup. */
   readonly siblings: readonly string[]
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
 
-/** Anti-entropy runs every two seconds, but takes longer after a node with many carts has died. */
+/**
+ * How long a cart may be under-replicated before that is a health issue. Anti-entropy runs every two seconds, but needs
+ * much longer after a node with many carts has died.
+ */
 const underReplicatedThresholdMs = 60_000
 
 const recoveryRemedy =
@@ -125,7 +128,7 @@ function findBlockingIssue(input: HealthInput): HealthIssue {
     return blockingIssue('not-a-member', [self], `${self} was removed from the cluster`, remedy)
   }
   if (!isMember) return blockingIssue('not-a-member', [self], `${self} is in no cluster`, null)
-  // No remedy: the other members are up, so the operator must not start or recover anything.
+  // The other members are up but reject this node. Suggest no remedy, since nothing needs to be started or recovered.
   if (refusal !== null) return blockingIssue('not-a-member', [self], refusal, null)
   // Until the voters are known, assume that they are the eligible members.
   const electorate = voters.length === 0 ? eligible : voters
@@ -216,7 +219,7 @@ function hasIssue(
   kind: MemberIssueKind,
   { absence, trouble, underReplicatedCarts, oldestUnderReplicatedMs, isOverloaded }: MemberState,
 ): boolean {
-  // Such a member reports the failure in its last heartbeat. Show that instead of its absence.
+  // If a member that is down reported a storage failure in its last heartbeat, show that failure instead of "down".
   if (trouble === 'storage-failed' && absence !== null) return kind === trouble
   if (kind === 'dead' || kind === 'silent' || kind === 'stopped') return absence === kind
   if (absence !== null) return false
@@ -266,7 +269,10 @@ function describeCutLinks({ cutLinks }: HealthInput): HealthIssue[] {
   }))
 }
 
-/** A new node becomes a voter only after catching up. Until then the cluster tolerates fewer failures than it should. */
+/**
+ * Returns an issue if there are fewer voters than the cluster should have, as while a new node catches up. The cluster then
+ * tolerates fewer failures.
+ */
 function findVoterShortage({ voters, eligible }: HealthInput): HealthIssue | null {
   const count = voters.filter(({ node }) => node !== null).length
   const wanted = targetVoterCount(eligible.length)

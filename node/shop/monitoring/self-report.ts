@@ -33,7 +33,7 @@ export function provideSelfReport(core: Core): void {
   core.fields.provide(reportHeartbeat, () => {
     const report = {
       ...observed,
-      // A damaged node stays in service, because no other node can replace it.
+      // Unrepaired data corruption is reported as `damaged`, but does not take the node out of service.
       trouble: draining.ownReason() ?? (scrubber.hasUnrepairedDamage() ? 'damaged' : null),
       repairs: metrics.value('catalog_repairs_total'),
       failedBackups: metrics.value('backups_failed_total'),

@@ -37,7 +37,7 @@ type StatsHistoryOptions = Core<{ readonly orders: OrderTable }>
 export class StatsHistory {
   readonly #options: StatsHistoryOptions
   readonly #orders = emptySeries()
-  /** Keyed by name, because to an operator a wiped node is the same node. */
+  /** Each member's samples. Keyed by name, not id, so that a node that rejoins with an empty disk keeps its history. */
   readonly #members = new Map<string, MemberSeries>()
   /** Each member's last failure count, for computing deltas. */
   readonly #failures = new Map<string, number>()

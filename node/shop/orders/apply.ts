@@ -103,7 +103,8 @@ function withPersonal(
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
   const isDeferred = tables.erasures.keepsOpenOrders(tables.addresses.findOwner(intent.user))
   if (!isDeferred || Object.keys(personal).length === 0) return order
-  // This log entry contains the personal data, so record an erasure that compacts the log past it.
+  // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters compact it
+  // away.
   tables.erasures.append({ index, guests: [], orders: [] })
   return isClosed(order) ? order : { ...order, ...personal, erasure: 'pending' }
 }
@@ -123,7 +124,7 @@ function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): strin
   return info === null ? (line.title ?? line.sku) : fullTitle(info)
 }
 
-/** Returns whether the user, or the account that a guest is linked to, was erased, perhaps with the order in flight. */
+/** Returns whether the user was erased, or, for a guest, the account that the guest later logged in to. */
 function isErased(tables: OrderRows, user: UserId): boolean {
   return tables.accounts.isErased(tables.addresses.findOwner(user))
 }
@@ -178,8 +179,8 @@ function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal
 }
 
 /**
- * Refuses a new order, and stores it without lines, if the evidence shows a sold cart entry or a wrong price. Otherwise
- * changes nothing and returns a null result. Never places an order.
+ * Applies `order.refuse`. If `evidence` (an excerpt of the order intent) has a sold cart entry or a line that is
+ * unavailable or repriced, stores the order as refused, without lines. Otherwise changes nothing and returns a null result.
  */
 export function applyOrderRefuse(
   tables: OrderRows,
@@ -191,7 +192,7 @@ export function applyOrderRefuse(
   return insert(tables, toRefusedOrder(tables, { ...evidence, lines: [] }, refusal, atMs), index, [])
 }
 
-/** Places or refuses a new order. Placing assigns the order number and marks its tags as sold. */
+/** Places or refuses a new order. Placing assigns the order number and marks its cart entries as sold. */
 export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
   const { atMs, index } = position
   const refusal = findRefusal(tables, intent)

@@ -24,7 +24,7 @@ import {
 import type { OrderRows } from './orders-table.ts'
 import { findEvidence, stripIntent } from './refusals.ts'
 
-/** 128 bits, so that the ids of different keys never collide. */
+/** Hex digits in an order id: 128 bits, so that the ids of different idempotency keys never collide. */
 const orderIdDigits = 32
 
 function hashParts(parts: readonly unknown[]): string {
@@ -68,9 +68,14 @@ type CheckoutInput = {
 
 type Proposal = {
   readonly intent: OrderIntent
-  /** The part of the intent for which this node expects a refusal, or null. */
+  /**
+   * The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if there is none.
+   */
   readonly evidence: OrderIntent | null
-  /** The cart rules the order out, so the log will refuse it unless it already has it. */
+  /**
+   * True if the cart is empty, changed or already sold. The order will be refused, unless this is a retry of one that is
+   * already committed.
+   */
   readonly isRefusal: boolean
 }
 
@@ -105,7 +110,7 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
 
-/** Finds an earlier order of exactly the shown cart, so that the log can refuse this one as `already-sold`. */
+/** Finds an earlier order of exactly the cart that the shopper saw, so that this one can be refused as `already-sold`. */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   for (const { lines, tags, dots } of document.ordered()) {
     const { matchesShown, ...seen } = priceAsShown(lines, input)
@@ -115,7 +120,8 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 /**
- * Creates the order intent for a cart. Returns null if the cart differs from what was shown but may be missing entries.
+ * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw and this replica may
+ * still lack entries, so that the difference proves nothing.
  * @throws `too-large` if it exceeds an order's limits
  */
 export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
@@ -185,7 +191,10 @@ export function withContact(order: OrderRecord, known: PersonalData): OrderRecor
   return { ...pickPersonalData(known), ...order }
 }
 
-/** Converts a committed order to the outcome that carts record. `tags` must be the order's, not a local intent's. */
+/**
+ * Converts a committed order to the outcome that carts record. `tags` are the ids of the cart entries that the committed
+ * order bought, which may differ from those in this node's intent.
+ */
 export function toOrderOutcome(
   order: Pick<OrderRecord, 'status' | 'soldTags'> & { reason?: string | null | undefined },
   tags: readonly Tag[],
@@ -193,6 +202,6 @@ export function toOrderOutcome(
   const { status, reason, soldTags } = order
   assert(status !== 'pending', 'a committed order is never pending')
   if (status === 'refused') return { status, reason: reason ?? 'cart-changed', soldTags: soldTags ?? {} }
-  // An order with tags was placed; its entries stay sold even if it was cancelled later.
+  // An order that bought cart entries counts as placed: they stay sold even if it was cancelled later.
   return tags.length > 0 ? { status: 'placed', tags } : { status: 'cancelled' }
 }

@@ -33,7 +33,10 @@ export const placeOrder = command('order.place', {
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
-/** Refuses an order if the evidence (see `findEvidence`) holds. The result is null if it does not. */
+/**
+ * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is null if the
+ * state machine finds no such item.
+ */
 export const refuseOrder = command('order.refuse', {
   level: 9,
   body: placeBody,
@@ -42,7 +45,10 @@ export const refuseOrder = command('order.refuse', {
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
-/** Stores a result as a reference: the order as of its first `statuses` history entries. */
+/**
+ * Keeps a command's deduplication record small: stores only the order id and the length of its history, and rebuilds the
+ * result from those on a retry.
+ */
 const resultByReference = {
   result: orderRecordSchema,
   shrink: ({ id, history }: OrderRecord) => ({ order: id, statuses: history.length }),

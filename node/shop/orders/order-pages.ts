@@ -35,7 +35,10 @@ type ExaminedRow = Omit<OrderRow, 'json'> & { json: string | null; sizeBytes: nu
 
 type Filter = {
   readonly index: string
-  /** The indexed expression. For each of its `keys`, the index has the matching orders in log order. */
+  /**
+   * The SQL expression that is indexed, and the values (`keys`) that it may have. Per value, the index lists orders in log
+   * order.
+   */
   readonly expression: string
   readonly keys: readonly Value[]
   /** The same filter as a condition on one order, and its parameters. */
@@ -117,7 +120,8 @@ function scanByTime(connection: Connection, filters: readonly Filter[], query: Q
   let { from = '', to = '~' } = query
   let ties: LogIndex[] = []
   if (cursor !== undefined) {
-    // SQLite seeks by one bound on each side, so the cursor narrows the period, and its own instant is a separate range.
+    // Scan twice, because SQLite can seek by only one bound per side: first the remaining orders with the cursor's
+    // timestamp, then the rest of the period.
     const { key, id } = decodeCursor(listName(query), 'string', cursor)
     const at = String(key)
     if (from <= at && at < to)
@@ -134,7 +138,7 @@ function isByTime({ from, to }: Query): boolean {
   return from !== undefined || to !== undefined
 }
 
-/** A cursor is valid only for the sort order and the timeline that it was made for. */
+/** Returns the list name that a cursor is bound to, so that it is rejected under another sort order or after a restore. */
 function listName(query: Query): string {
   const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest === true ? '-oldest' : ''}`
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
@@ -147,7 +151,8 @@ function findCandidates(connection: Connection, filters: readonly Filter[], quer
   const after =
     query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
   const { oldest = false } = query
-  // Any filter's index has all matches. The scan that gets furthest is that of the most selective filter.
+  // Each filter's index contains all matches, so scan each and use the most selective: the one whose `limit` entries cover
+  // the longest range of the log.
   const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
   let best: LogIndex[] | null = null
   for (const filter of filters.length === 0 ? [undefined] : filters) {

@@ -114,7 +114,7 @@ export const orderRecordSchema = z.object({
     }),
   ),
   ...orderDetailsSchema.shape,
-  // Overrides the field above, because earlier releases accept a stored note of any length.
+  // Overrides the length-limited `note` field, because earlier releases accept a stored note of any length.
   note: text().optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
@@ -236,7 +236,7 @@ export type OrderSummary = z.infer<typeof orderSummarySchema>
 /** Cap on the order counts in a summary. */
 export const countedMax = 10_000
 
-/** Schema of an order's latest status and the tags that it bought, as of log index `index`. */
+/** Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({
   index: z.int().min(0),
   user: userIdSchema,
@@ -248,7 +248,10 @@ export const orderUpdateSchema = z.object({
 /** An order's latest status. Members pull these to update their carts. */
 export type OrderUpdate = z.infer<typeof orderUpdateSchema>
 
-/** Stored apart from the order and kept out of command results and digests, so that it can be erased. */
+/**
+ * The order fields with personal data. They are stored separately and kept out of command results and digests, so that they
+ * can be erased.
+ */
 const personalFields = [...orderDetailFields, 'shipment', 'erasure'] as const
 /** The fields of an order that an erasure deletes. */
 export type PersonalData = Pick<OrderRecord, (typeof personalFields)[number]>

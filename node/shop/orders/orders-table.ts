@@ -31,7 +31,7 @@ export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> &
   readonly index: LogIndex
   readonly payment: OrderPayment | null
 }
-/** An order that has personal data. `owner` is its user, or the account that its guest is linked to. */
+/** An order that has personal data. `owner` is its user or, for a guest, the account that the guest later logged in to. */
 type ContactRow = { index: LogIndex; id: OrderId; owner: UserId; email: string | null }
 
 const selectHead = `SELECT decided_index AS "index", id, user, status, json ->> '$.number' AS number,
@@ -45,7 +45,7 @@ type UpdateRow = { json: string; changed_index: number; tags: string }
 const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (decided_index)`
 
-/** Subquery for a user and the guests linked to that user. */
+/** Subquery for a user's id and the ids of the guests who later logged in to that user's account. */
 const userAndGuests = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
 
 /** Formats an order number, like `S-000123`. */
@@ -173,7 +173,7 @@ export class OrderTable {
     return this.#connection.one<OrderHead>(`${selectHead} WHERE id = ?`, id) ?? null
   }
 
-  /** Returns a page of the user's own orders, without those of linked guests, in log order. */
+  /** Returns a page of the orders placed under exactly this user id (not as a guest before login), in log order. */
   headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
     const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND decided_index > ?
       ORDER BY decided_index LIMIT ?`
@@ -190,7 +190,10 @@ export class OrderTable {
     return this.#connection.all<ContactRow>(sql, afterIndex, limit)
   }
 
-  /** Returns the order that bought a cart entry, or null. Tags are unique across users, and survive a guest merge. */
+  /**
+   * Returns the order that bought a cart entry, or null. No user is needed: an entry's id (`tag`) is unique across users,
+   * and stays the same when a guest's cart is merged into an account's.
+   */
   soldTo(tag: Tag): OrderId | null {
     const sql = 'SELECT o.id FROM sold JOIN orders o USING (decided_index) WHERE tag = ?'
     return this.#connection.one<{ id: OrderId }>(sql, tag)?.id ?? null
@@ -202,7 +205,7 @@ export class OrderTable {
     return row === undefined ? [] : (JSON.parse(row.tags) as Tag[])
   }
 
-  /** Marks a tag as sold to the order created at log index `index`. */
+  /** Marks the cart entry with id `tag` as sold to the order created at log index `index`. */
   insertSold(tag: Tag, index: LogIndex): void {
     this.#connection.run('INSERT INTO sold (tag, decided_index) VALUES (?, ?)', tag, index)
   }

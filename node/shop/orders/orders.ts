@@ -42,7 +42,7 @@ import { OrderReads } from './reads.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { OrderSubscriptions } from './subscriptions.ts'
 
-/** Orders whose last notified revision is remembered, to deduplicate events. */
+/** How many orders this node remembers the last notified revision of, so that it sends no event twice. */
 const notifiedOrdersMax = 10_000
 
 /**
@@ -50,7 +50,7 @@ const notifiedOrdersMax = 10_000
  * during a failover. After this the order moves to the durable outbox and the lock is released.
  */
 const lockedProposeTimeoutMs = 500
-/** A refusal holds no lock, so it can wait as long as a linearizable read. */
+/** Timeout for committing an order that is expected to be refused. It can be long, because no cart lock is held. */
 const refusalTimeoutMs = 2_000
 
 /** Places, reads and changes orders. Any error but `outcome-unknown` means that nothing was or will be ordered. */
@@ -107,7 +107,7 @@ export class OrderService {
 
   /** Notifies listeners once per revision of an order. */
   #notify(order: OrderRecord): void {
-    // A deduplicated result may be older than what listeners have seen.
+    // Skip revisions that were already notified: a retried command returns its original, possibly outdated, result.
     if ((this.#notifiedRevisions.get(order.id) ?? 0) >= order.history.length) return
     this.#notifiedRevisions.set(order.id, order.history.length)
     this.#context.userEvents.emit(order.user, orderEvent(order))
@@ -176,7 +176,7 @@ export class OrderService {
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
     if (proposal === null || proposal.isRefusal || isRetry) {
       lock.release()
-      // Read first: this may be the retry of an order that was placed before the cart changed.
+      // Look for a committed order before proposing: this request may retry one that was placed before the cart changed.
       const committed = await this.#reads.getCommitted(id)
       if (committed !== null) return committed
       if (proposal === null)
@@ -206,13 +206,13 @@ export class OrderService {
 
   /**
    * Records the result in the locked cart, and returns the change to replicate, if any. A failure is only logged, because
-   * the outcome puller will catch up.
+   * every node also pulls order outcomes in the background and applies them to its carts.
    */
   async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
     const outcome = toOrderOutcome(order, tags)
     try {
       if (outcome.status === 'refused') {
-        // Keep the refused lines, so that the cart can show their previous prices.
+        // Store the refused order's changed lines in the cart, so that it can show the shopper their previous prices.
         using transaction = this.#carts.begin(intent.user)
         transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
         transaction.cart.document.recordOutcome(order.id, outcome)
@@ -307,7 +307,8 @@ export class OrderService {
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
     const { log } = this.#context
     const after = await log.propose(changeOrder, command ?? log.freshCommandId(), { order: id, ...change })
-    // Command results omit personal data. Adding it is best effort, since the change is already committed.
+    // Command results omit personal data, so read the order's contact details separately. If that read fails, return the
+    // order without them, because the change is already committed.
     try {
       return withContact(after, (await this.#reads.getCommitted(id)) ?? {})
     } catch (error) {

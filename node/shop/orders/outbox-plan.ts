@@ -1,6 +1,6 @@
 import type { OrderId } from '../../util/ids.ts'
 
-/** Most concurrent proposals: enough to fill the log's batches, few enough for one stream. */
+/** The most orders proposed at once: enough to fill the log's batches, few enough to share one network stream. */
 export const sendsInFlightMax = 256
 
 /** The scheduling state of an order in the outbox. */
@@ -22,7 +22,7 @@ export type OutboxEntry = {
 type OutboxPlan = {
   readonly send: readonly OrderId[]
   readonly complete: readonly OrderId[]
-  /** When to plan again at the latest; null if no entry is backing off. */
+  /** When to call `planOutbox` again at the latest, or null if no order is waiting for a retry. */
   readonly wakeAtMs: number | null
 }
 

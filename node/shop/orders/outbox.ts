@@ -11,10 +11,10 @@ import { planOutbox, type OutboxEntry } from './outbox-plan.ts'
 import { proposeOrder, type OrderResult } from './propose.ts'
 
 const attemptTimeoutMs = 5_000
-/** Most orders tracked in memory. Further intents wait in their carts. */
+/** The most pending orders that the outbox tracks in memory. Further ones wait in their carts until there is room. */
 const trackedOrdersMax = 10_000
 
-/** Longer than an election takes. An older pending order marks the outbox as behind in the status. */
+/** The cluster status reports the outbox as behind once an order has been pending this long. An election takes less. */
 const overdueAfterMs = 5_000
 
 type Task = OutboxEntry & {
@@ -117,7 +117,7 @@ export class Outbox {
     })
   }
 
-  /** Takes the result of an order that this node has just applied from the log. */
+  /** Records the result of a tracked order that this node has just applied from the log. */
   applied(order: OrderRecord): void {
     const task = this.#tasks.get(order.id)
     if (task === undefined || task.result !== null) return
@@ -193,7 +193,7 @@ export class Outbox {
     try {
       await this.#carts.applyOrderOutcome(task.user, order, toOrderOutcome(result.order, result.tags))
     } finally {
-      // The order is committed even if updating the cart failed.
+      // Wake the waiting requests even if updating the cart failed, because the order is committed either way.
       for (const wake of task.waiters) wake(result.order)
     }
     const { outbox } = this.#context.stores.local
@@ -204,7 +204,7 @@ export class Outbox {
   }
 
   #onFailure(task: Task, stage: 'proposing' | 'completing', error: unknown): void {
-    // The stage has moved on if the result arrived through the log during this attempt.
+    // Ignore the failure if the task is at a later stage: its result arrived through the log during this attempt.
     if (this.#context.clock.isStopped || task.stage !== stage) return
     const { clock, random, logger } = this.#context
     const { order } = task

@@ -12,9 +12,12 @@ import type { OrderUpdate } from './order.ts'
 import type { OrderTable, OrderContext } from './orders-table.ts'
 
 const outcomesPerPageMax = 500
-/** Limits the tags in one page; a single order can have 5,000. */
+/** The size limit of one page of order outcomes. It counts the ids of sold cart entries, up to 5,000 per order. */
 const pageSizeBytesMax = frameSizeBytesMax / 4
-/** Most orders in a response to `sold-entries`. The puller delivers the rest later. */
+/**
+ * The most orders returned by the query for who bought given cart entries. Omitted ones still reach the asking node later,
+ * because it pulls all order outcomes.
+ */
 const salesMax = 10
 
 type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
@@ -29,7 +32,7 @@ export function followOrderOutcomes(
   onApplied: (updates: readonly OrderUpdate[]) => void,
 ): void {
   const { orders } = stores.shop
-  /** Logs and skips a corrupt or full cart, so that it can't block later outcomes. */
+  /** Applies an order's outcome to its cart. A corrupt or full cart is logged and skipped, so it blocks no others. */
   const applyOutcome = async (item: OrderUpdate): Promise<void> => {
     const { user, order, tags } = item
     try {
@@ -50,7 +53,7 @@ export function followOrderOutcomes(
       await Promise.all(items.map(applyOutcome))
       if (clock.isStopped) return
       onApplied(items)
-      // The watermark commits with or after the cart writes of this page, never before them.
+      // Save the log index pulled so far no earlier than this page's cart writes, so that a crash can't skip an outcome.
       await homes.commit.writeLater(() => stores.local.carts.setSoldWatermark(throughIndex))
     },
   })

@@ -4,13 +4,16 @@ import { placeOrder, refuseOrder } from './commands.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 
-/** A committed order with the tags that it bought, which may come from another home server's intent. */
+/**
+ * A committed order and the tags (ids) of the cart entries that it bought. They may differ from the entries that this node
+ * proposed, if another home server proposed the same order first.
+ */
 export type OrderResult = { readonly order: OrderRecord; readonly tags: readonly Tag[] }
 
 /**
- * Proposes an order and returns its committed result. Idempotent per order id. Throws like `LogClient.propose`.
- * @param evidence From `findEvidence`. It is proposed first; the full intent follows only if that does not refuse the
- * order.
+ * Proposes an order and returns its committed result. Idempotent per order id. Throws like `LogClient.propose`. `evidence`
+ * is the part of the intent that shows why it should be refused, such as a line with an outdated price. It is proposed
+ * first; the full intent follows only if the order is not refused.
  */
 export async function proposeOrder(
   { log, clock, stores: { shop } }: OrderContext,

@@ -25,7 +25,7 @@ import type { OrderContext } from './orders-table.ts'
 /** Timeout of a linearizable read, after which a stale read is tried. */
 const linearizableTimeoutMs = 2_000
 const staleTimeoutMs = 1_000
-/** Short, so that an unresponsive member does not delay a list. */
+/** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
 const pendingTimeoutMs = 700
 const pendingOrdersMax = 100
 /** The most orders examined for one page: with a text search, and with other filters. */
@@ -77,7 +77,7 @@ export class OrderReads {
     if (committed.value !== null) return { order: committed.value, stale: committed.stale }
     const pending = user === undefined ? [] : await this.#pending(user)
     const found = pending.find((order) => order.id === id)
-    // Without a quorum, the order may have been committed meanwhile.
+    // The pending order is stale if the read above lacked a quorum, because it may have committed meanwhile.
     if (found !== undefined) return { order: found, stale: committed.stale }
     if ('error' in committed) throw committed.error
     return null
@@ -88,7 +88,7 @@ export class OrderReads {
     const isPlain = [payment, open, cursor, number, q, from, to].every((given) => given === undefined)
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
     const pending = wantsPending ? await this.#pending(user) : []
-    // Pending orders are not in the log.
+    // Listing only pending orders needs no page of committed ones, because pending orders are stored in carts.
     if (status === 'pending') {
       const { orders, stale } = await this.#stillPending(pending)
       return { items: orders.slice(0, limit), next: null, stale }
@@ -101,7 +101,8 @@ export class OrderReads {
     const page = committed.value
     const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
-    // An order may have committed since the server set was queried, and then belongs on a later page.
+    // If there are more pages, check again that these orders are still pending. One that has just committed could otherwise
+    // be listed twice: here and on a later page.
     const first = page.next === null ? others : (await this.#stillPending(others)).orders
     return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
   }
@@ -122,7 +123,7 @@ export class OrderReads {
       const page = { value: { items, next }, stale: read.stale }
       if (next === null || items.length >= query.limit || reads >= readsMax) return page
       sizeBytes += Buffer.byteLength(JSON.stringify(found))
-      // Stop after a stale read, because each further read would first wait for its timeout.
+      // Stop after a stale read, because each further read would first wait for a linearizable read to time out.
       if (sizeBytes > pageSizeBytesMax || read.stale) return page
       rest = { ...query, cursor: next, limit: query.limit - items.length }
       await yieldToEventLoop(this.#context.clock)
@@ -145,7 +146,7 @@ export class OrderReads {
     return order === null ? null : this.#asOwned(order, user)
   }
 
-  /** Presents the orders of a linked guest as the account's own. */
+  /** Returns the order with `user` as its owner if it was placed as a guest who later logged in to that account. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
     return this.#context.stores.shop.addresses.findOwner(order.user) === user ? { ...order, user } : order

@@ -1,13 +1,13 @@
 /**
- * Keeps refused orders small. A refusal must go through the log, because its row stops another home server from placing an
- * order under the same key, but the row needs neither the cart nor the contact.
+ * Keeps refused orders small. A refusal must be committed to the log, so that no other home server can place an order under
+ * the same idempotency key. But the stored refusal needs neither the whole cart nor the contact details.
  */
 
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
-/** Most lines in the evidence for a refusal, and therefore most price changes that a refusal reports. */
+/** The most order lines proposed as proof that an order must be refused. A refusal reports no more price changes. */
 export const evidenceLinesMax = 10
 
 /** Returns the intent without lines, cart entries and personal data. */
@@ -32,7 +32,7 @@ export function findEvidence(
     if (info?.status !== 'active') unavailable.push({ sku, quantity, unitPrice })
     else if (info.price !== unitPrice) repriced.push({ sku, quantity, unitPrice })
   }
-  // One unavailable line makes the reason `not-for-sale`, so those must not be cut off.
+  // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason `not-for-sale`.
   const lines = [...unavailable, ...repriced].slice(0, evidenceLinesMax)
   return lines.length === 0 ? null : { ...stripIntent(intent), lines }
 }

@@ -4,7 +4,10 @@ import type { ChangeBody, OrderRecord, OrderStatus } from './order.ts'
 
 type History = OrderRecord['history']
 
-/** Stops a looping integration. Refunds are exempt: each needs a payment, and they must always be possible. */
+/**
+ * The most status changes per order, which stops an API client that is stuck in a loop. Refunds are exempt, because they
+ * must always be possible and are already limited by the number of payments.
+ */
 const changesMax = 100
 
 function isActive(status: OrderStatus): boolean {

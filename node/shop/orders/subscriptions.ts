@@ -5,9 +5,12 @@ import type { OrderRecord, OrderUpdate } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import type { OrderReads } from './reads.ts'
 
-/** Kept low, so that these reads don't delay client requests. */
+/** The most changed orders read from voters at once. It is low, so that these reads don't delay client requests. */
 const concurrentReadsMax = 8
-/** One order per event stream that a node can have, plus one page of outcomes. */
+/**
+ * The most changed orders queued for reading; further ones are dropped. It allows one for each event stream that a node can
+ * have open, plus one page of pulled order outcomes.
+ */
 const waitingMax = 2_500
 const retryDelayMs = 1_000
 
@@ -35,7 +38,7 @@ export class OrderSubscriptions {
     for (const update of updates) {
       if (!this.#context.userEvents.hasListener(update.user)) continue
       const own = shop.replicationMode() === 'log' ? shop.orders.get(update.order) : null
-      // `notify` drops duplicates.
+      // Notify at once if the order is stored locally. That may repeat a notification, but `notify` drops duplicates.
       if (own !== null) this.#notify(own)
       else this.#enqueue(update)
     }
@@ -71,13 +74,13 @@ export class OrderSubscriptions {
     this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.#drain())
   }
 
-  /** Returns false if the read must be retried. */
+  /** Reads a changed order and notifies its shopper. Returns false if the read must be retried. */
   async #read(update: OrderUpdate): Promise<boolean> {
     if (!this.#context.userEvents.hasListener(update.user)) return true
     try {
       const found = await this.#reads.find(update.order)
       if (found === null) return true
-      // A stale read may predate the change.
+      // Retry if a stale read shows another status than the update, because the read may predate the change.
       if (found.stale && found.order.status !== update.status) return false
       this.#notify(found.order)
       return true

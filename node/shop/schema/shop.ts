@@ -1,7 +1,7 @@
 import { zeroFreePages } from '../../core/sqlite/free-pages.ts'
 import type { Migration } from '../../core/sqlite/open.ts'
 
-/** Retained events: one month at 60,000 a day, about 80 bytes each. */
+/** How many events the feed retains: a month's worth at 60,000 a day. Each takes about 80 bytes. */
 const eventsMax = 2_000_000
 const logTimeSql = `(SELECT CAST(ifnull(max(value), 0) AS INTEGER) FROM meta WHERE key = 'log_time_ms')`
 
@@ -203,7 +203,7 @@ export const shopMigrations: readonly Migration[] = [
       `,
   },
   {
-    // Triggers keep the counts correct even while an older release writes the orders.
+    // Triggers maintain the hourly order counts, so that they stay correct even while an older release writes orders.
     additive: `
       ALTER TABLE order_contacts ADD COLUMN shipment TEXT;
       CREATE TABLE order_hours (
@@ -284,8 +284,8 @@ export const shopMigrations: readonly Migration[] = [
       `,
   },
   {
-    // `forgotten` holds the cluster times of the last hour's password reset requests. The event's `statuses` column holds
-    // the account's `sessionsSince`.
+    // `forgotten` holds the cluster times of the last hour's password reset requests. Their events reuse the `statuses`
+    // column for the log index of the account's last session revocation, so that a later revocation voids the reset link.
     additive: `
       ALTER TABLE accounts ADD COLUMN forgotten TEXT;
       CREATE TRIGGER forgotten_passwords_told AFTER UPDATE OF forgotten ON accounts BEGIN
@@ -302,7 +302,7 @@ export const shopMigrations: readonly Migration[] = [
       `,
   },
   {
-    // Event numbers skipped by a timeline fork do not count toward the retention limit.
+    // A restore or recovery skips a range of event numbers. Those gaps must not count toward the feed's retention limit.
     additive: `
       DROP TRIGGER events_bounded;
       CREATE TRIGGER events_bounded AFTER INSERT ON shop_events BEGIN

@@ -7,7 +7,10 @@ import type { SettingRows } from './settings-table.ts'
 /** Compare-and-set of one setting. Writing the current value succeeds, so retries are idempotent. */
 export const setSetting = command('preference.set', {
   level: 7,
-  /** `revision` is the expected current revision. `json` is opaque, so voters with different schemas don't diverge. */
+  /**
+   * `revision` is the expected current revision. `json` is stored without checking the setting's schema, so that voters on
+   * releases with different schemas reach the same result.
+   */
   body: z.object({
     name: text().regex(/^[a-z][a-z-]{0,39}$/),
     revision: z.int().min(0),

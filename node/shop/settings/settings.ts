@@ -13,7 +13,10 @@ import type { SettingRows } from './settings-table.ts'
 const localWaitMs = 2_000
 /** Attempts of an optimistic update. Each retry means that a concurrent writer succeeded. */
 const updateAttemptsMax = 8
-/** How long the local replica counts as current without confirmation. Longer than an election or finding a relay. */
+/**
+ * How long this node's settings count as current after they last matched the primary's. Then API keys are rejected. It is
+ * longer than an election, or than rerouting around a failed link.
+ */
 const confirmationTtlMs = 10_000
 
 /** Reads the merchant's settings from the local replica, and changes them through the log. */

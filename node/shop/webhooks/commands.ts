@@ -4,7 +4,7 @@ import { succeeded } from '../../core/log/outcome.ts'
 import type { ProgressTable } from './progress-table.ts'
 import { progressSchema, webhooksMax } from './webhook.ts'
 
-/** Replaces the progress of all webhooks, which also drops that of deleted webhooks. */
+/** Replaces the delivery checkpoints of all webhooks at once, which also drops those of deleted webhooks. */
 export const saveProgress = command('webhooks.reached', {
   level: 8,
   body: z.object({ progress: z.array(progressSchema).max(webhooksMax) }),

@@ -20,9 +20,9 @@ import {
   type WebhookState,
 } from './webhook.ts'
 
-/** Interval of retries and checkpoints. A new primary redelivers what was sent since the last checkpoint. */
+/** How often deliveries are retried and checkpointed. A new primary resends what was sent since the last checkpoint. */
 const tickIntervalMs = 1_000
-/** Delivery attempts per interval, shared by all webhooks. This caps them at about 10% of the primary's time. */
+/** The most delivery attempts per dispatch interval, across all webhooks: about 10% of the primary's time. */
 const attemptsPerTick = 400
 /** Feed rows read at once for one webhook, which takes about 1 ms. */
 const rowsPerRead = 500
@@ -137,7 +137,7 @@ export class WebhookDispatcher {
           this.#term = term
           this.#dispatch()
         },
-        // The feed has not started, or there is no quorum. The next tick retries.
+        // Ignore expected errors (the event feed has not started, or there is no quorum), because a timer retries.
         (error: unknown) => {
           if (!isSoukError(error)) throw error
         },
@@ -164,7 +164,8 @@ export class WebhookDispatcher {
   #loadProgress(name: string, { id, after }: Webhook['run']): WebhookProgress {
     const { events, webhooks } = this.#context.stores.shop
     const checkpoints = webhooks.all()
-    // If release 0.5 recovered the shop without its orders, event numbers restarted but the webhooks survived.
+    // Start from the beginning if the cursor is past the newest event. That happens after release 0.5 recovered a shop
+    // without its orders, which reset the event numbers but kept the webhooks.
     const place = after > events.newest() ? 0 : after
     const initial = { name, run: id, place, open: [], failingSinceMs: 0, givenUp: [] }
     return checkpoints.find((checkpoint) => checkpoint.name === name && checkpoint.run === id) ?? initial
@@ -210,7 +211,7 @@ export class WebhookDispatcher {
   #send(name: string, webhook: Webhook, queue: DeliveryQueue, number: number): void {
     const { feed, sender, clusterTime, random, clock } = this.#context
     const row = this.#findEventRow(number)
-    // The event has expired from the feed, which retains two million events.
+    // Skip an event that has expired from the feed (which retains two million) by recording it as accepted.
     if (row === undefined) return void queue.recordOutcome(number, 'accepted', clusterTime.nowMs(), 0)
     void sender.send(name, webhook, feed.toEvent(row)).then((delivery) => {
       if (clock.isStopped || this.#subscriptions.get(name)?.queue !== queue) return
@@ -241,7 +242,7 @@ export class WebhookDispatcher {
     disable(name, why)
       .then(
         () => logger.warn({ webhook: name, why }, 'disabled a webhook'),
-        // The next failed delivery tries again.
+        // Ignore an expected failure to disable the webhook, because its next failed delivery tries again.
         (error: unknown) => {
           if (!isSoukError(error)) throw error
         },
@@ -252,7 +253,7 @@ export class WebhookDispatcher {
   /** Commits the progress of all webhooks to the log, if it has changed. */
   #checkpoint(): void {
     const { log, logger, stores } = this.#context
-    // Before the takeover completes, this node's progress may be stale.
+    // `#term` is null until a new primary has applied the last checkpoint. Saving earlier could overwrite newer progress.
     if (this.#isCheckpointing || this.#term === null || !log.isPrimary()) return
     const progress = [...this.#subscriptions.values()].map(({ queue }) => queue.progress())
     if (JSON.stringify(progress) === JSON.stringify(stores.shop.webhooks.all())) return

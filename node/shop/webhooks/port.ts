@@ -20,6 +20,9 @@ export type CheckUrl = (url: string) => Promise<string | null>
 export type WebhookPorts = {
   readonly post: Post
   readonly checkUrl: CheckUrl
-  /** Builds an event's payload. Only a webhook that subscribes to the exact event type may get password reset links. */
+  /**
+   * Builds an event's payload. `mayHaveLinks` allows password reset links in it, and is true only if the webhook subscribes
+   * to that exact event type.
+   */
   readonly serializeEvent: (event: ShopEvent, mayHaveLinks: boolean) => object
 }

@@ -26,7 +26,10 @@ export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable'
 /** What follows an attempt: nothing, a retry, dropping the event, or disabling the webhook. */
 export type NextStep = 'done' | 'retry' | 'drop' | 'disable'
 
-/** Returns a delay as long as the event has been failing, with jitter: exponential backoff without an attempt counter. */
+/**
+ * Returns a retry delay equal to the time that the event has been failing, clamped and with jitter. This gives exponential
+ * backoff without an attempt counter.
+ */
 function computeRetryDelayMs(failingMs: number, jitter: number): number {
   return Math.min(retryDelayMaxMs, Math.max(retryDelayMinMs, failingMs)) * (0.5 + jitter / 2)
 }
@@ -38,7 +41,7 @@ function computeRetryDelayMs(failingMs: number, jitter: number): number {
 export class DeliveryQueue {
   readonly #run: Pick<WebhookProgress, 'name' | 'run'>
   #cursor: number
-  /** In feed order. */
+  /** The undelivered events by event number, in feed order. */
   readonly #pending = new Map<number, PendingEvent>()
   #givenUp: WebhookProgress['givenUp']
   #failingSinceMs: number
@@ -57,7 +60,7 @@ export class DeliveryQueue {
     this.#failingSinceMs = failingSinceMs
     for (const [number, sinceMs] of open) {
       const subject = findSubject(number)
-      // Pending events are due immediately after a takeover.
+      // The checkpoint stores no retry times, so its undelivered events are due immediately.
       if (subject !== null) this.#add({ number, subject }, sinceMs)
     }
   }
@@ -108,7 +111,8 @@ export class DeliveryQueue {
       if (subjects.has(event.subject)) continue
       subjects.add(event.subject)
       if (event.isSending || (!isUnavailable && event.dueMs > nowMs)) continue
-      // Probes rotate through the events, because a single event may be what makes the receiver fail.
+      // While the receiver is unavailable, pick the event that has waited longest for a retry. This rotates through the
+      // events, in case a single one is what makes the receiver fail.
       if (found === null || (isUnavailable && event.dueMs < found.dueMs)) found = event
     }
     if (found !== null) Object.assign(found, { isSending: true, isProbe: isUnavailable })
@@ -131,16 +135,18 @@ export class DeliveryQueue {
     }
     event.sinceMs ||= nowMs
     this.#failingSinceMs ||= nowMs
-    // During an outage the event gets no backoff of its own: any other event would have failed too.
+    // While the whole receiver is unavailable, the event gets no retry delay of its own, because it is not at fault.
     event.dueMs =
       nowMs + (this.#unavailableCount > 0 ? 0 : computeRetryDelayMs(nowMs - event.sinceMs, jitter))
-    // Concurrent deliveries time out together, so only the first timeout and later probes raise the backoff.
+    // Raise the backoff only for the first failure of an outage and for later retries. Deliveries that were in flight
+    // together fail together, and must count once.
     if (outcome === 'unavailable' && (event.isProbe || this.#unavailableCount === 0)) {
       this.#unavailableCount += 1
       this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
     const failed = [...this.#pending.values()].filter(({ sinceMs }) => sinceMs > 0)
-    // One rejected event does not prove that the receiver is broken: a quiet shop may have sent nothing else.
+    // The receiver counts as broken if it is unavailable or several events are failing. One rejected event is no proof,
+    // because a quiet shop may have sent nothing else.
     const isBroken = outcome === 'unavailable' || failed.length > 1
     if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'disable'
     if (nowMs - event.sinceMs < retryWindowMs) return 'retry'
@@ -149,7 +155,7 @@ export class DeliveryQueue {
     return 'drop'
   }
 
-  /** Ends a failure period. Events that first failed during it are due immediately. */
+  /** Records that the receiver works again, and makes the events that began failing during its outage due at once. */
   #markRecovered(): void {
     if (this.#failingSinceMs === 0) return
     for (const event of this.#pending.values()) if (event.sinceMs >= this.#failingSinceMs) event.dueMs = 0

@@ -18,7 +18,7 @@ type SenderContext = Environment & Pick<WebhookPorts, 'post' | 'serializeEvent'>
 /** Signs and sends single events, and retains each webhook's recent delivery attempts in memory. */
 export class WebhookSender {
   readonly #context: SenderContext
-  /** Newest first. */
+  /** Each webhook's recent delivery attempts, by webhook name, newest first. */
   readonly #deliveries = new Map<string, Delivery[]>()
 
   constructor(context: SenderContext) {

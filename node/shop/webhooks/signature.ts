@@ -4,7 +4,7 @@ import { createHmac } from 'node:crypto'
 import type { Random } from '../../util/clock.ts'
 
 const prefix = 'whsec_'
-/** The specification requires 24 to 64 bytes. */
+/** The size of a signing secret. The Standard Webhooks specification requires 24 to 64 bytes. */
 const secretSizeBytes = 32
 
 /** Generates a signing secret in the `whsec_` format. */

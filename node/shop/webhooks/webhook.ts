@@ -30,7 +30,7 @@ const webhookSchema = z.object({
     )
     .min(1)
     .max(webhookSecretsMax),
-  /** The current delivery run and the feed cursor at which it started. A replay starts a new run. */
+  /** Where delivery started: after event number `after`. A replay sets a new `id`, which invalidates old checkpoints. */
   run: z.object({ id: text().max(40), after: z.int().min(0) }),
   /** When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled it. */
   off: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
@@ -55,7 +55,7 @@ const time = z.int().min(0)
 /** A webhook's delivery checkpoint. */
 export const progressSchema = z.object({
   name: text().regex(webhookNamePattern),
-  /** The id of the webhook's run. A checkpoint from another run is ignored. */
+  /** The webhook's `run.id`, which changes with each replay of events. A checkpoint with another id is ignored. */
   run: text().max(40),
   /** The feed cursor. All events up to it were delivered or dropped, except those in `open`. */
   place: z.int().min(0),

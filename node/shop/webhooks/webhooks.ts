@@ -18,7 +18,7 @@ import {
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000
-/** Short, because an administrator is waiting. */
+/** Timeout for fetching a member's webhook report. It is short, because an administrator is waiting. */
 const requestTimeoutMs = 2_000
 
 type Report = ResponseOf<typeof webhookReportRpc>
@@ -79,7 +79,7 @@ export class WebhookService {
    */
   async save(name: string, { url, events, isOn }: WebhookInput, request?: string): Promise<string | null> {
     const { random, clock } = this.#context
-    // Disabling skips the URL check, so that it always works.
+    // Skip the URL check when disabling a webhook without changing its URL, so that disabling always works.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
     if (message !== null)
       throw new SoukError('invalid-request', `url: ${message}`, { errors: [{ path: 'url', message }] })
@@ -199,7 +199,7 @@ function toView(name: string, { url, events, off }: Webhook, reports: readonly R
   return { name, url, events, off, state: states?.find((known) => known.name === name)?.state ?? null }
 }
 
-/** Uses `hasOwn`, because `constructor` is a valid webhook name. */
+/** Returns the named webhook, or null. It uses `hasOwn`, because `constructor` is a valid webhook name. */
 function findWebhook(all: { readonly [name: string]: Webhook }, name: string): Webhook | null {
   return Object.hasOwn(all, name) ? (all[name] ?? null) : null
 }

@@ -3,13 +3,19 @@ import type { MemberRecord } from '../member.ts'
 
 /** Average CPU load at which a member counts as overloaded. */
 const overloadedPercent = 85
-/** The other live members must average this many percentage points less, or moving users would not help. */
+/**
+ * A member counts as overloaded only if the others average this many percentage points less CPU load. Otherwise moving
+ * users to them would not help.
+ */
 const othersLessPercent = 30
 /** At or below this load a member's weight may rise again. */
 const calmPercent = 50
 /** How long a member must be continuously overloaded before its weight drops. */
 const overloadedAfterMs = 120_000
-/** Longer than `overloadedAfterMs` (hysteresis), so that fluctuating load does not move users back and forth. */
+/**
+ * How long a member's load must stay low before its weight rises again. Longer than `overloadedAfterMs` (hysteresis), so
+ * that fluctuating load does not move users back and forth.
+ */
 const calmAfterMs = 600_000
 /** Time constant of the exponential moving average of the load. */
 const averageOverMs = 30_000
@@ -20,7 +26,7 @@ type WatchedMember = {
   readonly id: MemberId
   readonly alive: boolean
   readonly loadPercent: number
-  /** The member's weight: the fraction of its capacity in use, from 0.25 to 1. */
+  /** The member's weight: the fraction of its configured capacity that counts when users are placed, from 0.25 to 1. */
   readonly share: number
 }
 /** A new weight (`share`) for a member. */
@@ -30,7 +36,7 @@ type LoadState = WatchedMember & { readonly average: number; overloadedSinceMs: 
 
 /** Decides when to lower and restore an overloaded member's weight. Reacts slowly, because each step moves users. */
 export class OverloadDetector {
-  /** The live members. A `…SinceMs` is Infinity while its condition does not hold. */
+  /** The load state of each live member. `overloadedSinceMs` and `calmSinceMs` are Infinity while they don't apply. */
   #members: readonly LoadState[] = []
   #sampledAtMs = 0
 
@@ -66,7 +72,10 @@ export class OverloadDetector {
     return { ...before, ...member, average: before.average + alpha * (member.loadPercent - before.average) }
   }
 
-  /** Prefers the member that has been overloaded longest. Raises a weight only if no reduction is due. */
+  /**
+   * Returns the weight change that is due, or null. Lowering the weight of the longest-overloaded member comes before
+   * raising any weight.
+   */
   #dueChange(nowMs: number): WeightChange | null {
     const findDue = (since: 'overloadedSinceMs' | 'calmSinceMs', afterMs: number): LoadState[] =>
       this.#members.filter((state) => nowMs - state[since] >= afterMs).sort((a, b) => a[since] - b[since])

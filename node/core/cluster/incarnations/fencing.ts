@@ -10,7 +10,7 @@ type RecoveryFenceOptions = Dependencies<'members' | 'stores'> & {
   readonly isSignedBy: (member: RecoveryRecord['by'], text: string, signature: string) => boolean
   /** Called when a recovered cluster has replaced this node's cluster. `record` is the proof for other members. */
   readonly onFenced: (reason: string, record: RecoveryRecord) => void
-  /** Called when the recovery records that handshakes carry have changed. */
+  /** Called when this node's recovery records (proofs that one cluster replaced another) have changed. */
   readonly onRecordsChanged: () => void
 }
 
@@ -41,7 +41,10 @@ export class RecoveryFence {
     onFenced(formatFencedReason(own, record, members.find(({ id }) => id === record.by)?.node), record)
   }
 
-  /** Copies recovery records from a member. A node that joined after the recovery has none of its own. */
+  /**
+   * Copies a member's recovery records (proofs that this cluster replaced an older one). A node that joined after the
+   * recovery has none of its own.
+   */
   connected({ id, hello }: PeerInfo): void {
     const { stores, members, logger, onRecordsChanged } = this.#options
     if (hello.successions.length === 0 || members.get(id) === null) return

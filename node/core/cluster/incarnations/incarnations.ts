@@ -27,7 +27,7 @@ type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
  */
 export class IncarnationTracker {
   readonly #options: IncarnationTrackerOptions
-  /** Null for a peer that was only ever seen with a stale directory. */
+  /** Each peer's last known incarnation (process run). Null if it was only ever seen with a stale data directory. */
   readonly #known = new Map<MemberId, KnownIncarnation | null>()
   readonly #unsaved = new Set<MemberId>()
   readonly #connected = new Map<MemberId, PeerIncarnations>()
@@ -42,7 +42,7 @@ export class IncarnationTracker {
     this.#writtenRows = this.#countRows()
   }
 
-  /** Starts the verification period. Call it once the node is listening. */
+  /** Starts the wait during which peers can report this node's data directory as stale. Call it once listening. */
   start(): void {
     const { clock, nodeConfig } = this.#options
     this.#checkAllConnected()
@@ -50,8 +50,8 @@ export class IncarnationTracker {
   }
 
   /**
-   * Whether all other members have accepted this incarnation, or had the minimum election timeout to object. Until then
-   * this node grants no vote and serves no user, because its directory may be stale.
+   * Whether all other members have accepted this node's handshake, or had the minimum election timeout to reject it. Until
+   * then this node grants no vote and serves no user, because its data directory may be stale.
    */
   get isVerified(): boolean {
     return this.#isVerified
@@ -84,7 +84,7 @@ export class IncarnationTracker {
     const { log, shop } = this.#options.stores
     if (hello.knows === null || log.hasIncarnation(hello.knows)) return
     const reason = `this directory is an old copy: ${hello.node} has seen this node run after the copy was made; ${remedy}`
-    // Only trust a member: a non-member could forge the claim.
+    // Believe that this node's data directory is stale only if a member says so: a non-member could forge the claim.
     if (shop.members.all().some((member) => member.id === id)) {
       this.#isRolledBack = true
       this.#options.onRollback(reason)
@@ -92,7 +92,10 @@ export class IncarnationTracker {
     throw new SoukError('forbidden', `${id} knows an incarnation of this node that this directory does not`)
   }
 
-  /** Records a connection. By accepting the handshake, the peer confirmed that it descends from the known incarnation. */
+  /**
+   * Records a peer's connection. By completing the handshake, the peer confirmed that its data directory was not rolled
+   * back since this node last saw it.
+   */
   connected({ id, hello }: PeerInfo): void {
     this.#checkAllConnected()
     const known = this.#knownIncarnation(id)
@@ -101,15 +104,15 @@ export class IncarnationTracker {
   }
 
   /**
-   * Records the incarnation and age from a heartbeat, which may be relayed. A new incarnation is stored only now, not at
-   * the handshake, so a stale node that stops during the handshake leaves no trace.
+   * Records a peer's incarnation (process run) and its age from a heartbeat. A new incarnation is stored only here, not at
+   * the handshake, so that a node with a stale data directory that stops during the handshake is never recorded.
    */
   onHeartbeat(peer: MemberId, { starts, life, age, isCopy }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
     const current = this.#connected.get(peer)
-    // An unknown incarnation must first pass a direct handshake with this node.
+    // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this node.
     if (known !== null && known.id !== life && current?.life !== life) return
-    // Forget the stale incarnation, or the genuine directory would be rejected.
+    // The peer ran from an outdated copy of its data directory. Forget that run, or the real directory would be rejected.
     if (isCopy === true) return this.#remember(peer, current?.before ?? null)
     const isNew = known?.id !== life
     if (isNew || known.age < age)
@@ -130,7 +133,10 @@ export class IncarnationTracker {
     if (this.#unsaved.has(peer)) this.#save(false)
   }
 
-  /** Increments this incarnation's age if the node has written since the last heartbeat. An idle node writes nothing. */
+  /**
+   * Increments this run's age, a counter that exposes older copies of the data directory, if the node has written since the
+   * last heartbeat. An idle node thus writes nothing.
+   */
   advanceAge(): void {
     if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
     const isOlder = this.#countRows() !== this.#writtenRows
@@ -167,7 +173,7 @@ export class IncarnationTracker {
       return
     }
     this.#unsaved.clear()
-    // Don't count these rows, or two idle nodes would keep each other writing.
+    // This bookkeeping does not count as a write, or two idle nodes would forever record each other's growing age.
     this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
   }
 

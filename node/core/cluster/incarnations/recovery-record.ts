@@ -3,10 +3,10 @@
 import type { RecoveryRecord } from '../../log/incarnations.ts'
 import { recoveryRecordsMax } from '../../network/handshake.ts'
 
-/** Keeps a handshake with all its recovery records within the size limit of the first frame. */
+/** The maximum total length of the addresses in a recovery record, so that a handshake fits in its first frame. */
 const addressesLengthMax = 2_000
 
-/** Returns the text that the surviving member signs. */
+/** Returns the text that the surviving member signs to prove that cluster `to` was recovered from cluster `from`. */
 export function toSignedText({ from, to, by }: Pick<RecoveryRecord, 'from' | 'to' | 'by'>): string {
   return JSON.stringify(['souk succession', from, to, by])
 }

@@ -10,8 +10,8 @@ function isEarlier(one: LogEnd, other: LogEnd): boolean {
 }
 
 /**
- * Returns true if the handshake proves a rollback: the sender can't be a successor of the known incarnation. If false, only
- * the sender can tell, by searching its own history for the known incarnation.
+ * Returns true if a peer's handshake proves that its data directory was rolled back since its `known` run. False is
+ * inconclusive: the peer must still look for that run in its own history.
  */
 export function isRolledBack(known: KnownIncarnation, hello: HandshakeIncarnation): boolean {
   if (hello.life === known.id) return false

@@ -7,9 +7,9 @@ import { describeSelf, type MemberJoin, type MemberRecord } from '../member.ts'
 import { memberListSchema, membersRpc, joinSchema, type MemberList } from '../messages.ts'
 
 const memberListTimeoutMs = 1_500
-/** How often a node compares its member record with its flags. */
+/** How often a node compares its entry in the member list with its command-line flags. */
 const reconcileIntervalMs = 2_000
-/** Only the most recently removed ids are sent. The wire schema accepts ten times as many. */
+/** The maximum number of removed members' ids sent with the member list, most recent ones only. */
 const removedSentMax = 1_000
 
 type AdmissionOptions = Dependencies<
@@ -40,7 +40,7 @@ export class Admission {
 
   /** Starts proposing updates whenever this node's addresses, zone or feature level differ from its member record. */
   start(): void {
-    // React at once: placement depends on zones, so a late correction moves more users.
+    // Correct this node's record at once: server sets depend on its zone, so a late correction moves more users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }
@@ -116,7 +116,7 @@ export class Admission {
     const { members, log, random, fields, stores } = this.#options
     const { member } = request
     if (member.id !== from) throw new SoukError('forbidden', 'a node can request only its own membership')
-    // The cluster must be created first: `cluster.create` is refused once any member exists.
+    // Admit no node before `cluster.create` is applied, because that command fails once any member exists.
     if (!members.selfIsMember()) throw noPrimary('this node is not in a cluster yet')
     const refusal = fields.check(joinSchema, request)
     if (refusal !== null) throw new SoukError('conflict', refusal)
@@ -142,7 +142,7 @@ export class Admission {
     )
   }
 
-  /** Throws `conflict` unless the name's owner is marked replaceable and is still down. */
+  /** Throws `conflict` unless the member whose name a joining node wants is marked replaceable and is still down. */
   #assertReplaceable(nameOwner: MemberRecord): void {
     const refusal = findNameConflict(nameOwner)
     if (refusal !== null) throw new SoukError('conflict', refusal)

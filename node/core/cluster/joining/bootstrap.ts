@@ -55,7 +55,7 @@ export class Bootstrap {
     this.#dialResults = new Map(dialResults)
   }
 
-  /** Marks this node as belonging to a cluster, so that it consents to no other. */
+  /** Ends bootstrapping because this node is now in a cluster. It refuses all later proposals to create one. */
   end(): void {
     this.#hasData = true
     this.#attempt = null
@@ -96,14 +96,17 @@ export class Bootstrap {
     return [...new Set(results.flatMap((result) => (result.kind === kind ? [result.id] : [])))]
   }
 
-  /** Starts an attempt and returns its token. Returns null if one is in progress or this node is in a cluster. */
+  /**
+   * Starts an attempt to create the cluster, and returns a token for `isCurrent`. Returns null if an attempt is in progress
+   * or this node is in a cluster.
+   */
   attempt(): object | null {
     if (this.#attempt !== null || this.#hasData) return null
     this.#attempt = {}
     return this.#attempt
   }
 
-  /** Returns whether the attempt is still valid. This node may have yielded to another while it waited for consent. */
+  /** Returns whether the attempt to create the cluster is still valid. Consenting to a peer's attempt cancels it. */
   isCurrent(attempt: object): boolean {
     return this.#attempt === attempt
   }
@@ -113,8 +116,8 @@ export class Bootstrap {
   }
 
   /**
-   * Handles the proposal of a peer that has met `nodes`. `objection` is a module's reason against it. Returns the reason for
-   * refusing, or null to consent, which abandons this node's own attempt.
+   * Decides on a peer's proposal to create a cluster of `nodes`. `objection` is a module's reason against it. Returns the
+   * reason for refusing, or null to consent, which abandons this node's own attempt.
    */
   refusal(from: MemberId, nodes: readonly MemberId[], objection: string | null = null): string | null {
     const { self } = this.#options

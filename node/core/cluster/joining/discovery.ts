@@ -10,15 +10,15 @@ import { bootstrapRpc, joinRpc, bootstrapSchema, joinSchema } from '../messages.
 import { Bootstrap, type DialResult } from './bootstrap.ts'
 import { prepareStores } from './crash-recovery.ts'
 
-/** Mean time between dial rounds of an empty node. Short, because an operator is waiting for it. */
+/** Mean time between rounds of dialing `--join` while this node has no cluster. Short, because an operator is waiting. */
 const searchIntervalMs = 400
 const reconnectIntervalMs = 2_000
-/** A handshake is reported slightly before the connection is accepted. */
+/** The delay between a peer's handshake and the dial round that it triggers, so that the connection is accepted first. */
 const wakeDelayMs = 10
 const dialTimeoutMs = 3_000
 const joinTimeoutMs = 6_000
 const proposalTimeoutMs = 1_500
-/** Nodes that start together have met by then. Afterward a warning is logged every 30 s. */
+/** How long a node waits for a cluster before it first logs a warning. Nodes that start together connect sooner. */
 const firstWarningAfterMs = 5_000
 const warningIntervalMs = 30_000
 const diskFullRetryDelayMs = 500
@@ -93,7 +93,7 @@ export class Discovery {
     return transport.connected().length > 0 && log.primary() !== null
   }
 
-  /** Called on every handshake. An empty node starts a dial round at once. */
+  /** Starts a dial round at once if this node has no cluster yet. Called on every handshake. */
   onHandshake(): void {
     if (!this.#hasData) this.#scheduleRound(wakeDelayMs)
   }
@@ -106,7 +106,7 @@ export class Discovery {
   #round(): void {
     const { random, nodeConfig } = this.#options
     const isEmpty = !this.#hasData
-    // Includes entries that led to this node before: a host name may resolve to another node next time.
+    // Redial even `--join` entries that led back to this node: a host name may resolve to another node next time.
     if (isEmpty || !this.#isConnected())
       for (const entry of this.#addresses.keys()) if (entry !== nodeConfig.p2p) this.#dialAll(entry)
     if (isEmpty) this.#proceed()
@@ -159,7 +159,7 @@ export class Discovery {
     else this.#reportWaiting(step.reason)
   }
 
-  /** Reports the reason at /readyz, and logs it if the wait lasts. */
+  /** Reports at /readyz why this node is still waiting for a cluster, and logs a warning if the wait lasts. */
   #reportWaiting(reason: string): void {
     this.#reason = reason
     const nowMs = this.#options.clock.monotonicMs()

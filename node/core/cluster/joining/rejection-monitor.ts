@@ -3,8 +3,8 @@ import { every } from '../../../util/timing.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 /**
- * How long a node stays accepted without a connection, in case its only accepting peer is restarting. Longer than a
- * rejection is remembered, because a rejection during a secret rotation proves nothing.
+ * How long after its last connection to a member this node ignores rejections by other members. During a secret rotation
+ * some members reject it, and the only one that accepts it may be restarting.
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000

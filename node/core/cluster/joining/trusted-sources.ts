@@ -8,7 +8,10 @@ const retryIntervalMs = 2_000
 type TrustedSourcesOptions = Dependencies<'transport'> & {
   /** The known members. Empty before this node has a list. */
   readonly members: () => readonly { readonly id: MemberId }[]
-  /** Whether the peer is at a `--join` address. Needed because all known members may have been replaced during downtime. */
+  /**
+   * Whether the peer is at a `--join` address. Such peers are trusted because all members that this node knows may have
+   * been replaced while it was down.
+   */
   readonly isTrusted: (peer: MemberId) => boolean
 }
 

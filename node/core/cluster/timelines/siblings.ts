@@ -4,14 +4,17 @@ import type { PeerInfo } from '../../network/port.ts'
 import type { Dependencies } from '../dependencies.ts'
 import { siblingNodesMax } from '../messages.ts'
 
-/** How often a node searches for sibling clusters. */
+/** How often a node searches for other live clusters that were restored or recovered from the same data. */
 export const siblingPollIntervalMs = 5_000
 const dialTimeoutMs = 2_000
 /** Addresses dialed per poll. A longer list is dialed round-robin. */
 const dialsMax = 8
-/** A node must be seen twice, this far apart. A former member that is fenced on first contact is seen only once. */
+/**
+ * A node of a duplicate cluster is reported only when seen twice, this far apart. That excludes a former member that shuts
+ * down as soon as it learns of the recovery.
+ */
 const confirmationMs = 2_000
-/** A node not seen for this long counts as stopped. Longer than one round through all addresses. */
+/** A node of a duplicate cluster counts as stopped when not seen for this long. Dialing all addresses takes less time. */
 const sightingLifetimeMs = 30_000
 const sightingsMax = 100
 
@@ -40,7 +43,7 @@ export class SiblingDetector {
     every(this.#options.clock, siblingPollIntervalMs, () => this.#poll())
   }
 
-  /** Returns up to three sibling nodes that any live member sees, such as `n1 at http://10.0.0.1:8080`. */
+  /** Returns up to three nodes of other live clusters with the same origin, such as `n1 at http://10.0.0.1:8080`. */
   nodes(): string[] {
     const { members, failureDetector } = this.#options
     const alive = members.list().filter(({ id }) => failureDetector.alive(id))
@@ -48,17 +51,20 @@ export class SiblingDetector {
     return [...new Set(reported)].toSorted().slice(0, siblingNodesMax)
   }
 
-  /** Checks whether an inbound or outbound handshake comes from a sibling. */
+  /** Records the peer if its handshake shows that it is in another cluster that descends from the same data. */
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
     if (clusterId === null || clusterId === log.identity().clusterId) return
-    // The shop that a backup was taken from may still run release 0.5, which does not send its origin.
+    // Also match the ids of the clusters that this one was restored from: release 0.5 does not send `origin`.
     const isAncestor = shop.timelines.all().some(({ parent }) => parent === clusterId)
     if (isAncestor || origin === shop.timelines.origin())
       this.observe(id, url === undefined ? node : `${node} at ${url}`)
   }
 
-  /** Records that a node of a sibling is running now. `key` identifies the node, and `description` is for the operator. */
+  /**
+   * Records a running node of another cluster with the same origin. `key` identifies the node, and `description` is for the
+   * operator.
+   */
   observe(key: string, description: string): void {
     const nowMs = this.#options.clock.monotonicMs()
     for (const [other, { lastAtMs }] of this.#sightings)
@@ -76,7 +82,10 @@ export class SiblingDetector {
     return confirmed.slice(0, siblingNodesMax).map(({ description }) => description.slice(0, 300))
   }
 
-  /** Returns the addresses where nodes of ancestors or siblings may listen, except those of current members. */
+  /**
+   * Returns the addresses where the clusters from before a restore or recovery may still run, except those of current
+   * members.
+   */
   #addresses(): string[] {
     const { stores, members, nodeConfig } = this.#options
     const { timelines } = stores.shop
@@ -89,7 +98,7 @@ export class SiblingDetector {
     return [...new Set(known)].filter((address) => !taken.has(address))
   }
 
-  /** Dials the next addresses. The handshakes also deliver recovery records, which fence former members. */
+  /** Dials the next few addresses of former members. After a recovery, the handshake also tells them to shut down. */
   #poll(): void {
     const { transport, logger } = this.#options
     const addresses = this.#addresses()
@@ -103,7 +112,10 @@ export class SiblingDetector {
     }
   }
 
-  /** A peer with another secret sends no handshake, but the connection has authenticated its id, which may be a former member's. */
+  /**
+   * Records a former member that is still running at `address` with another cluster secret. It sends no handshake, but the
+   * refused connection has authenticated its id.
+   */
   #observeRefusal(address: string): void {
     const { clock, stores, transport, members } = this.#options
     if (clock.isStopped) return

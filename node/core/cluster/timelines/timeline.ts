@@ -7,13 +7,14 @@ export type Timeline = {
   readonly parent: ClusterId
 }
 
-/** A fork skips at most this fraction of the remaining range, so no chain of forks reaches the ceiling. */
+/** After a restore or recovery, a counter skips at most this fraction of its remaining range, so it never runs out. */
 const skippedShareMax = 0.01
 
 /**
- * Returns the value from which a counter continues in timeline `id`. Timelines can't coordinate, so every externally
- * visible counter skips a pseudorandom distance, derived from `id`. The distance is at least a tenth of its maximum, so the
- * parent never reaches the new range. The default `ceiling` keeps values within the 15 digits that ETags and cursors accept.
+ * Returns the value from which a counter continues after the restore or recovery that created cluster `id`. Clusters
+ * restored from the same data can't coordinate, so each skips a pseudorandom distance, derived from `id`. The distance is
+ * at least a tenth of its maximum, so the original cluster never reaches the new range. The default `ceiling` keeps values
+ * within the 15 digits that ETags and cursors accept.
  */
 export function skipAhead(newest: number, id: ClusterId, ceiling = 1e15): number {
   const fraction = Number.parseInt(id.slice(0, 13), 16) / 16 ** 13

@@ -4,12 +4,15 @@ import type { ClusterId } from '../../../util/ids.ts'
 import type { Meta } from '../../sqlite/meta.ts'
 import type { Timeline } from './timeline.ts'
 
-/** Bounded, because each is dialed for as long as the shop runs. One live node is enough to find a cluster. */
+/**
+ * The maximum number of members remembered from before a restore or recovery. Each is dialed for as long as the shop runs,
+ * to detect that the old cluster is still up.
+ */
 const formerMembersMax = 30
 
-/** A member of an ancestor cluster, and the address at which it listened. */
+/** A member of the cluster as it was before a restore or recovery, and the address at which it listened. */
 export const formerMemberSchema = z.object({ id: memberIdSchema, node: nodeNameSchema, p2p: text() })
-/** A member of an ancestor cluster, and the address at which it listened. */
+/** A member of the cluster as it was before a restore or recovery, and the address at which it listened. */
 export type FormerMember = z.infer<typeof formerMemberSchema>
 
 /** Stores the timelines in table `meta`. Only a restore or recovery writes them; other members get them by snapshot. */
@@ -35,7 +38,7 @@ export class TimelineTable {
     return this.all()[0]?.parent ?? this.#meta.clusterId()
   }
 
-  /** Returns the members of ancestor clusters, the parent's first. */
+  /** Returns the members from before each restore or recovery, most recent first. */
   formerMembers(): readonly FormerMember[] {
     return this.#meta.get<readonly FormerMember[]>('former_members', [])
   }

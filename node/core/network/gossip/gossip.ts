@@ -18,7 +18,10 @@ import type { GossipPeerFilter } from './peers.ts'
 import { gossipSizeBytesMax, validateGossip, topicName } from './topics.ts'
 import type { GossipTrafficCounter } from './traffic.ts'
 
-/** A response to IWANT carries many messages in one RPC. The largest occur during a catalog import. */
+/**
+ * The limit of gossipsub's inbound and outbound buffers. It is large because one response to a request for missed messages
+ * (IWANT) can carry many catalog versions during an import.
+ */
 const gossipBufferBytesMax = 32 * 1024 * 1024
 /** Score penalty per rejected message. Gossipsub graylists a peer at -80. */
 const rejectionWeight = 10
@@ -72,22 +75,23 @@ export function gossipService(
     // Detect duplicates by signature, so that each copy is not verified again. Only verified messages are cached.
     fastMsgIdFn: ({ signature }) => Buffer.from(signature ?? []).toString('latin1'),
     fallbackToFloodsub: false,
-    // The cluster is fully connected, so a small mesh suffices: 2 duplicates instead of 7 at 25 nodes.
+    // Each node forwards gossip to about 3 peers. That suffices in a fully connected cluster, and at 25 nodes a message
+    // arrives with 2 duplicates instead of 7.
     D: 3,
     Dlo: 2,
     Dhi: 5,
     Dout: 1,
     Dscore: 2,
     floodPublish: false,
-    // Regraft a member soon after it was pruned during a pause (the default is one minute).
+    // Let a member that was dropped from the gossip mesh while it was paused rejoin soon (the default is one minute).
     pruneBackoff: pruneBackoffMs,
     scoreParams: {
       // With the colocation penalty, 15 nodes on one host would receive no messages.
       IPColocationFactorWeight: 0,
       appSpecificScore: (id) => rejections.score(id),
       appSpecificWeight: 1,
-      // A paused or overloaded member misses IWANT deadlines, and the penalty would mute it for 30 s after it recovers. The
-      // handshake already excludes untrusted peers.
+      // Disable the penalty for missed gossip deadlines: it would mute a paused or overloaded member for 30 s after it
+      // recovers. The handshake already excludes untrusted peers.
       behaviourPenaltyWeight: 0,
       // No score component in use decays, so avoid the default timer that fires every second.
       decayInterval: rejectionTtlMs,
@@ -156,7 +160,8 @@ export class Gossip {
     }
     const publisher = pubsub as unknown as Publisher
     const published = publisher
-      // Heartbeats repeat, so they can use the mesh. Other topics are flooded so that they need not wait for one.
+      // Send directly to all subscribers, because the gossip mesh may not have formed yet. Only heartbeats (`presence`)
+      // rely on the mesh, since they repeat.
       .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'presence' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),

@@ -2,7 +2,10 @@ import type { MemberId } from '../../../util/ids.ts'
 import { encodeFrame } from '../frames.ts'
 import type { PeerTable } from '../peer-table.ts'
 
-/** Fits a heartbeat. Larger messages use gossipsub, so that the author need not upload a copy per member. */
+/**
+ * The largest gossip message that is sent directly to each peer. A heartbeat fits. Larger messages use gossipsub, so that
+ * the author need not upload a copy per member.
+ */
 const laneGossipSizeBytesMax = 4 * 1024
 
 /**

@@ -12,7 +12,7 @@ const noopMetric = {
   startTimer: () => noop,
 }
 
-/** Counts gossip bytes before encryption, both on lanes and in gossipsub. */
+/** Counts gossip bytes before encryption, whether they are sent directly to peers or through gossipsub. */
 export class GossipTrafficCounter {
   sentBytes = 0
   receivedBytes = 0

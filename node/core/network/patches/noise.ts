@@ -9,7 +9,7 @@ import { noise } from '@libp2p/noise'
 
 /** Noise's length prefix: two bytes, big-endian. */
 const lengthSizeBytes = 2
-/** Returned while the length prefix is incomplete, which makes the decoder wait for more data. */
+/** The largest Noise message length. It is reported while a length prefix is incomplete, so that the decoder waits. */
 const lengthMax = 2 ** 16 - 1
 
 /** A Uint8Array or Uint8ArrayList. `subarray()` returns all bytes contiguously. */

@@ -4,7 +4,7 @@ import type { Connection } from '@libp2p/interface'
 import { yamux } from '@libp2p/yamux'
 import { StreamState, YamuxStream } from '@libp2p/yamux/stream'
 
-/** Yamux's keep-alive is only needed to measure round-trip time for window growth, so it can be rare. */
+/** The interval of yamux's keep-alive pings. They only measure round-trip time for window growth, so they can be rare. */
 const roundTripIntervalMs = 10 * 60_000
 
 /** Private fields of a yamux stream: the receive window's size and its unused part. */

@@ -10,7 +10,7 @@ import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
 import { lanes, type Lane } from '../port.ts'
 
-/** One end of a circuit. */
+/** One end of a circuit: a connection between two members that a third member relays. */
 export type Circuit = {
   /** Unique in the cluster. It begins with the id of the member that opened the circuit. */
   readonly id: string
@@ -29,7 +29,7 @@ type CircuitsOptions = {
   readonly isLinkUp: (peer: MemberId) => boolean
 }
 
-/** Opens and accepts this node's circuits, and forwards the frames of other members' circuits. */
+/** Opens and accepts this node's circuits (connections relayed by a third member), and relays those of other members. */
 export class Circuits {
   readonly #options: CircuitsOptions
   readonly #circuits = new Map<string, Circuit>()
@@ -59,7 +59,7 @@ export class Circuits {
     if (frame.to === selfId) {
       if (!isAllowed || !this.#deliver(link, frame)) this.#reset(link, frame)
     } else if (frame.from === link.peer) {
-      // Forward only frames that the neighbor authored. This authenticates the sender and limits routes to one hop.
+      // Forward only frames that come directly from their author. This authenticates the sender and allows only one relay.
       if (!isAllowed || !isMember(frame.to) || !this.#forward(link.lane, frame)) this.#reset(link, frame)
     }
   }
@@ -83,7 +83,8 @@ export class Circuits {
     const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
     if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
     if (parsed === null) this.#remove(id)
-    // The direct link has recovered. Opening the circuit would divert its traffic and fail requests on closing.
+    // The direct link has recovered, so abandon this relayed connection. Once open, it would take over the traffic, and
+    // closing it then would fail requests in flight.
     else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
     else {
       circuit.connection.markActive()
@@ -117,7 +118,7 @@ export class Circuits {
     return {
       send: (frame) => this.#send(circuit, lane, frame),
       flush: () => this.#options.table.relayLink(circuit.relay, lane)?.flush(),
-      // The connection to the relay limits the size of frames.
+      // There is no frame size limit to lift here: the direct connection to the relay enforces it.
       trusted: () => undefined,
       close: () => this.#close(circuit.id),
     }

@@ -12,15 +12,21 @@ import type { PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
 import { Circuits, type Circuit } from './circuits.ts'
 
-/** Idle time is counted in ticks, not wall time, so that a stall of this process is not blamed on its peers. */
+/**
+ * The interval between liveness checks of all links. Idle time is counted in these ticks, not in wall time, so that a stall
+ * of this process is not blamed on its peers.
+ */
 const tickMs = 500
-/** Above this cluster size ticks slow down with the heartbeats, so that idle links are not pinged needlessly. */
+/**
+ * Above this cluster size, the tick interval grows in proportion. Heartbeats slow down too, so links that carry only
+ * heartbeats would otherwise be pinged needlessly.
+ */
 const membersAtFullRate = 10
-/** Longer than the time between two heartbeats. */
+/** A connection is pinged after this many idle ticks. That exceeds the heartbeat interval, so healthy ones need no ping. */
 const pingAfterTicks = 3
-/** Short enough that a write is rerouted before its client times out. */
+/** A link counts as failed after this many idle ticks: soon enough to relay a write before its client times out. */
 const failAfterTicks = 5
-/** How long a circuit stays open after the direct link recovers, so that in-flight requests can finish. */
+/** How long a relayed connection stays open after the direct link recovers, so that in-flight requests can finish. */
 const lingerTicks = 4
 
 /** The state of the direct link to one member. */
@@ -30,7 +36,7 @@ type Route = {
   upTicks: number
   /** The members that this member reports as not directly reachable. */
   unreachable: readonly MemberId[]
-  /** Circuits opened so far, used to rotate through the relays. */
+  /** The number of relayed connections to this member opened so far, used to rotate through the relays. */
   attempts: number
 }
 
@@ -100,7 +106,7 @@ export class Router {
   #checkLink(peer: MemberId, route: Route): void {
     const direct = this.#table.directConnections(peer).filter(({ open }) => open)
     const isUp = direct.map((connection) => pollLiveness(connection)).includes(true)
-    // An established link fails immediately. A new member gets `failAfterTicks` to connect.
+    // A link that was up and is now down counts as failed at once. One that was never up gets `failAfterTicks` to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
   }
@@ -109,7 +115,7 @@ export class Router {
     const { peer } = connection
     if (!pollLiveness(connection) || !this.#canRelay(relay)) return connection.close('the route has failed')
     const upTicks = this.#routes.get(peer)?.upTicks ?? 0
-    // Only the circuit's opener closes it, because the link may have failed in one direction only.
+    // Only the node that opened the relayed connection closes it, because the direct link may still fail in its direction.
     if (isOutbound && upTicks >= lingerTicks) return connection.close('the direct link is back')
     if (!connection.open || upTicks > 0) return
     // The peer responds via the relay, so the direct connections are dead. Closing them triggers a reconnect.
@@ -136,7 +142,7 @@ export class Router {
 /** Counts one idle tick, pings the peer if due, and returns whether the connection still counts as alive. */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
-  // Until the proof arrives, the handshake timeout applies instead.
+  // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout covers that.
   if (connection.relay === null && link?.hasProof !== true) return true
   connection.idleTicks += 1
   if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })

@@ -15,7 +15,7 @@ export type RowKey = (string | number)[]
 /** A range's digest. `next` is the key after which the next range starts, or null at the end of the table. */
 export type RowRange = { readonly digest: Digest; readonly next: RowKey | null }
 
-/** Limits a range to about 2 ms of work. An oversized row forms a range by itself. */
+/** Most rows and bytes in one hashed range, about 2 ms of work. A larger row forms a range by itself. */
 const rowsMax = 256
 const sizeBytesMax = 256 * 1024
 

@@ -26,9 +26,12 @@ const retryDelayMs = 5_000
 export const scrubIntervalMs = 60_000
 /** The pause is also at least this multiple of the pass's duration, to bound the load on a large shop. */
 const pauseFactor = 4
-/** Corruption this soon after a repair came with the snapshot or from a failing disk, so repairing again is futile. */
+/**
+ * Minimum time between two repairs. Corruption that returns sooner came with the snapshot or from a failing disk, so
+ * another repair would not help.
+ */
 const repairCooldownMs = 30 * 60_000
-/** Limits a pass to about 5,000 rows a second. */
+/** Pause before each range of rows is compared, which limits the scrubber to about 5,000 rows a second. */
 const rangeDelayMs = 50
 const roundsMax = 10
 const roundDelayMs = 100
@@ -43,19 +46,22 @@ type ScrubberOptions = Environment & {
   draining: { acceptsUsers(member: MemberId): boolean }
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
-  /** Replaces the rows of a non-voter. */
+  /** Gets corruption reports if this node is a non-voter, whose rows the catalog module repairs. */
   catalogHooks: CatalogHooks
   fatal: (error: unknown) => void
 }
 
-/** Runs this node's scrubber passes and serves those of other members. */
+/**
+ * Periodically compares this node's rows in `shop.db` with the voters' to find corruption, and answers the comparison
+ * requests of other members.
+ */
 export class Scrubber {
   readonly #options: ScrubberOptions
   #dueAtMs: number
   #isRunning = false
-  /** Start time of the latest clean pass. */
+  /** Start time of the latest pass over all rows that found no corruption. */
   #verifiedAtMs = Number.NEGATIVE_INFINITY
-  /** A corrupt voter is waiting for a pass of this node that starts after this time. */
+  /** A voter with corrupt rows waits to copy this node's, until a pass that starts after this time has verified them. */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
   /** The checks whose last run found corruption that could not be repaired. */
@@ -106,7 +112,10 @@ export class Scrubber {
     return isMajority(primaryTracker.voters(), (voter) => voter !== selfId && draining.acceptsUsers(voter))
   }
 
-  /** Returns whether this node follows the log in a cluster with too few voters for a majority to outvote it. */
+  /**
+   * Returns whether this node is a voter or learner in a cluster with fewer than three voters, where no majority of other
+   * voters can prove its rows corrupt.
+   */
   lacksWitnesses(): boolean {
     const { primaryTracker } = this.#options
     return primaryTracker.followsLog() && primaryTracker.voters().length < 3
@@ -210,7 +219,7 @@ export class Scrubber {
       if (clock.isStopped || !isMajority(ids, (id) => voters.get(id) !== null)) return null
       rounds.push({ own, voters })
       const verdict = evaluateRange(rounds)
-      // A snapshot may have replaced the rows meanwhile.
+      // Before declaring the range corrupt, hash it again: a snapshot may have replaced the rows in the meantime.
       if (verdict === 'outvoted' && this.#sample(request)?.digest !== digest) return null
       if (verdict === 'confirmed' || verdict === 'outvoted' || rounds.length === roundsMax)
         return { verdict, next }
@@ -225,7 +234,10 @@ export class Scrubber {
     return response?.sample ?? null
   }
 
-  /** Samples a range. Halted voters respond too: their intact ranges may be needed to outvote a second corrupt voter. */
+  /**
+   * Returns this node's digest of a range of rows. A voter that halted for corruption responds too, because its intact
+   * ranges may be needed for a majority against a second corrupt voter.
+   */
   #sample({ format, scope, table, after }: RangeRequest): Sample | null {
     const position = this.#position(scope)
     if (position === null || format !== this.#options.shop.ranges.format()) return null
@@ -238,7 +250,10 @@ export class Scrubber {
     return primaryTracker.followsLog() ? raftDriver.appliedIndex : null
   }
 
-  /** Stops serving the rows. Returns whether this node follows the log; if not, the catalog scrubber repairs it. */
+  /**
+   * Stops serving the corrupt rows. Returns true on a voter or learner, and false on a non-voter, where the catalog module
+   * repairs them.
+   */
   #stopServing(reason: string): boolean {
     const { catalogHooks, raftDriver, metrics, logger, primaryTracker } = this.#options
     metrics.add('state_divergences_total')
@@ -275,7 +290,10 @@ export class Scrubber {
     }
   }
 
-  /** Returns whether a clean pass started within the last `withinMs`. If not, schedules an unthrottled pass. */
+  /**
+   * Returns whether a pass that started within the last `withinMs` found this node's rows intact. If not, schedules a pass
+   * at full speed.
+   */
   #isVerified(withinMs: number): boolean {
     const { clock, raftDriver } = this.#options
     if (raftDriver.halted !== null) return false

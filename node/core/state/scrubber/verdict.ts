@@ -17,7 +17,10 @@ export type Round = { readonly own: Sample; readonly voters: ReadonlyMap<MemberI
  */
 export type Verdict = 'confirmed' | 'outvoted' | 'disputed' | 'unknown'
 
-/** A row may change and change back between two samples (ABA). This many mismatches rule that out. */
+/**
+ * Rounds in which a voter's digest must differ before that counts, if the nodes never sampled at the same log index or
+ * catalog version. A single mismatch may come from a row that changed and changed back (ABA).
+ */
 const repeatsMin = 6
 
 /** Returns the verdict on this node's rows, given the rounds so far, oldest first. */
@@ -34,7 +37,10 @@ export function evaluateRange(rounds: readonly Round[]): Verdict {
   return others.some((sample) => sample !== null && differs(stable, sample.digest)) ? 'disputed' : 'unknown'
 }
 
-/** Returns whether a voter had `digest` at a position where this node's digest, constant across `rounds`, differed. */
+/**
+ * Returns whether a voter's `digest` contradicts this node's, which is constant across `rounds`: it was read at the same
+ * log index or catalog version as one of this node's samples, or repeatedly between two of them.
+ */
 function differs(rounds: readonly Round[], digest: Digest): boolean {
   const positions = rounds.map(({ own }) => own.position)
   const [from, through] = [Math.min(...positions), Math.max(...positions)]

@@ -28,9 +28,9 @@ export type ShopState = SnapshotState & {
   readonly feed: 'log' | 'broadcast'
 }
 
-/** Size of the recent catalog versions included, so that the receiver can serve members that lag slightly. */
+/** Most bytes of catalog change history in a snapshot. The receiver uses it to update members that lag slightly. */
 const versionsSizeBytesMax = 8 * 1024 * 1024
-/** Above this fraction of free pages, VACUUM is cheaper than sending them. */
+/** A snapshot is vacuumed before sending if more than this fraction of its pages is free. */
 const freePageRatioMax = 0.5
 
 /** Reads a database's replication state. */

@@ -59,7 +59,7 @@ export function* decompressBlocks(read: (sizeBytes: number) => Uint8Array): Gene
   for (;;) {
     const sizeBytes = exactly(lengthSizeBytes).readUInt32BE(0)
     if (sizeBytes === 0) return
-    // Even incompressible data grows by less than this.
+    // Reject an impossible length: even an incompressible block never compresses to twice its size.
     if (sizeBytes > 2 * blockSizeBytes) throw snapshotRejected('it has a block of impossible size')
     yield decompressFrame(exactly(sizeBytes))
   }

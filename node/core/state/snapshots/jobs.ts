@@ -44,7 +44,7 @@ export type PrepareJob = JobFiles & {
   readonly own: ShopState
 }
 
-/** The main thread holds locks only briefly. */
+/** How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly. */
 const busyTimeoutMs = 10_000
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
@@ -131,7 +131,8 @@ function copyDatabase(job: MakeJob, file: string): void {
   using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
   // Skip fsync for the temporary file, because it would delay the log's fsyncs.
   shop.pragma('synchronous = OFF')
-  // Inherited by the snapshot. Otherwise its free pages could retain rows that a later erasure misses.
+  // The copy inherits this setting. Without it, the copy's free pages could keep personal data that a later erasure would
+  // miss.
   shop.pragma('secure_delete = ON')
   if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
   else shop.prepare('VACUUM INTO ?').run(file)

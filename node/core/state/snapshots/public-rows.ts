@@ -13,7 +13,8 @@ type SchemaObject = { readonly type: string; readonly name: string; readonly sql
 export function copyPublicRows(shop: Database.Database, layout: Layout, file: string): Database.Database {
   const copy = new Database(file)
   try {
-    // The contentless FTS index can't be rebuilt, and only unsafe mode can write its shadow tables.
+    // The full-text index stores no text to rebuild it from, so its internal tables are copied. SQLite allows writing them
+    // only in unsafe mode.
     copy.unsafeMode()
     copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF')
     shop.transaction(() => fill(copy, shop, layout))()
@@ -51,7 +52,7 @@ function fill(copy: Database.Database, shop: Database.Database, layout: Layout):
 function copyRows(copy: Database.Database, shop: Database.Database, table: string, where = 'true'): void {
   const query = shop.prepare<[], unknown[]>(`SELECT * FROM "${table}" WHERE ${where}`).raw().safeIntegers()
   const parameters = query.columns().map(() => '?')
-  // A new virtual table has rows in its shadow tables.
+  // Empty the table first, because SQLite creates the internal tables of a full-text index with initial rows.
   copy.exec(`DELETE FROM "${table}"`)
   const insert = copy.prepare(`INSERT INTO "${table}" VALUES (${parameters.join(', ')})`)
   for (const row of query.iterate()) insert.run(row)

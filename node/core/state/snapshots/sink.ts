@@ -95,7 +95,8 @@ export class FileSink implements SnapshotSink {
     try {
       await appendFile(this.#path, bytes, { mode: ownerOnly })
     } catch (error) {
-      // The data directory was deleted. A `StorageError` would end the process before it has rescued its open databases.
+      // If the data directory was deleted, only reject the snapshot. A `StorageError` would end the process before it has
+      // copied its deleted but still open databases back to disk.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw toRejection(error)
       throw translateError(this.#path, error)
     }

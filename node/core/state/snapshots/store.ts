@@ -10,9 +10,9 @@ import type { SnapshotSource } from './source.ts'
 const snapshotsMax = 4
 /** Maximum readers across all snapshots. */
 const readersMax = 64
-/** Requests within this time share one snapshot, and catch up afterward with a pull. */
+/** A snapshot younger than this is reused for further requests. Its receivers pull the later changes afterward. */
 const shareableMs = 10_000
-/** A reader expires after this idle time. Until then it can resume after a reconnect. */
+/** A snapshot download expires after this idle time. Until then the receiver can resume it after a reconnect. */
 const readerIdleMs = 30_000
 
 type StoredSnapshot = {

@@ -17,7 +17,7 @@ export type JobResult =
   | { readonly ok: true; readonly value: CreatedSnapshot | ShopState }
   | { readonly ok: false; readonly failure: SerializedError }
 
-/** Allows creating a full and a catalog snapshot while a received one is validated. */
+/** Most concurrent snapshot threads: enough to create a full and a catalog snapshot while validating a received one. */
 const threadsMax = 3
 
 function deserializeError(failure: SerializedError): Error {

@@ -18,9 +18,12 @@ const chunkOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 /** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */
 const chunkSizeBytesMin = 32 * 1024
 const quickChunkMs = 1_000
-/** `snapshot-open` responds only once the snapshot exists. After a timeout, a retry joins the same creation. */
+/**
+ * Timeout of one `snapshot-open` request, which responds only once the snapshot exists. A retry waits for the same snapshot
+ * instead of starting another.
+ */
 const openTimeoutMs = 30_000
-/** The receiver aborts after this long without progress, shortly before the sender expires the reader. */
+/** The receiver aborts a download after this long without progress, shortly before the sender would expire it. */
 const stallTimeoutMs = 20_000
 const retryDelayMs = 250
 /** Timeout after which the primary resends `snapshot-take`. The resent request joins the running transfer. */
@@ -28,11 +31,15 @@ const installTimeoutMs = 10_000
 /** How long a request to a live member is retried in total. */
 const retryDeadlineMs = 15 * 60_000
 /**
- * How long catalog updates pause after `snapshot-take`, on top of twice the snapshot's creation time. Short, because the
- * node serves a stale catalog meanwhile.
+ * How long a node ignores catalog broadcasts after it is told to install a full snapshot, so that the snapshot is not
+ * outdated on arrival. Twice the snapshot's creation time is added. Short, because the node serves a stale catalog
+ * meanwhile.
  */
 const catalogPauseMs = 10_000
-/** Interval of the keep-alive reads during a catalog install, which make the sender retain later versions. */
+/**
+ * While installing a catalog snapshot, a node pings the sender at this interval, so that the sender keeps the catalog
+ * versions that follow the snapshot.
+ */
 const keepAliveMs = 10_000
 
 /** A snapshot that a peer has opened for this node. */
@@ -124,7 +131,7 @@ export class SnapshotTransfer {
         return await request({ timeoutMs, lane: 'bulk' })
       } catch (error) {
         const nowMs = clock.monotonicMs()
-        // A timer may fire slightly early.
+        // Count 90% of the timeout as a timeout, because a timer may fire slightly early.
         const timedOut =
           isSoukError(error) && error.code === 'outcome-unknown' && nowMs - sentAtMs > timeoutMs * 0.9
         if (!timedOut || !failureDetector.alive(member) || clock.isStopped || nowMs >= untilMs) throw error
@@ -170,13 +177,16 @@ export class SnapshotTransfer {
     await received
   }
 
-  /** Reads one byte periodically until the snapshot is installed, so that the sender retains later versions. */
+  /**
+   * Reads one byte of the snapshot periodically until it is installed, so that the sender keeps it open and retains the
+   * catalog versions that follow it.
+   */
   #keepOpen(from: MemberId, snapshot: string): void {
     const { clock, rpc } = this.#options
     clock.timer(keepAliveMs, () => {
       if (this.#receiving?.snapshot !== snapshot) return
       const request = { snapshot, offset: 0, sizeBytesMax: 1 }
-      // Best effort: the install does not depend on the sender.
+      // Ignore a failed keep-alive read: a snapshot that is already downloaded installs without the sender.
       rpc.request(from, snapshotReadRpc, request, chunkOptions).catch(() => undefined)
       this.#keepOpen(from, snapshot)
     })

@@ -16,7 +16,7 @@ const cartsPerRoundMax = 1_000
 const sendTimeoutMs = 2_000
 /** Longer than `sendTimeoutMs`, because the primary responds only after relaying the batch. */
 const syncTimeoutMs = 5_000
-/** Backoff cap. Retries never stop, because the failure detector can be wrong. */
+/** Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be alive. */
 const retryDelayMaxMs = 60_000
 /** Page size and pause of a scan, chosen to use at most a quarter of one core. */
 const scanPageMax = 100
@@ -74,8 +74,8 @@ export class CartAntiEntropy {
   }
 
   /**
-   * Returns whether the backlog holds more than recent changes: a full scan is still running, a cart that it found is not
-   * yet replicated, or a cart is overdue.
+   * Returns whether cart replication is lagging: a scan of all carts is still running, a cart that it found is not yet
+   * replicated, or a change has waited too long.
    */
   isBehind({ undelivered, oldestUndeliveredMs }: BacklogCounts): boolean {
     const { clock, nodeConfig } = this.#context
@@ -119,7 +119,10 @@ export class CartAntiEntropy {
     })
   }
 
-  /** Tracks the cart's pending order intents and calls the `checked` hook. Loads the document only if it is unfinished. */
+  /**
+   * Tracks the cart's pending order intents and calls the `checked` hook. Skips a cart that is not in memory, unless it has
+   * a pending order or is a guest's cart that was merged into an account.
+   */
   #checkPendingWork(user: UserId, cart: StoredCart | null, isOurs: boolean): void {
     if (cart === null || !(cart.isLoaded || cart.isUnfinished)) return void this.#pendingIntents.delete(user)
     if (cart.document.pendingIntents().length === 0) this.#pendingIntents.delete(user)
@@ -234,11 +237,14 @@ export class CartAntiEntropy {
     )
     await this.#sendAll(toProbe, (user) => this.#replicator.createProbe(user))
     await this.#sendAll(users.filter(hasStaleReplica), (user) => this.#replicator.createFullItem(user))
-    // In parallel, so that all deletions share one fsync.
+    // Finish all carts in parallel, so that the deletions of replicas that are no longer needed share one fsync.
     await Promise.all(users.map((user) => this.#finishAttempt(user)))
   }
 
-  /** Drops a replica that has been handed off, or backs off if the cart is still in the backlog. */
+  /**
+   * Ends a cart's sync attempt: deletes this node's replica if it is no longer needed here, or delays the next attempt if
+   * members still lack the cart.
+   */
   async #finishAttempt(user: UserId): Promise<void> {
     const before = this.backlog.get(user)
     if (before !== undefined) before.needsProbe = false

@@ -17,7 +17,7 @@ const pushTimeoutMs = 1_000
 export class CartReplicator {
   readonly #context: CartContext
   readonly #store: CartStore
-  /** Emitted after the record of which members have a cart was updated. */
+  /** Emitted after this node has updated its record of which members have a user's cart. */
   readonly acknowledged = new Emitter<[user: UserId]>()
   /** Per member, the deltas of this event loop tick, which are sent as one batch. */
   readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
@@ -138,7 +138,10 @@ export class CartReplicator {
     }
   }
 
-  /** Records which members have which content. A member that has more than it acknowledged sends that on its own. */
+  /**
+   * Records which members acknowledged the content sent in `items`, and withdraws the ack of a member that needs the full
+   * state.
+   */
   recordAcks(items: readonly CartItem[], acks: readonly CartAck[]): void {
     const hashes = new Map(items.map(({ user, hash }) => [user, hash]))
     for (const { user, member, needFull } of acks) {
@@ -174,7 +177,7 @@ export class CartReplicator {
       const [, needFull] = await Promise.all([this.#context.homes.adopt(user, record), this.#mergeItem(item)])
       const others = holders.filter((member) => member !== selfId)
       this.#store.recordAck(user, others, hash)
-      // The sender may have lost data that it acknowledged earlier, so trust its current hash.
+      // If the sender's cart differs from this node's, withdraw its earlier ack: it may have lost data since then.
       const [sender] = holders
       const own = this.#store.get(user)?.hash
       if (sender !== undefined && own !== undefined && own !== hash) this.#store.revokeAck(user, sender, own)
@@ -192,7 +195,7 @@ export class CartReplicator {
     const { nodeConfig, clusterTime, stores } = this.#context
     if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays))
       throw new SoukError('forbidden', 'this guest’s cart has expired')
-    // A stored cart can't belong to an erased user, which saves the lookup.
+    // Skip the erasure lookup if the cart is stored here, because an erased user has no stored cart.
     if (this.#store.get(user) !== null) return
     if (stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
   }
@@ -201,7 +204,8 @@ export class CartReplicator {
   async #mergeItem({ user, hash, bytes, before }: CartItem): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
-    // Only the home server loads the document and merges, to report added items. Other members append the delta.
+    // The home server merges into the loaded document, because it must report the added items. Other members try to append
+    // the delta without loading it.
     const mayAppend = before !== null && !this.#context.homes.isHome(user)
     if (mayAppend && (await this.#store.append(user, { before, after: hash, delta: update }))) return false
     using _lock = await this.#store.lock(user)
@@ -238,7 +242,8 @@ export class CartReplicator {
       const request = { user, membersVersion: members.version() }
       const response = await rpc.request(member, cartPullRpc, request, { timeoutMs })
       const { record, bytes, hash, membersVersion } = response
-      // Under a newer member list, the latest changes may be on members outside the server set known here.
+      // If the responder has a newer member list, fetch it: the cart's server set may have changed, and its new members may
+      // have the latest changes.
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {

@@ -3,13 +3,22 @@ import type { MemberId, UserId } from '../../../util/ids.ts'
 import type { CartContext } from '../carts-table.ts'
 import type { CartReplicator } from './replicator.ts'
 
-/** Deadline of a takeover, quorum or not: orders must be accepted again within two seconds of a failure. */
+/**
+ * How long a new home server waits for a read quorum of a cart's replicas before it serves the cart anyway. Short, because
+ * orders must be accepted again within two seconds of a failure.
+ */
 export const pullWaitMs = 1_000
-/** Extra wait for stragglers after the read quorum. Changes that only they have were never acknowledged. */
+/**
+ * How long to keep waiting for the remaining replicas once the read quorum is reached. Short, because the quorum already
+ * has every acknowledged change.
+ */
 const graceMs = 50
 const pullTimeoutMs = 500
 const retryDelayMs = 150
-/** Shorter deadline if all missing members are known to be down. Not used right after startup. */
+/**
+ * The wait for a cart's replicas ends after this time if every member that has not responded is known to be down. Does not
+ * apply right after startup, when the failure detector can't tell yet.
+ */
 const deadWaitMs = 200
 
 /** The quorum read with which a new home server collects a cart's replicas before serving it. */
@@ -36,7 +45,10 @@ export class Takeover {
     return this.#knowsMembers() && isComplete()
   }
 
-  /** A node that was down, or is in a minority, may have missed a membership change that moved the cart to other members. */
+  /**
+   * Returns whether this node can trust its member list. A node that was down, or is in a minority, may have missed a
+   * membership change that moved the cart to other members.
+   */
   #knowsMembers(): boolean {
     const { log, members, transport } = this.#context
     if (!members.isCurrent()) return false

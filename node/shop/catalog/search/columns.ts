@@ -57,7 +57,7 @@ export class StringPool {
   }
 }
 
-/** Returns a status's column code. 0 means any status in a query, and no product in the column. */
+/** Returns the number that represents a status in the status column, or 0 (any status) if none is given. */
 export function statusCode(status: Product['status'] | undefined): number {
   return status === undefined ? 0 : statusCodes[status]
 }
@@ -120,7 +120,7 @@ export class ProductColumns {
   /** Loads all pending changes synchronously. */
   refresh(): void {
     while (this.#step()) continue
-    // An open transaction may still roll back the rows just loaded, so this forces a full reload afterwards.
+    // An open transaction may still roll back the rows just loaded, so make the next refresh reload everything.
     if (this.#connection.database.inTransaction) this.#database = null
   }
 

@@ -6,7 +6,7 @@ import type { ProductRanking } from './ranking.ts'
 /** Maximum values listed per facet. A shop may have thousands of tags. */
 const namesMax = 50
 const bandsMax = 5
-/** Results cached until the catalog changes. Each has at most about 150 values. */
+/** Maximum facet results cached until the catalog changes. Each has at most about 150 values. */
 const cacheEntriesMax = 256
 
 /** Computes and caches the facets of product queries. */

@@ -3,7 +3,7 @@ import { statusCode, type ProductColumns } from './columns.ts'
 
 type Filters = Pick<ProductQuery, 'category' | 'tag' | 'vendor' | 'status' | 'minPrice' | 'maxPrice'>
 
-/** One bit per filter that a product can fail. An unused id fails `status`. */
+/** One bit per filter that a product can fail. A row id that has no product fails `status`. */
 export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16 } as const
 
 /** Returns each id's bit mask of failed filters (0 if it passes all). Scans column by column, which is fastest. */

@@ -15,18 +15,21 @@ type Ranking = {
   readonly nearest: SearchFallback | null
 }
 
-/** Rankings cached until the catalog changes. Each takes at most five bytes per product. */
+/** Maximum search results cached until the catalog changes. Each takes at most five bytes per product. */
 const rankingsMax = 48
-/** Ties are broken by shorter title. This multiplier must exceed the title key's maximum length of 80. */
+/**
+ * The factor for the score in a search result's sort key, to which the title length is added so that shorter titles win
+ * ties. Must exceed the largest such length, 80.
+ */
 const titleSpan = 128
 /** Maximum matches of a SKU prefix. */
 const skusMax = 200
 /** Only a query with a digit, such as `LMP-0815`, is matched as a SKU prefix. Other queries must equal the SKU. */
 const skuPrefixPattern = /^[!-~]*\d[!-~]*$/
 const skuLengthMax = 255
-/** Terms considered for a partial match. Each costs one index query. */
+/** Maximum query terms tried one by one when no product matches them all. Each costs one index query. */
 const countedWordsMax = 5
-/** Words corrected per query. Each scans the whole term dictionary, which takes about 10 ms. */
+/** Maximum words per query whose spelling is corrected. Each scans the term dictionary, which takes about 10 ms. */
 const correctedWordsMax = 3
 
 /** Finds products by full-text search (FTS5), SKU and handle, and ranks them in memory. */

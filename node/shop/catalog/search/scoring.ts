@@ -6,9 +6,12 @@ import type { Term, QueryWord } from './terms.ts'
 
 /** Score per matching field. A title match outranks any other match, and a description match scores 0. */
 const fieldScores = { titleExact: 40, titlePrefix: 32, vendor: 12, category: 8, tag: 4 } as const
-/** Indexed by `matchKinds`. */
+/** The score of a title word that matches not at all, as a prefix, or exactly (indexed by `matchKinds`). */
 const titleScores = [0, fieldScores.titlePrefix, fieldScores.titleExact] as const
-/** Additional terms must match but are not scored, so a total score fits in a byte below `exactMatchScore`. */
+/**
+ * Maximum query terms that add to a product's score, which keeps it below `exactMatchScore` (255). Further terms must still
+ * match.
+ */
 const rankedTermsMax = 5
 
 /** The score of a product whose SKU or handle matches the query. */

@@ -12,7 +12,7 @@ export function compareNumbers(a: number, b: number): number {
 
 type Options<K extends string | number> = {
   readonly getKey: (id: number) => K
-  /** Specific to the key type, because a polymorphic comparator is three times slower. */
+  /** Compares two keys. Passed in per key type, because one comparator for strings and numbers is three times slower. */
   readonly compareKeys: (a: K, b: K) => number
   readonly getHandle: (id: number) => string
 }
@@ -27,7 +27,7 @@ export class SortedIndex<K extends string | number = string | number> {
     this.#options = options
   }
 
-  /** Removes the ids flagged in `isChanged`, then sorts `present` and merges it in. */
+  /** Updates the index: removes the ids flagged in `isChanged`, then inserts the ids in `present` in sort order. */
   update(isChanged: Uint8Array | null, present: readonly number[]): void {
     const { getKey, compareKeys, getHandle } = this.#options
     const compare = (a: number, b: number): number =>

@@ -4,7 +4,10 @@ import { tokenize, type QueryWord } from './terms.ts'
 /** How a dictionary word matches a query word. */
 export const matchKinds = { none: 0, prefix: 1, exact: 2 } as const
 
-/** Words with digits are model numbers or sizes, where a near miss is a different product. */
+/**
+ * The words that spelling correction applies to: letters only. A word with digits is a model number or a size, where a
+ * similar word means a different product.
+ */
 const correctable = /^\p{L}{3,40}$/u
 
 /** Maps the words of titles, categories, vendors and tags to integer term ids. */
@@ -50,7 +53,8 @@ export class TermDictionary {
       const count = productCounts[code] ?? 0
       const known = this.#letterMasks[code] ?? 0
       if (count === 0 || known === 0) continue
-      // A cheap lower bound on the edit distance. The query may be a prefix, so only letters missing from `word` count.
+      // Skip words that can't be close enough: each query letter that `word` lacks costs at least one edit, and so does
+      // each letter by which the query is longer.
       if (countBits(letters & ~known) > edits || normalized.length > word.length + edits) continue
       const { whole, prefix } = editDistance(normalized, word)
       if ((isPrefix ? prefix : whole) > edits) continue

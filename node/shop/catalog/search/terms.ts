@@ -5,13 +5,16 @@ import { stemmer as german } from '@orama/stemmers/german'
 import { normalizeText } from '../normalize.ts'
 import type { Synonyms } from '../synonyms.ts'
 
-/** Additional words are ignored, to bound the cost of a query. */
+/** Maximum words in a search query. Further words are ignored, to bound the cost. */
 const wordsMax = 12
 const wordLengthMax = 64
 const queryLengthMax = wordsMax * (wordLengthMax + 1)
 /** Words of at least this length also match as prefixes, so "lamp red" finds red lamps. */
 const prefixLengthMin = 3
-/** The last word may be incomplete, so it can be a shorter prefix. A single letter would match too much. */
+/**
+ * Minimum length at which a query's last word matches as a prefix. Lower than for other words, because the shopper may
+ * still be typing it.
+ */
 const lastPrefixLengthMin = 2
 /** The token characters of SQLite's unicode61 tokenizer: letters, digits, marks and private use. */
 const wordPattern = /[\p{L}\p{N}\p{M}\p{Co}]+/gu

@@ -317,9 +317,7 @@ export class CartDocument {
     return toLines(this.state.operations.visible().filter(isNew))
   }
 
-  /**
-   * Merges a guest's cart into this account's cart at login. Entries keep their ids, so repeating the merge adds nothing.
-   */
+  /** Merges a guest's cart into this account's cart at login. Entries keep their ids, so repeating the merge adds nothing. */
   mergeGuest(guest: CartDocument): Uint8Array | null {
     return this.applyLocal(
       findMissingOperations(this.state.operations, guest.state.operations, { forwarded: false }),

@@ -15,9 +15,7 @@ import {
 import { shortenHash, type Summary } from './summaries.ts'
 import { compactedHashesMax, requestKeyHours, retainedKeysMax } from './types.ts'
 
-/**
- * Returns the entry ids (dots) that have a tombstone or a sale, even if the entry itself has not been replicated here yet.
- */
+/** Returns the entry ids (dots) that have a tombstone or a sale, even if the entry itself has not been replicated here yet. */
 function explicitlyRemovedDots(set: OperationSet): Set<string> {
   const names = [...set.removed, ...set.sold.keys()].filter((name) => !isKeyedTag(name))
   for (const summary of set.summaries.values()) names.push(...summary.removedDots)

@@ -79,9 +79,7 @@ export class OperationSet {
     }
   }
 
-  /**
-   * Indexes an id: an entry id updates its writer's highest counter, and an idempotency key is recorded to detect retries.
-   */
+  /** Indexes an id: an entry id updates its writer's highest counter, and an idempotency key is recorded to detect retries. */
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
@@ -185,9 +183,7 @@ export class OperationSet {
     return new Set(agreed.flatMap((intent) => intent.tags))
   }
 
-  /**
-   * Returns the live entries that no pending order reserves. A request that was retried on another node may appear twice.
-   */
+  /** Returns the live entries that no pending order reserves. A request that was retried on another node may appear twice. */
   visible(): CartEntry[] {
     const reserved = this.reservedTags()
     return this.live().filter((entry) => !reserved.has(entry.tag))
@@ -242,9 +238,7 @@ function toCheckout(entries: readonly CartEntry[]): Checkout {
   }
 }
 
-/**
- * Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Duplicates from a retried request count once.
- */
+/** Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Duplicates from a retried request count once. */
 export function toLines(entries: readonly CartEntry[]): CartLine[] {
   const tags = new Set<Tag>()
   const bySku = new Map<Sku, { largestSet: number; added: number }>()

@@ -44,9 +44,7 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
   return clientId
 }
 
-/**
- * Returns the Yjs client id for `successor`, which replaces `before`. The id is kept unless another replica has used it.
- */
+/** Returns the Yjs client id for `successor`, which replaces `before`. The id is kept unless another replica has used it. */
 export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)
   return isOurs ? before.clientID : unusedClientId(successor, before.clientID)

@@ -25,9 +25,7 @@ const seenMax = 8_192
 type CachedResponse = {
   readonly body: Buffer
   readonly headers: readonly string[]
-  /**
-   * The compressed copies by encoding. Null if the body is small or has an ETag, which would have to differ per encoding.
-   */
+  /** The compressed copies by encoding. Null if the body is small or has an ETag, which would have to differ per encoding. */
   readonly variants: Map<Encoding, CachedResponse> | null
 }
 

@@ -14,12 +14,10 @@ import { hasBody } from './security/body-buffer.ts'
 import { StaticError } from './security/static-errors.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 
-/** How a node whose files are lost or damaged responds: it rejects every request with `fault`. */
+/** How a node whose files are lost or damaged responds: it rejects every request with `error`. */
 export type Fence = {
-  readonly fault: SoukError
-  /**
-   * Whether a restart would lose no data. `/healthz` succeeds until then, so that no supervisor kills the process early.
-   */
+  readonly error: SoukError
+  /** Whether a restart would lose no data. `/healthz` succeeds until then, so that no supervisor kills the process early. */
   readonly isSafeToKill: () => boolean
 }
 
@@ -152,8 +150,8 @@ function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boole
 }
 
 /** Makes the server reject every request after a storage failure. It bypasses the app, which would read the databases. */
-function rejectAll({ node, connections }: AppContext, server: Server, { fault, isSafeToKill }: Fence): void {
-  const problem = toProblem(fault)
+function rejectAll({ node, connections }: AppContext, server: Server, { error, isSafeToKill }: Fence): void {
+  const problem = toProblem(error)
   const common = {
     'Souk-Node': node.self.node,
     'Souk-Catalog-Version': node.catalog.version(),

@@ -1,6 +1,4 @@
-/**
- * The write baseline: Hono and one better-sqlite3 insert per commit with synchronous=FULL. The argument is the database.
- */
+/** The write baseline: Hono and one better-sqlite3 insert per commit with synchronous=FULL. The argument is the database. */
 
 import { serve } from '@hono/node-server'
 import Database from 'better-sqlite3'

@@ -6,9 +6,7 @@ import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { readHeader } from './input.ts'
 
-/**
- * Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches.
- */
+/** Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches. */
 export function readIfMatch(context: Context): number | null {
   const tag = context.req.header('if-match')?.trim() ?? '*'
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? Number.MAX_SAFE_INTEGER)

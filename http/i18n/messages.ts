@@ -23,9 +23,7 @@ export function getBuiltInMessages(locale: string): Messages {
 export class I18n {
   /** Such as `en` or `de-AT`. */
   readonly locale: string
-  /**
-   * The locale list for `Intl`: the shop's locale, then `en`. Otherwise an unknown locale would fall back to the host's.
-   */
+  /** The locale list for `Intl`: the shop's locale, then `en`. Otherwise an unknown locale would fall back to the host's. */
   readonly locales: string[]
   readonly #currencyDigits: () => number
   readonly #texts: Messages

@@ -16,9 +16,7 @@ const charactersPerMs = 40_000
 
 type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/**
- * Enforces the rate limits on this node, with token buckets per IP address and shopper. A request needs a token in each.
- */
+/** Enforces the rate limits on this node, with token buckets per IP address and shopper. A request needs a token in each. */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: ThrottledLog

@@ -5,9 +5,7 @@ import type { CountBudget, TimeBudget } from './budgets.ts'
 /** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */
 export type Cost = {
   readonly budget: TimeBudget
-  /**
-   * The fixed charge in milliseconds: an estimate of the work that is not measured, after an `await` or on other members.
-   */
+  /** The fixed charge in milliseconds: an estimate of the work that is not measured, after an `await` or on other members. */
   readonly ms: number
   /** The extra time that is charged if the handler fails. */
   readonly failureMs?: number

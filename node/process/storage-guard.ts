@@ -47,7 +47,7 @@ export type GuardedNode = {
   readonly stores: OpenedStores
   readonly imageDirectory: string
   /** Stops the node synchronously. */
-  readonly fence: (fence: { readonly fault: SoukError; readonly isSafeToKill: () => boolean }) => void
+  readonly fence: (fence: { readonly error: SoukError; readonly isSafeToKill: () => boolean }) => void
   readonly scrubber: Pick<
     Scrubber,
     'isDispensable' | 'lacksWitnesses' | 'replaceDamagedFile' | 'setFilesDamaged'
@@ -125,7 +125,7 @@ export class StorageGuard {
     // The error is sent to unauthenticated clients, so omit the path.
     const detail = `This node acknowledges nothing more. ${basename(failure.file)}: ${failure.reason}. ${remedy}`
     this.#watched.fence({
-      fault: new SoukError('storage-failed', detail),
+      error: new SoukError('storage-failed', detail),
       isSafeToKill: () => this.#isSafeToKill,
     })
     void this.#runRescueLoop(this.#watched.monitor, failure)

@@ -140,7 +140,7 @@ export function systemPasswordHasher(): PasswordHasher {
   return {
     hash: (password, requester) => {
       const work = (): Promise<string> => limitHashes(() => hashPassword(password))
-      return requester === 'stranger' ? limitRegistrations(work) : work()
+      return requester === 'anonymous' ? limitRegistrations(work) : work()
     },
     verify: (password, hash) => limitHashes(() => verifyPassword(password, hash)),
   }

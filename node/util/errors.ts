@@ -92,9 +92,7 @@ export class StorageError extends Error {
   }
 }
 
-/**
- * A database is corrupt or is not Souk's. A corrupt `shop.db` is moved aside; for other files the node refuses to start.
- */
+/** A database is corrupt or is not Souk's. A corrupt `shop.db` is moved aside; for other files the node refuses to start. */
 export class CorruptDatabaseError extends StorageError {}
 
 /** An open file was deleted or replaced. Its content survives only until the process exits. */

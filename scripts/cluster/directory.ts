@@ -30,9 +30,7 @@ const recordSchema = z.object({
   nextIndex: positive,
   /** True once the first nodes have been ready, after which there is data to lose. */
   initialised: z.boolean(),
-  /**
-   * The state of the sample catalog. It stays `wanted` until loaded, so that the next `up` retries an interrupted import.
-   */
+  /** The state of the sample catalog. It stays `wanted` until loaded, so that the next `up` retries an interrupted import. */
   sample: z.enum(['wanted', 'loaded', 'none']),
 })
 /** The contents of cluster.json. */

@@ -64,9 +64,7 @@ async function expectShown(page: Page, selector: string, expected: readonly stri
   await expect.poll(read, { timeout: stepTimeoutMs }).toEqual(expected)
 }
 
-/**
- * Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the CSP forbids `eval`.
- */
+/** Waits until the expression is true. `page.waitForFunction` fails at its second attempt, because the CSP forbids `eval`. */
 async function expectTrue(page: Page, expression: string): Promise<void> {
   await expect.poll(() => page.evaluate(expression), { timeout: stepTimeoutMs }).toBe(true)
 }

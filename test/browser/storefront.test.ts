@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { promisify } from 'node:util'
 import { createServer } from 'vite'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFailed, onTestFinished, test } from 'vitest'
 import { claimBasePort } from '../fixtures/ports.ts'
 import { startShop } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
@@ -76,6 +76,7 @@ test('the guide’s storefront searches, fills a cart and orders', needs(chromiu
   const wrong: string[] = []
   page.on('pageerror', ({ message }) => wrong.push(message))
   page.on('console', (message) => message.type() === 'error' && wrong.push(message.text()))
+  onTestFailed(() => console.error('errors in the browser:', wrong))
   page.setDefaultTimeout(stepTimeoutMs)
   await page.goto(site)
   await page.waitForSelector('#products article')

@@ -73,10 +73,13 @@ const projects: readonly Project[] = [
     isIsolated: true,
     group: 3,
   },
-  // Each of these files needs both cores.
+  // Each of these files needs both cores, or adds IP addresses, which makes Chromium abort requests (ERR_NETWORK_CHANGED).
   {
     name: 'load',
-    globs: ['chaos/chaos.test.ts', 'processes/{snapshot,balancers/balanced-shoppers}.test.ts'],
+    globs: [
+      'chaos/{chaos,harness/leftovers}.test.ts',
+      'processes/{snapshot,balancers/balanced-shoppers}.test.ts',
+    ],
     isQuick: false,
     ...withDeadlines,
     group: 4,
@@ -87,7 +90,6 @@ const projects: readonly Project[] = [
     name: 'end-to-end',
     globs: [
       'browser/!(console|purchase).test.ts',
-      'chaos/harness/leftovers.test.ts',
       'examples/**',
       'processes/{signals,disk-failure,launcher/{compiled,launcher,orphans}}.test.ts',
     ],

@@ -38,9 +38,7 @@ function invoiceTable({ i18n }: AppContext, { lines, total, currency }: OrderRec
   return table('list amounts lines', heads, rows, foot)
 }
 
-/**
- * Renders a packing slip or invoice. It goes to the shopper, so it uses the shop's locale and brand, unlike the admin UI.
- */
+/** Renders a packing slip or invoice. It goes to the shopper, so it uses the shop's locale and brand, unlike the admin UI. */
 function sheetHtml(shop: AppContext, order: OrderRecord, sheet: Sheet): Html {
   const { i18n, branding } = shop
   const { createdAt, note, payment, history } = order

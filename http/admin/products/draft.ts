@@ -81,9 +81,7 @@ export function normalizeNewlines(text = ''): string {
   return text.replace(/\r\n?/g, '\n')
 }
 
-/**
- * Returns whether a submitted text equals the stored text, allowing for the line breaks that a single-line input strips.
- */
+/** Returns whether a submitted text equals the stored text, allowing for the line breaks that a single-line input strips. */
 function isUnchanged(given: string | undefined, before: string | undefined): boolean {
   const text = normalizeNewlines(before)
   return normalizeNewlines(given) === text || given === text.replaceAll('\n', '')

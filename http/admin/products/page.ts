@@ -127,9 +127,7 @@ function seenVersion({ version = '' }: Draft): number {
   return Number(version)
 }
 
-/**
- * Commits a product change. The command id derives from the form's idempotency key, so a double submission applies once.
- */
+/** Commits a product change. The command id derives from the form's idempotency key, so a double submission applies once. */
 async function save({ shop, staff }: AdminVisit, { key = '' }: Draft, change: ProductChange): Promise<void> {
   await commitProductChange(shop, change, staff.name, computeCommandId('office', [key, change]))
 }

@@ -109,9 +109,7 @@ function toProductChange(
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }
 
-/**
- * Returns the handles of all products to change. They are collected first, because changes would disturb the pagination.
- */
+/** Returns the handles of all products to change. They are collected first, because changes would disturb the pagination. */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()

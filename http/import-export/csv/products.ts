@@ -28,9 +28,7 @@ export type LineChange = { readonly change: ProductChange; readonly line: number
 /** Looks up a product's current state, so that custom variant titles can be preserved. */
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
-/**
- * A temporary file for the CSV rows. The import first writes and counts them, then rereads them to group them by product.
- */
+/** A temporary file for the CSV rows. The import first writes and counts them, then rereads them to group them by product. */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** An error in one CSV line. The import skips the product that the line belongs to, and continues. */
@@ -244,9 +242,7 @@ function readSku(handle: Handle, row: Row, options: { [name: string]: string }):
   }
 }
 
-/**
- * Returns a variant title built from the option values, or undefined if the existing variant has a custom title to keep.
- */
+/** Returns a variant title built from the option values, or undefined if the existing variant has a custom title to keep. */
 function deriveVariantTitle(known: Variant | undefined, options: Variant['options']): string | undefined {
   const isNamed = known !== undefined && known.title !== '' && known.title !== variantTitle(known.options)
   return isNamed ? undefined : variantTitle(options)

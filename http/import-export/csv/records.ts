@@ -12,14 +12,10 @@ type CsvRecord = { readonly line: number; readonly fields: readonly string[] }
 /** A parsed header and the data records, which can be iterated only once. */
 export type CsvFile = { readonly header: Header; readonly records: AsyncIterable<CsvRecord> }
 
-/**
- * The length limit of a CSV record. A longer one indicates an unclosed quote, as fields have at most 100,000 characters.
- */
+/** The length limit of a CSV record. A longer one indicates an unclosed quote, as fields have at most 100,000 characters. */
 const recordLengthMax = 2_000_000
 
-/**
- * Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs for each line with the wrong number of columns.
- */
+/** Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs for each line with the wrong number of columns. */
 const bytesPerTick = 4_096
 
 type Parsed = { record: string[]; info: { bytes: number } }

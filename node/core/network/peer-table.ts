@@ -19,9 +19,7 @@ const handshakeTimeoutMs = 5_000
 /** Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data directory. */
 const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
 
-/**
- * How long a rejected handshake is reported. Peers are redialed every few seconds, so a lasting rejection recurs sooner.
- */
+/** How long a rejected handshake is reported. Peers are redialed every few seconds, so a lasting rejection recurs sooner. */
 const rejectionTtlMs = 10_000
 /**
  * How many messages are buffered until a connection's handshake completes. A peer sends about four on connecting, and Raft
@@ -325,17 +323,13 @@ export class PeerTable {
     return new SoukError('invalid-request', reason)
   }
 
-  /**
-   * Returns the given stream of the newest open connection, or null. Older connections may predate a restart of the peer.
-   */
+  /** Returns the given stream of the newest open connection, or null. Older connections may predate a restart of the peer. */
   openLink(to: MemberId, lane: Lane): Link | null {
     const connection = this.connections(to).findLast(({ open }) => open)
     return connection?.links.get(lane) ?? null
   }
 
-  /**
-   * Returns the given stream of the newest open direct connection to `to`, for sending relay frames. Null if there is none.
-   */
+  /** Returns the given stream of the newest open direct connection to `to`, for sending relay frames. Null if there is none. */
   relayLink(to: MemberId, lane: Lane): Link | null {
     const connection = this.directConnections(to).findLast(({ open }) => open)
     return connection?.links.get(lane) ?? null

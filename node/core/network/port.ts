@@ -36,9 +36,7 @@ export interface TransportHandlers {
   gossip(topic: string, message: unknown, from: MemberId): GossipVerdict
   /** Throws a `SoukError` to reject the peer's hello. The message is logged and sent to the peer. */
   admit(peer: PeerInfo): void
-  /**
-   * Returns the peer's newest incarnation (run) known to this node. The hello includes it, so the peer can detect rollback.
-   */
+  /** Returns the peer's newest incarnation (run) known to this node. The hello includes it, so the peer can detect rollback. */
   knows(peer: MemberId): Hello['knows']
 }
 

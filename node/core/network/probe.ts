@@ -9,9 +9,7 @@ import type { ProbeResult } from './port.ts'
 const probeTimeoutMs = 500
 /** The multistream-select 1.0 header that every dialer sends first. A live node echoes it. */
 const greeting = '\x13/multistream/1.0.0\n'
-/**
- * The delay before a reset probe is retried. A dying process closes its connections slightly before its listening socket.
- */
+/** The delay before a reset probe is retried. A dying process closes its connections slightly before its listening socket. */
 const retryDelayMs = 5
 
 /** Error codes that mean this machine has no route to the address, typically because it lacks that IP version. */

@@ -7,9 +7,7 @@ const initialJitterMs = 100
 const newcomerWaitMs = 1_000
 /** Initial reconnect backoff. Doubles up to `backoffMaxMs`. */
 const backoffMinMs = 100
-/**
- * The longest reconnect backoff. It is low, because dials in a data center are cheap and a healed link should be used soon.
- */
+/** The longest reconnect backoff. It is low, because dials in a data center are cheap and a healed link should be used soon. */
 const backoffMaxMs = 2_000
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000

@@ -64,9 +64,7 @@ export class RaftState {
   votes = new Map<MemberId, boolean>()
   /** Whether the driver allows this member to become primary. */
   canLead = true
-  /**
-   * How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a flapping link.
-   */
+  /** How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a flapping link. */
   goneStreak = 0
   lastGoneTick = 0
   fastRetries: number | null = null

@@ -13,9 +13,7 @@ type Statement = Database.Statement<unknown[], unknown>
 /** A value that can be bound to a SQL parameter. */
 export type Value = string | number | Uint8Array | null
 
-/**
- * The limit of cached prepared statements. The SQL texts are a finite set, so exceeding it means SQL was built from input.
- */
+/** The limit of cached prepared statements. The SQL texts are a finite set, so exceeding it means SQL was built from input. */
 const statementsMax = 1_000
 /** The number of WAL pages that triggers a background checkpoint. */
 const checkpointPages = 1_000

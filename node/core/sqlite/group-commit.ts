@@ -3,9 +3,7 @@ import type { Environment } from '../../util/environment.ts'
 import type { Connection } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
-/**
- * How long a deferred write waits: long enough for many to share one fsync, short enough that few are redone after a crash.
- */
+/** How long a deferred write waits: long enough for many to share one fsync, short enough that few are redone after a crash. */
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000

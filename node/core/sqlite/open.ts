@@ -33,9 +33,7 @@ export function readFormat(database: Database.Database): Format {
 
 /** How long SQLite waits for a lock. Only an external tool that reads the file holds one for long. */
 const busyTimeoutMs = 5_000
-/**
- * The largest file whose integrity is checked at startup. Larger ones would take seconds, so a worker checks them later.
- */
+/** The largest file whose integrity is checked at startup. Larger ones would take seconds, so a worker checks them later. */
 const checkedSizeBytesMax = 64 * 1024 * 1024
 /** How many rows per table are checked for invalid JSON: enough for the tables that are fully loaded at startup. */
 const parsedRowsMax = 200

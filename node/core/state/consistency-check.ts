@@ -68,9 +68,7 @@ export class ConsistencyChecker {
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
   }
 
-  /**
-   * Fetches and compares all voters' digests. It does nothing while a comparison runs; the next check makes up for that.
-   */
+  /** Fetches and compares all voters' digests. It does nothing while a comparison runs; the next check makes up for that. */
   #compareDigests(own: StateDigest): void {
     const { raftDriver, selfId, fatal } = this.#options
     const { voters } = raftDriver.config

@@ -166,7 +166,7 @@ export class UserService {
       id: createAccountId(random.bytes(16)),
       email,
       ...(name === undefined || name === '' ? {} : { name }),
-      passwordHash: await hasher.hash(input.password, 'stranger'),
+      passwordHash: await hasher.hash(input.password, 'anonymous'),
       createdAt: formatInstant(clock.wallMs()),
     }
     // Validate before proposing: voters can't apply a log entry that does not parse.

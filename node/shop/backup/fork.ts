@@ -1,6 +1,4 @@
-/**
- * Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and `souk recover`.
- */
+/** Moves the order numbers and event ids in `shop.db` to a new range (a timeline), for `souk restore` and `souk recover`. */
 
 import { skipAhead } from '../../core/cluster/timelines/timeline.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'

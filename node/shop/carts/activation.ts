@@ -3,9 +3,7 @@ import type { UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
-/**
- * Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at its next use.
- */
+/** Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at its next use. */
 const activeCartsMax = 20_000
 const retriesPerTickMax = 20
 /**

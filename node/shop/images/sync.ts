@@ -39,9 +39,7 @@ export class ImageSync {
   readonly #images: ImageService
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
-  /**
-   * The images to fetch. Queuing one again replaces its object, which tells a fetch in flight not to give it up as missing.
-   */
+  /** The images to fetch. Queuing one again replaces its object, which tells a fetch in flight not to give it up as missing. */
   readonly #wanted = new Map<ImageName, StoredImage>()
   /** Images that every live member has reported missing. */
   readonly #absent = new Map<ImageName, StoredImage>()

@@ -6,9 +6,7 @@ import type { Health } from './health.ts'
 import type { StatusReporter } from './status.ts'
 
 const pollIntervalMs = 500
-/**
- * A gap this long between health polls means that the process was paused. The timer for logging an incident then restarts.
- */
+/** A gap this long between health polls means that the process was paused. The timer for logging an incident then restarts. */
 const stallThresholdMs = 4 * pollIntervalMs
 /** An incident is logged only after this long, which exceeds any election, restart or failure detection. */
 const incidentAfterMs = 10_000

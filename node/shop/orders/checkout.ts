@@ -68,9 +68,7 @@ type CheckoutInput = {
 
 type Proposal = {
   readonly intent: OrderIntent
-  /**
-   * The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if there is none.
-   */
+  /** The excerpt of the intent that shows why the order should be refused, such as repriced lines. Null if there is none. */
   readonly evidence: OrderIntent | null
   /**
    * True if the cart is empty, changed or already sold. The order will be refused, unless this is a retry of one that is

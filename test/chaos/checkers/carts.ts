@@ -153,9 +153,7 @@ class Replay {
     }
   }
 
-  /**
-   * Whether there was a single home server with the complete cart: recently no node was unresponsive, and no two were down.
-   */
+  /** Whether there was a single home server with the complete cart: recently no node was unresponsive, and no two were down. */
   #hadSingleCompleteHome(calledMs: number, returnedMs: number): boolean {
     const sinceMs = calledMs - twoHomesMs
     return (

@@ -107,9 +107,7 @@ export class ChaosCluster {
     return host
   }
 
-  /**
-   * Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members.
-   */
+  /** Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members. */
   async addOutsider(): Promise<Host> {
     return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders)
   }

@@ -14,9 +14,7 @@ import type { SessionDocument, BodyKind } from './responses.ts'
 /** The think time between operations. */
 const thinkMinMs = 60
 const thinkMaxMs = 420
-/**
- * Per-attempt timeouts. An order waits one second for its decision, and a retry must still fit into its two-second limit.
- */
+/** Per-attempt timeouts. An order waits one second for its decision, and a retry must still fit into its two-second limit. */
 const cartTimeoutMs = 900
 const orderTimeoutMs = 1_300
 const userTimeoutMs = 4_000

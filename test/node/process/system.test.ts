@@ -37,7 +37,7 @@ test('a flood of registrations does not block logins', async () => {
   let registered = 0
   const flood = Promise.allSettled(
     Array.from({ length: 40 }, async () => {
-      await hasher.hash('12345678', 'stranger')
+      await hasher.hash('12345678', 'anonymous')
       registered += 1
     }),
   )

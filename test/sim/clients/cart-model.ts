@@ -78,9 +78,7 @@ export class CartModel {
     return entry
   }
 
-  /**
-   * Records a remove, set or order, which may remove every existing entry of `skus`. Call it before sending the request.
-   */
+  /** Records a remove, set or order, which may remove every existing entry of `skus`. Call it before sending the request. */
   beginRemoval(skus: Sku | 'all', order: OrderId | null = null): { entries: Entry[]; ending: Removal } {
     const ending: Removal = { stamp: null, observed: false, order, sold: false, undone: false }
     const entries = this.entries.filter((entry) => skus === 'all' || entry.sku === skus)

@@ -70,9 +70,7 @@ export class Client {
     this.tally[what] = (this.tally[what] ?? 0) + 1
   }
 
-  /**
-   * Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to `retriesMax` times.
-   */
+  /** Runs `work` on a random node. Retries elsewhere after a lost response or a retryable error, up to `retriesMax` times. */
   async callAnyNode<T>(
     work: (api: NodeApi, host: Host, incarnation: SimIncarnation) => Promise<T>,
   ): Promise<Operation<T>> {

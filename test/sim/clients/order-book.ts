@@ -35,9 +35,7 @@ export function wasPlaced(record: OrderRecord): boolean {
   return record.number !== null
 }
 
-/**
- * Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision (P2, P3, P4, P7).
- */
+/** Tracks one shopper's orders, and checks that each idempotency key gets one order and one final decision (P2, P3, P4, P7). */
 export class OrderBook {
   readonly #options: OrderBookOptions
   readonly all: PlacedOrder[] = []

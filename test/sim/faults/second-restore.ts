@@ -1,6 +1,4 @@
-/**
- * Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13).
- */
+/** Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13). */
 
 import type { ShopEvent } from '../../../node/shop/events/event.ts'
 import { isSoukError } from '../../../node/util/errors.ts'

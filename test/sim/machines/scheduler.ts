@@ -223,9 +223,7 @@ export type SimClockOptions = {
   wallOffsetMs?: number
 }
 
-/**
- * The clock of one incarnation. While paused (SIGSTOP), due callbacks queue up. Once stopped (`kill -9`), none runs again.
- */
+/** The clock of one incarnation. While paused (SIGSTOP), due callbacks queue up. Once stopped (`kill -9`), none runs again. */
 export class SimClock implements Clock {
   readonly #scheduler: Scheduler
   readonly #rate: number

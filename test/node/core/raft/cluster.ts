@@ -1,6 +1,4 @@
-/**
- * A cluster of Raft cores in virtual time, with fake disks, a test-controlled network, and safety checks after every step.
- */
+/** A cluster of Raft cores in virtual time, with fake disks, a test-controlled network, and safety checks after every step. */
 
 import { decodeConfig, emptyConfig } from '../../../../node/core/raft/config.ts'
 import { Raft } from '../../../../node/core/raft/raft.ts'

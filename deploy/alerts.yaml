@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer. Start it again.'
+          summary: '{{ $labels.instance }} does not respond. Restart it.'
           runbook: docs/operating.md#a-dead-node
 
       - alert: SoukMemberDead
@@ -16,7 +16,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} misses a member. Start the node that /cluster shows as dead.'
+          summary: '{{ $labels.instance }} sees a member as down. Start the node that /cluster shows.'
           runbook: docs/operating.md#a-dead-node
 
       - alert: SoukLinkCut
@@ -32,7 +32,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} knows no primary, so orders wait. Start the nodes that its /readyz?orders names.'
+          summary: '{{ $labels.instance }} has no primary, so orders are pending. Start the nodes that its /readyz?orders names.'
           runbook: docs/operating.md#the-quorum-is-lost
 
       - alert: SoukSecondShop
@@ -48,7 +48,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: 'Orders at {{ $labels.instance }} have had no decision for minutes. Start the nodes that its /readyz?orders names.'
+          summary: 'Orders at {{ $labels.instance }} have been pending for minutes. Start the nodes that its /readyz?orders names.'
           runbook: docs/operating.md#the-quorum-is-lost
 
       - alert: SoukCartsOnTooFewDisks
@@ -56,7 +56,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Carts at {{ $labels.instance }} are on too few disks. Start the nodes that are down, and stop no other one.'
+          summary: 'Carts at {{ $labels.instance }} are under-replicated. Start the nodes that are down, and stop no others.'
           runbook: docs/operating.md#a-dead-node
 
       - alert: SoukReplicationBehind
@@ -87,21 +87,21 @@ groups:
         expr: increase(souk_catalog_alarms_total[1h]) > 0
         labels: { severity: critical }
         annotations:
-          summary: 'The catalog of {{ $labels.instance }} was wrong again after its repair. Treat its disk as damaged.'
+          summary: 'The catalog of {{ $labels.instance }} diverged again after its repair. Treat its disk as damaged.'
           runbook: docs/operating.md#a-lost-disk
 
       - alert: SoukStateDiverged
         expr: increase(souk_state_divergences_total[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: 'The rows of {{ $labels.instance }} were not those of the other voters, and are replaced. If it happens again, treat its disk as damaged.'
+          summary: 'The state of {{ $labels.instance }} diverged from the other voters, and is being replaced. If it happens again, treat its disk as damaged.'
           runbook: docs/operating.md#silent-damage
 
       - alert: SoukErrorLogged
         expr: increase(souk_logged_errors_total[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has logged an error. The line says what to mend.'
+          summary: '{{ $labels.instance }} has logged an error. The log line says what to do.'
           runbook: docs/operating.md#monitoring
 
       - alert: SoukOverloaded
@@ -109,7 +109,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} refuses shoppers, because it has too much to do. Add nodes.'
+          summary: '{{ $labels.instance }} is overloaded and sheds load. Add nodes.'
           runbook: docs/operating.md#shoppers-get-errors
 
       - alert: SoukDiskAlmostFull
@@ -117,7 +117,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'Less than a tenth of the disk of {{ $labels.instance }} is free. Make space.'
+          summary: 'Less than 10% of the disk of {{ $labels.instance }} is free. Free up space.'
           runbook: docs/operating.md#a-full-disk
 
       - alert: SoukBackupOld
@@ -125,7 +125,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: 'No node has taken a back-up for twice the time of --backup-every. /cluster says which one failed.'
+          summary: 'No node has taken a backup for twice the --backup-every interval. /cluster shows which one failed.'
           runbook: docs/operating.md#backups
 
       - alert: SoukBackupIncomplete
@@ -139,5 +139,5 @@ groups:
         expr: souk_webhook_failing_seconds > 3600
         labels: { severity: warning }
         annotations:
-          summary: 'A program that the shop tells of orders has accepted nothing for an hour. /admin/webhooks says why.'
+          summary: 'A webhook has accepted no event for an hour. /admin/webhooks shows why.'
           runbook: docs/operating.md#webhooks

@@ -29,7 +29,7 @@ const readTimeoutMs = 5_000
 const changeTimeoutMs = 30_000
 /** Total time for which a write is retried while the cluster is unavailable. */
 const changeRetryMs = 60_000
-/** Pause between retries. An election takes at most one second. */
+/** The pause between retries of a request. It is short, because electing a new primary takes at most a second. */
 export const retryPauseMs = 500
 
 /** Options of one HTTP request. */
@@ -116,7 +116,7 @@ export function toCliError(
 
 /** An HTTP client for a cluster. It talks to one node and fails over to the next when that node is unreachable. */
 export class ClusterClient {
-  /** Requests go to the first URL. */
+  /** The base URLs of the known nodes. Requests go to the first URL, and a failover moves it to the end. */
   #urls: readonly string[]
   readonly #tokenFile: string | null
 
@@ -228,7 +228,7 @@ export class ClusterClient {
     }
   }
 
-  /** Throws an error that says how to recover if the cluster has lost its quorum, because retries would not help. */
+  /** Throws an error with recovery advice if the cluster has lost its quorum, in which case retries are useless. */
   async #checkQuorum(): Promise<void> {
     const view = await fetchClusterStatus(this.url)
     if (view === null) return

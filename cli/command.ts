@@ -4,7 +4,7 @@ import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
 export type CommandResult = {
   readonly json: unknown
   readonly text: string
-  /** 1 after a partial failure. Defaults to 0. */
+  /** The process exit code. It defaults to 0, and is 1 if the command partly failed. */
   readonly exitCode?: number
 }
 

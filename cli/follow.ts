@@ -7,8 +7,8 @@ import { CliError } from './errors.ts'
 const idleTimeoutMs = 40_000
 const retryPauseMs = 1_000
 /**
- * Events with the same text within this window are shown once. After a failover, the next node reports the same event with
- * its own timestamp.
+ * Cluster events with the same text within this window are shown once, because after a failover the next node reports the
+ * same event with a different timestamp.
  */
 const deduplicationWindowMs = 10_000
 

@@ -46,7 +46,7 @@ export async function retryWhileReplicating<T>(change: () => Promise<T>, timeout
   const deadlineMs = performance.now() + timeoutMs
   for (;;) {
     try {
-      // No backoff is needed: the node waits several seconds before it rejects the request.
+      // The loop needs no pause: a node waits several seconds before it responds that replication is still pending.
       return await change()
     } catch (error) {
       if (!(error instanceof ReplicationPendingError)) throw error

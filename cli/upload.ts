@@ -18,7 +18,7 @@ import { slowPollIntervalMs } from './wait.ts'
 
 /** The timeout of one upload. It matches the server's own limit. */
 const uploadTimeoutMs = 3_600_000
-/** The most attempts at one import. They share an idempotency key, so each resumes where the previous one stopped. */
+/** The most attempts per import. All attempts share an idempotency key, so each resumes where the last stopped. */
 const attemptsMax = 10
 /** How long to retry while no node responds. It is long enough for a node to restart. */
 const unreachableTimeoutMs = 60_000
@@ -35,7 +35,7 @@ export type Upload = {
 async function getFileSize(path: string): Promise<number> {
   try {
     const stats = await stat(path)
-    // A retry reads the file again, so a pipe would not work.
+    // Accept only regular files: a retried upload reads the file again, which is impossible with a pipe.
     if (!stats.isFile()) throw new CliError('not a regular file')
     return stats.size
   } catch (error) {
@@ -78,13 +78,13 @@ export async function importFile(client: ClusterClient, upload: Upload): Promise
   }
 }
 
-/** Waits for the import's result. Returns a CliError if the upload can be retried, and throws it if the file was rejected. */
+/** Waits for an import's result. Returns a retryable failure as a CliError. @throws CliError for a rejected file */
 async function waitForImport(
   client: ClusterClient,
   response: Response,
   admin: ReturnType<ClusterClient['adminHeaders']>,
 ): Promise<ImportResponse | CliError> {
-  // A server may ignore `Prefer: respond-async` (RFC 7240).
+  // 200 means that the server ignored `Prefer: respond-async` (RFC 7240) and responded with the finished import.
   if (response.status === 200) return (await response.json()) as ImportResponse
   const location = response.headers.get('location')
   const job = location === null ? null : await pollJob(client, location, admin)
@@ -116,7 +116,7 @@ async function send(
   })
 }
 
-/** Polls an import job until it ends. Returns null if the job was lost with its node, or no node responds. */
+/** Polls an import job until it ends. Returns null if the cluster no longer knows the job, or no node responds. */
 async function pollJob(
   client: ClusterClient,
   location: string,

@@ -20,7 +20,7 @@ export async function waitUntil(
   return true
 }
 
-/** Waits until `findBlocker` returns null, and shows each blocker as progress. On timeout, returns the last blocker. */
+/** Polls `findBlocker`, shows the reason it returns, and stops at null. On timeout, returns the last reason. */
 export async function waitWithProgress(
   findBlocker: () => Promise<string | null>,
   timeoutMs: number,

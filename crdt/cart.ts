@@ -1,6 +1,6 @@
 /**
- * The shopping cart CRDT. It is deterministic, so callers supply all randomness: a fresh 32-bit Yjs `clientId` each time a
- * document is opened, and a `lineage` (an id that lasts until the next compaction) to create or compact one.
+ * The shopping cart CRDT. It is deterministic, so callers supply its random ids: a fresh 32-bit Yjs `clientId` whenever
+ * they open a document, and a new document id (`lineage`) whenever they create or compact one.
  */
 
 import * as Y from 'yjs'
@@ -54,9 +54,8 @@ export { newLineage, requestKey, writerId } from './hash.ts'
 const unchanged: MergeResult = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }
 
 /**
- * Computes the content hash after a delta from the hash `before`, without loading the document. Returns null if the delta
- * is not a plain edit (an order intent, for example), which needs the loaded document.
- * @throws `invalid-request`, `too-large`
+ * Returns a cart's content hash after `delta`, given its hash `before`, without loading the cart. Returns null if the delta
+ * is not a plain edit (an order intent, for example); the caller must then load the cart.
  */
 export function computeHashAfterEdit(before: string, delta: Uint8Array): string | null {
   const frame = decodeFrame(delta)
@@ -92,7 +91,7 @@ export class CartDocument {
 
   /**
    * Loads a full state and replays `edits`, the deltas written after it, in order.
-   * @throws `invalid-request` if `state` is malformed or a delta; `too-large`
+   * @throws `too-large`; `invalid-request` if `state` is malformed or is not a full state
    */
   static load(
     state: Uint8Array,
@@ -159,7 +158,7 @@ export class CartDocument {
 
   /**
    * Applies a shopper's edit. `update` is the delta to persist and replicate, or null for a no-op such as a retry. If
-   * persisting fails, the caller must reload the document and use a fresh writer id.
+   * persisting fails, the caller must reload the document and pass a new `writer`, the prefix of new entry ids.
    * @throws `key-reused`, `invalid-request`, or `too-large` if the cart is full; the document is then unchanged
    */
   edit(edit: CartEdit, writer: string, key?: RequestKey): { update: Uint8Array | null } {
@@ -205,7 +204,7 @@ export class CartDocument {
     return { status: 'placed', tags: this.state.operations.tagsSoldTo(id) }
   }
 
-  /** Returns whether the order bought entries of this cart since the last compaction. Works without a recorded intent. */
+  /** Returns whether the order bought entries of this cart since the last compaction, even if its intent is absent. */
   hasSoldTo(id: OrderId): boolean {
     return this.state.operations.tagsSoldTo(id).length > 0
   }
@@ -227,7 +226,7 @@ export class CartDocument {
   }
 
   /**
-   * Validates and merges a peer's delta or full state. An error or `need-full` leaves the document unchanged.
+   * Validates and merges a peer's delta or full state. After an error or a `need-full` result, nothing has changed.
    * @throws `invalid-request`, `too-large`
    */
   merge(incoming: Uint8Array): MergeResult {
@@ -324,7 +323,7 @@ export class CartDocument {
     )
   }
 
-  /** The account that this guest's cart was merged into. After concurrent logins, the smallest id wins. */
+  /** The account that this guest's cart was merged into, or null. If there are several, the one with the lowest id. */
   get forwardedTo(): UserId | null {
     return [...this.state.operations.forwarded].sort()[0] ?? null
   }
@@ -342,8 +341,8 @@ export class CartDocument {
   }
 
   /**
-   * Returns a compacted document of the next generation with the same contents. `hour` counts from 1970. `earlier` lists
-   * previous content hashes: a replica that still has one of them adopts the result without merging.
+   * Returns a compacted copy with the same contents. `hour` is the current time in hours since 1970. `earlier` lists this
+   * cart's previous content hashes: a replica that has one of them adopts the copy without merging.
    */
   compact(options: Origin & { hour: number; earlier?: readonly string[] }): CartDocument {
     assert(options.lineage !== this.state.lineage, 'a compaction starts a new lineage')

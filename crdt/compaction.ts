@@ -38,8 +38,8 @@ function contiguousCounter(set: OperationSet, writer: string): number {
 }
 
 /**
- * Returns whether the set knows every entry of `writer` that a compaction's summary lists as live. They are written
- * together with the summary, so if one is missing, the summary's version vector can't be trusted.
+ * Returns whether `set` knows every cart entry of `writer` that a compaction's summary lists as live. Compaction writes
+ * those entries together with the summary, so a missing entry means that the summary can't be trusted.
  */
 function hasLiveEntries(set: OperationSet, summary: Summary, writer: string): boolean {
   for (const dot of summary.live) {
@@ -113,8 +113,8 @@ export function createCompactedOperations(
 }
 
 /**
- * Returns whether `other` is one of the earlier states that were compacted into `target`. Merging it is then skipped,
- * because a stale replica would reintroduce everything that compaction dropped.
+ * Returns whether `other` is an earlier state of the cart that was compacted into `target`. The caller then skips merging
+ * `other`, which would reintroduce everything that compaction dropped.
  */
 export function isCoveredBySummary(target: OperationSet, lineage: string, other: OperationSet): boolean {
   return target.summaries.get(lineage)?.compactedHashes.includes(shortenHash(other.contentHash())) ?? false
@@ -143,7 +143,7 @@ function isUnknown(target: OperationSet, operation: Operation): boolean {
 /**
  * Returns the operations of `source` that `target` lacks, without removed entries. An entry that was removed only by its
  * request id (tag) yields a tombstone for its entry id (dot), so that it can't reappear when the tag's tombstone expires.
- * Set `forwarded` to also copy a guest cart's "merged into this account" marker, as between replicas of one cart.
+ * With `forwarded`, the result includes the marker that names the account a guest's cart was merged into.
  */
 export function findMissingOperations(
   target: OperationSet,

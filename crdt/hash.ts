@@ -2,11 +2,11 @@ import { hash } from 'node:crypto'
 import type { UserId } from '../node/util/ids.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 
-/** The length of a writer id (72 bits), enough to make entry ids (`writer.counter`) unique across all carts of a shop. */
+/** The length of the `writer` part of a cart entry's id, `writer.counter`. Its 72 bits avoid collisions. */
 export const writerLength = 12
 /** The length of an idempotency key's hash (96 bits), enough to avoid collisions across all carts. */
 export const keyHashLength = 16
-/** Characters of an edit's hash (48 bits). It only distinguishes edits that were sent with the same key. */
+/** The length of a cart edit's hash. 48 bits suffice to tell apart edits sent with the same idempotency key. */
 export const editHashLength = 8
 
 function hashText(purpose: string, parts: readonly (string | number)[], length: number): string {

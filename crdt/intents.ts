@@ -9,9 +9,9 @@ import type { IntentLine, OrderIntent, OrderOutcome } from './types.ts'
 /** An order outcome as the cart stores it. The entries that a placed order bought are stored as separate operations. */
 export type RecordedOutcome = { readonly status: 'placed' } | Exclude<OrderOutcome, { status: 'placed' }>
 
-/** Longest list in an intent: a cart of `cartEntriesMax` entries with many concurrent duplicates. */
+/** The most items in a list of an order intent. It exceeds `cartEntriesMax`, because merged carts can be larger. */
 const listLengthMax = 5_000
-/** Longest hash or reason code: 512 bits in hexadecimal. */
+/** The maximum length of a hash or reason code in an order intent or outcome. It fits 512 bits in hexadecimal. */
 const hashLengthMax = 128
 /** Longest note or address field. The HTTP API has stricter limits. */
 const textLengthMax = 4_000

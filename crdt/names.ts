@@ -11,7 +11,7 @@ const keyedTag = `k:${letter}{${keyHashLength + editHashLength}}`
 export const writerPattern = new RegExp(`^${letter}{${writerLength}}$`)
 /** Matches a dot, `writer.counter`: the unique id of a cart entry. */
 export const dotPattern = new RegExp(`^${dot}$`)
-/** Matches a keyed tag: `k:`, the hash of an idempotency key, and the hash of its edit. */
+/** Matches a request id derived from an idempotency key: `k:`, the key's hash, and the cart edit's hash. */
 export const keyedTagPattern = new RegExp(`^${keyedTag}$`)
 /** Matches a tag, the id of a shopper's request: derived from its idempotency key, or else equal to its cart entry's id. */
 export const tagPattern = new RegExp(`^(?:${dot}|${keyedTag})$`)

@@ -6,7 +6,7 @@ import { mapNames, type CartEntry, type Operation, type OperationValue, type Map
 import { isRemovedInSummary, type Summary } from './summaries.ts'
 import type { CartContents, CartLine, Checkout, OrderIntent } from './types.ts'
 
-/** Tie-break for conflicting outcomes, which only a bug could cause. `placed` wins, so sold entries stay sold. */
+/** Ranks conflicting outcomes of one order, which only a bug could cause. `placed` wins, so sales are kept. */
 const outcomeRank = { placed: 0, refused: 1, cancelled: 2 }
 
 function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => number {
@@ -79,7 +79,7 @@ export class OperationSet {
     }
   }
 
-  /** Indexes an id: an entry id updates its writer's highest counter, and an idempotency key is recorded to detect retries. */
+  /** Indexes an id. For `writer.counter` it tracks the highest counter; for a `k:…` request id, the edit's hash. */
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
@@ -119,7 +119,7 @@ export class OperationSet {
     return `${writer}.${(this.counters.get(writer) ?? 0) + 1}`
   }
 
-  /** Returns the id of every node run that wrote to this cart, with the highest entry counter seen from it. */
+  /** Returns each writer (one run of a node that edited this cart) with the highest entry number seen from it. */
   writers(): Iterable<[string, number]> {
     return this.counters
   }
@@ -175,15 +175,15 @@ export class OperationSet {
   }
 
   /**
-   * Returns the request ids (tags) of the entries that pending orders reserve. An intent that failed the home server's cart
-   * check reserves nothing, because its order will be refused.
+   * Returns the request ids (tags) of the entries that pending orders reserve. An order reserves nothing if the home server
+   * found the cart empty or different from what the shopper saw, because that order will be refused.
    */
   private reservedTags(): Set<Tag> {
     const agreed = this.pendingIntents().filter((intent) => intent.verdict === 'agreed')
     return new Set(agreed.flatMap((intent) => intent.tags))
   }
 
-  /** Returns the live entries that no pending order reserves. A request that was retried on another node may appear twice. */
+  /** Returns the live entries that no pending order reserves. A request retried on another node can have two. */
   visible(): CartEntry[] {
     const reserved = this.reservedTags()
     return this.live().filter((entry) => !reserved.has(entry.tag))
@@ -238,7 +238,7 @@ function toCheckout(entries: readonly CartEntry[]): Checkout {
   }
 }
 
-/** Sums entries into lines sorted by SKU: the largest `set` plus all `add`s. Duplicates from a retried request count once. */
+/** Returns one line per SKU, sorted. Its quantity is the largest `set` plus all `add`s, counting retries once. */
 export function toLines(entries: readonly CartEntry[]): CartLine[] {
   const tags = new Set<Tag>()
   const bySku = new Map<Sku, { largestSet: number; added: number }>()

@@ -23,7 +23,7 @@ import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 /**
  * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.
  * - `e` cart entries: dot → ["a" (add) | "s" (set), SKU, quantity, tag?]
- * - `x` tombstones: dot or keyed tag → 1
+ * - `x` tombstones: dot or request id → 1
  * - `s` sales: tag/order id → 1
  * - `i` order intents: order id/content hash → intent
  * - `d` order outcomes: order id/content hash → outcome
@@ -31,9 +31,9 @@ import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
  * - `f` the account that a guest's cart was merged into: account → 1
  */
 export const mapNames = ['e', 'x', 's', 'i', 'd', 'b', 'f'] as const
-/** The name of a root map. */
+/** The name of one of the top-level Yjs maps of a cart document. */
 export type MapName = (typeof mapNames)[number]
-/** A value in a root map: canonical JSON, or 1 where only the key matters. */
+/** A value in a cart's top-level Yjs map: canonical JSON, or 1 where only the key matters. */
 export type OperationValue = string | 1
 
 /**
@@ -59,7 +59,7 @@ type Payload =
 /** An element of the cart's grow-only set: one immutable key and value of a root map, with its parsed payload. */
 export type Operation = Payload & { readonly key: string; readonly value: OperationValue }
 
-/** The length of the content hash in an intent's or outcome's key. 72 bits suffice to tell apart those of one order id. */
+/** The length of the hash in a map key `orderId/hash`. 72 bits tell apart the intents or outcomes of one order. */
 const contentHashLength = 12
 
 function parseEntry(dot: string, value: OperationValue): CartEntry {

@@ -34,15 +34,15 @@ export type OrderIntent = Readonly<OrderDetails> & {
   readonly tags: readonly Tag[]
   readonly dots: readonly string[]
   readonly catalogVersion: number
-  /** The home server's check of the cart. Unless it is `agreed`, the intent reserves nothing and the log refuses it. */
+  /** Whether the cart matched what the shopper saw. Unless `agreed`, nothing is reserved and the order is refused. */
   readonly verdict: 'agreed' | 'cart-changed' | 'empty-cart'
   readonly createdAtMs: number
 }
 
 /**
- * The committed result of an order. `tags` identify the cart entries that it bought. They may differ from the local intent,
- * because two home servers can create different intents for one order id and the first one applied wins. A placed order
- * that is canceled later stays `placed` here, because its entries stay sold.
+ * The committed result of an order. `tags` identify the cart entries that it bought. These can differ from the entries in
+ * this replica's intent: two home servers can create different intents for one order id, and the first one applied wins. An
+ * order that is canceled after it was placed stays `placed` here, because its entries stay sold.
  */
 export type OrderOutcome =
   | { readonly status: 'placed'; readonly tags: readonly Tag[] }
@@ -59,7 +59,7 @@ export type CartContents = {
   readonly ordering: readonly { readonly order: OrderId; readonly lines: readonly CartLine[] }[]
 }
 
-/** The visible cart lines, with the ids of all entries behind them, including overridden `set`s and retried requests. */
+/** The cart lines to order, with the ids of all their cart entries, even superseded or duplicate entries. */
 export type Checkout = {
   readonly lines: readonly CartLine[]
   readonly tags: readonly Tag[]
@@ -68,8 +68,8 @@ export type Checkout = {
 
 /**
  * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, it was rebased on the peer's
- * document and must be persisted in full. `additions` are the newly visible lines. `need-full` means that the delta does
- * not apply to this document, so the sender must send its full state.
+ * document and must be persisted in full. `additions` are the newly visible lines. `need-full` means that the peer's delta
+ * does not apply to this document, so the peer must send its full state.
  */
 export type MergeResult =
   | {
@@ -80,17 +80,17 @@ export type MergeResult =
     }
   | { readonly kind: 'need-full' }
 
-/** Largest encoded cart accepted from disk or a peer. Fits 1,000 entries with the longest SKUs, plus their intent. */
+/** The largest encoded cart accepted from disk or a peer. It fits 1,000 entries and an order for all of them. */
 export const cartDocumentSizeBytesMax = 1_048_576
-/** Size at which additions are rejected, so that the union of several replicas fits `cartDocumentSizeBytesMax`. */
+/** The cart size at which adding items fails. Merged replicas then still fit `cartDocumentSizeBytesMax`. */
 export const cartEditSizeBytesMax = 262_144
-/** Number of live entries at which additions are rejected. */
+/** The number of unremoved, unsold entries at which a cart rejects further additions. */
 export const cartEntriesMax = 1_000
 /** Largest quantity of one edit. */
 export const quantityMax = 999
 /** Size below which a document is not compacted. */
 export const compactionSizeBytesMin = 8_192
-/** Factor by which a document grows between compactions. */
+/** A cart is compacted when it has grown to this multiple of its size after the previous compaction. */
 export const compactionGrowthFactor = 3
 /** How many hours compaction keeps a removed entry's idempotency key, so that a late retry does not add the entry again. */
 export const requestKeyHours = 24
@@ -100,7 +100,7 @@ export const requestKeyHours = 24
  */
 export const compactedHashesMax = 24
 /**
- * Tombstones of idempotency keys that compaction retains. The last 200 are guaranteed; the margin covers the roughly 50
- * keys removed between two compactions, whose order is unknown.
+ * How many idempotency keys of removed cart entries a compaction keeps, so that late retries are ignored. Keeping the
+ * newest 200 takes a margin, because the removal order of the 50 or so keys between two compactions is unknown.
  */
 export const retainedKeysMax = 320

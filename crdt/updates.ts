@@ -35,7 +35,7 @@ export function newDocument(): Y.Doc {
   return doc
 }
 
-/** Returns `wanted`, or a derived id if the document already has that Yjs client. Reuse makes replicas diverge. */
+/** Returns a Yjs client id that `doc` has not seen, preferably `wanted`. Reusing an id makes replicas diverge. */
 export function unusedClientId(doc: Y.Doc, wanted: number): number {
   let clientId = wanted >>> 0
   while (doc.store.clients.has(clientId)) {
@@ -44,7 +44,7 @@ export function unusedClientId(doc: Y.Doc, wanted: number): number {
   return clientId
 }
 
-/** Returns the Yjs client id for `successor`, which replaces `before`. The id is kept unless another replica has used it. */
+/** Returns the Yjs client id of `before` for its replacement `successor`, or a new id if a peer has used that id. */
 export function chooseClientId(successor: Y.Doc, before: Y.Doc): number {
   const isOurs = Y.getState(successor.store, before.clientID) === Y.getState(before.store, before.clientID)
   return isOurs ? before.clientID : unusedClientId(successor, before.clientID)

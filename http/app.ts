@@ -76,7 +76,7 @@ function createApp(services: Services, audience: Audience): AppContext {
   imageRoutes(shop)
   const isPageWanted = (context: Context): boolean =>
     !context.req.path.startsWith('/api/') && wantsPage(context)
-  // Pages render their own errors, but rate limits and load shedding reject a request before the page handler runs.
+  // Rate limits and load shedding throw before a page's handler runs, so their HTML error page is rendered here.
   app.onError((error, context) =>
     isSoukError(error) && ['too-many-requests', 'overloaded'].includes(error.code) && isPageWanted(context)
       ? problemPage(shop, context, reportError(shop, context, error))

@@ -32,7 +32,7 @@ import { Assets } from './ui/assets.ts'
 export type HttpOptions = {
   readonly node: NodeApi
   readonly signer: TokenSigner
-  /** In plain text. Only its hash is stored. */
+  /** The admin token in plain text. Only its hash is stored. */
   readonly adminToken: string
   readonly logger: ProcessLog
   /** Wall clock in milliseconds since 1970, for displayed dates. Sessions expire by cluster time. */
@@ -65,7 +65,7 @@ export type Services = Readonly<ReturnType<typeof createServices>>
 export type AppContext = Services & {
   readonly audience: Audience
   readonly app: OpenAPIHono
-  /** The translated messages of the current branding. */
+  /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
 }
 

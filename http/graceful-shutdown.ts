@@ -4,15 +4,15 @@ import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promi
 import { closeGraceMs } from './common/limits.ts'
 import type { ConnectionLimiter } from './security/connection-limiter.ts'
 
-/** The accept queue counts as empty once an event loop iteration is shorter than this and accepts no connection. */
+/** At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is empty. */
 const idleIterationMs = 0.05
-/** Limits the wait for an empty accept queue, which a busy process may never have. */
+/** How long shutdown waits for the TCP accept queue to empty. On a busy node, the queue may never be empty. */
 const acceptQueueWaitMs = 200
 /** During shutdown, idle keep-alive connections are closed after this delay, which lets requests in transit arrive. */
 const idleAfterMs = 250
 const pollIntervalMs = 25
 
-/** Stops listening once the accept queue is empty, as the kernel would reset queued connections. Open ones remain. */
+/** Stops listening once the accept queue is empty, as the kernel would reset queued connections. Closes no others. */
 export async function closePort(listener: Listener): Promise<void> {
   let accepted = 0
   const count = (): void => void (accepted += 1)
@@ -24,7 +24,7 @@ export async function closePort(listener: Listener): Promise<void> {
     if (accepted === before && performance.now() - beganMs < idleIterationMs) break
   }
   listener.off('connection', count)
-  // `http.Server.close` would also close idle connections, on which a request may be in transit.
+  // Stop listening only. `http.Server.close` would also close idle connections, where a request may be in transit.
   Listener.prototype.close.call(listener)
 }
 

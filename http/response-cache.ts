@@ -25,7 +25,7 @@ const seenMax = 8_192
 type CachedResponse = {
   readonly body: Buffer
   readonly headers: readonly string[]
-  /** The compressed copies by encoding. Null if the body is small or has an ETag, which would have to differ per encoding. */
+  /** The compressed copies by encoding. Null if the body is sent uncompressed, because it is small or has an ETag. */
   readonly variants: Map<Encoding, CachedResponse> | null
 }
 
@@ -34,11 +34,11 @@ export class ResponseCache {
   readonly #shop: AppContext
   readonly #lists: Route
   readonly #products: Route
-  /** By URL, least recently used first. */
+  /** The cached responses by URL, least recently used first. */
   readonly #entries = new Map<string, CachedResponse>()
   readonly #seen = new Set<string>()
   #sizeBytes = 0
-  /** The catalog state that the entries were built from. */
+  /** The catalog's generation, version and currency digits when the cache was filled. Any change clears the cache. */
   #generation = -1
   #version = -1
   #currencyDigits = -1
@@ -49,7 +49,7 @@ export class ResponseCache {
     this.#products = shop.metrics.route('GET', `${productPath}{handle}`)
   }
 
-  /** Serves the request and returns true, or leaves it to the router. `cachedOnly` serves only cache hits. */
+  /** Serves the request and returns true, or returns false to leave it to the router. `cachedOnly` serves only hits. */
   serve(request: IncomingMessage, response: ServerResponse, cachedOnly = false): boolean {
     const { method, url, headers } = request
     if (method !== 'GET' || url === undefined || !url.startsWith(listPath)) return false
@@ -102,7 +102,7 @@ export class ResponseCache {
 
   /**
    * Builds the response on a cache miss. Returns null to leave the request to the router, for example if the client is rate
-   * limited or the request has to wait.
+   * limited or this event loop tick has no time left for searches.
    */
   #load(request: IncomingMessage, url: string): CachedResponse | null {
     const { limiter, clientIps, searches, node } = this.#shop
@@ -157,7 +157,7 @@ export class ResponseCache {
     return { body, headers: all, variants: isCompressible ? new Map() : null }
   }
 
-  /** Admits a URL only on its second request, so that a crawler cannot flush the cache. */
+  /** Caches a response only on the second request for its URL, so that a crawler cannot flush the cache. */
   #admit(url: string, entry: CachedResponse): void {
     if (!this.#seen.has(url)) {
       if (this.#seen.size >= seenMax) this.#seen.clear()

@@ -17,7 +17,7 @@ import { SharedPort, type Address } from './shared-port.ts'
 /** How a node whose files are lost or damaged responds: it rejects every request with `error`. */
 export type Fence = {
   readonly error: SoukError
-  /** Whether a restart would lose no data. `/healthz` succeeds until then, so that no supervisor kills the process early. */
+  /** Whether a restart would lose no data. While this is false, `/healthz` succeeds, so no supervisor kills the node. */
   readonly isSafeToKill: () => boolean
 }
 
@@ -26,14 +26,14 @@ export type HttpServer = Awaited<ReturnType<typeof listen>>
 
 const socketOptions = {
   noDelay: true,
-  // One byte above the body limit, so that an oversized body fills the buffer and reaches the app, which rejects it.
+  // Buffer one byte over the body limit, so that an oversized body fills the buffer and the app then rejects it.
   highWaterMark: jsonSizeBytesMax + 1,
 }
 
 /** Responds to input that Node's HTTP parser rejects. */
 function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
   shop.logger.debug({ code: error.code }, 'closed a connection after a malformed request')
-  // After a timeout, send nothing: the client would take it for the response to its next request.
+  // After a request timeout, close without an error response, which the client could match to its next request.
   if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
     socket.destroy()
     return
@@ -56,7 +56,7 @@ function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): voi
   socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
 }
 
-/** Handles targets that Hono's adapter cannot convert: `*`, a backslash in the path, or a malformed absolute URL. */
+/** Responds to a URL that Hono's adapter cannot convert: `*`, a path with a backslash, or a malformed absolute URL. */
 function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
   const isTarget = error instanceof RequestError
   const reported = isTarget
@@ -74,8 +74,8 @@ function createHttpServer(shop: AppContext): { server: Server; shutdown: Gracefu
   const options = {
     ServerResponse: createResponseClass(shutdown),
     headersTimeout: timeouts.headersMs,
-    // Node's timeout applies to all requests, so it must allow the longest upload. `BodyBuffer` times out the others
-    // sooner.
+    // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer` applies a shorter
+    // timeout to requests other than uploads.
     requestTimeout: timeouts.importMs,
     connectionsCheckingInterval: timeouts.checkIntervalMs,
     keepAliveTimeout: keepAliveTimeoutMs,
@@ -120,9 +120,9 @@ const badHost = new StaticError(
   'Use the shop’s URL.',
 )
 
-/** Rejects a missing or invalid Host and returns true. Hono's adapter would close the connection without a response. */
+/** Responds with 400 and returns true if Host is missing or invalid. Hono's adapter would send no response. */
 function rejectBadHost(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
-  // HTTP/1.0 has no Host (RFC 1945), but the adapter needs one.
+  // Supply a default Host header, because HTTP/1.0 has none (RFC 1945) and Hono's Node.js adapter requires it.
   if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.node.self.url).host
   if (hasValidHost(request)) return false
   // Close the connection, because a proxy may have parsed the request differently (request smuggling).
@@ -175,13 +175,13 @@ export async function listen(shop: AppContext, host: string, port: number) {
   let shared: SharedPort | null = null
   let closed: Promise<void> | null = null
   const leave = async (): Promise<void> => {
-    // First stop listening on the port shared with other local nodes, or disconnected clients could reconnect to this node.
+    // First leave the port that this machine's nodes share, so that disconnected clients reconnect to another node.
     await shared?.close()
     shutdown.leave()
   }
   return {
     host: address.address,
-    /** The bound port, also if port 0 was requested. */
+    /** The port that the server listens on. If port 0 was requested, this is the port that the OS chose. */
     port: address.port,
     /** Also listens on an address that the nodes of this machine share, while this node is ready. */
     share: (to: Address, reusePort = true) => {

@@ -16,11 +16,11 @@ type SharedPortOptions = {
   readonly reusePort: boolean
 }
 
-/** How often a node that is not listening on the shared port retries, if it is ready to serve. */
+/** How often a node that is ready to serve tries to bind the port that the nodes of its machine share. */
 const pollIntervalMs = 250
-/** How often a listening node checks that it is still ready. */
+/** How often a node that listens on the shared port checks that it is still ready to serve requests. */
 const listeningPollIntervalMs = 1_000
-/** A node keeps listening this long after it was last ready, so that a brief catalog lag does not close the port. */
+/** A node that is no longer ready keeps the shared port open this long, to ride out a brief catalog lag. */
 const unreadyMs = 5_000
 const probeTimeoutMs = 1_000
 

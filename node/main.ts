@@ -46,7 +46,7 @@ import { logLevels, type LogLevel, type ProcessLog } from './util/log-level.ts'
 import { every } from './util/timing.ts'
 
 const exitFailed = 1
-/** The time limit for a graceful shutdown after `--stop-delay`. Kubernetes kills the process after 30 s. */
+/** Time limit for a graceful shutdown, counted after `--stop-delay`. It is below Kubernetes' 30 s grace period. */
 const stopTimeoutMs = 20_000
 /** Minimum length of the admin token. A shorter one could be guessed. */
 const adminTokenLengthMin = 16
@@ -116,7 +116,7 @@ function startLoadMeter(clock: Clock): () => number {
   return () => percent
 }
 
-/** Distinguishes the two meanings of SIGHUP: if the terminal is gone the node stops, otherwise it reloads. */
+/** Returns whether a terminal is attached. SIGHUP stops the node if its terminal has closed, and otherwise reloads. */
 function hasTerminal(): boolean {
   return [0, 1, 2].some((descriptor) => isatty(descriptor))
 }

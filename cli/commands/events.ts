@@ -4,7 +4,7 @@ import { defineCommand } from '../command.ts'
 import { followEvents } from '../follow.ts'
 import { print } from '../terminal.ts'
 
-/** The number of events to request: all that a node retains. */
+/** How many cluster events to request. A node retains only this many, so the request returns all of them. */
 const limit = 200
 
 function formatEvent({ at, sentence }: ClusterEvent): string {

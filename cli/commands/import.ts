@@ -4,7 +4,7 @@ import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { importFile } from '../upload.ts'
 
-/** The most changed and rejected lines to print, about one screen. `--json` prints all of them. */
+/** How many changed or rejected lines of the import file the report lists. `--json` lists all of them. */
 const linesShownMax = 50
 
 const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const

@@ -11,7 +11,7 @@ type ApiKey = {
   readonly by: string
   readonly ends: string | null
   readonly lastUsedOn: string | null
-  /** The secret. Present only in the response that creates the key. */
+  /** The API key's secret. Present only in the response that creates the key. */
   readonly key?: string
 }
 

@@ -29,8 +29,8 @@ export const command = defineCommand({
     const client = ClusterClient.fromFlags(flags)
     const member = (await client.fetchStatus()).members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
-    // Only the node itself can confirm that it has passed on its data, and a firewall may block its HTTP port from this
-    // machine.
+    // Checks whether the node to be removed is reachable from here, which a firewall may prevent. Only that node can
+    // confirm that it has handed its carts to other members.
     const responds = (await fetchClusterStatus(member.url)) !== null
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)

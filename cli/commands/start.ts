@@ -17,7 +17,7 @@ export const command = defineCommand({
   async run({ flags }) {
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
-    // By default Node.js writes its compile cache only on a clean exit. Flushing now speeds up the next nodes' start.
+    // Writes Node.js's compile cache now instead of at exit, so that nodes launched after this one start faster.
     flushCompileCache()
     await runNode(checked)
   },

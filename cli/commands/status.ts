@@ -45,7 +45,7 @@ async function waitUntilHealthy(url: string, timeoutMs: number): Promise<Cluster
     const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
     view = found ?? view
     const isHealthy = ready?.ok === true && found?.condition.state === 'well'
-    // Stops early: waiting can't bring back data that no member has.
+    // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data back.
     if (isHealthy || (found !== null && hasOnlyUnavailableData(found))) return null
     return view?.condition.sentence ?? `no node responds at ${url}`
   }, timeoutMs)

@@ -34,7 +34,7 @@ export const adminPages = [
   ...importPages,
   ...synonymPages,
   ...orderListPages,
-  // These must precede `orderPages`, whose `:id` route would also match their paths.
+  // `shipPages` and `printPages` must precede `orderPages`, whose `:id` route would also match their paths.
   ...shipPages,
   ...printPages,
   ...orderPages,

@@ -69,7 +69,7 @@ function roleFields({ role = 'reader', ends = '' }: FormValues): Html {
     /></label>`
 }
 
-/** Shows the new key's secret. It is not stored, so it cannot be shown later. */
+/** Renders a new API key's secret. The secret is not stored, so it cannot be shown again later. */
 function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
   return html`<div class="notice done" role="status">
     <p>Created an API key for <strong>${name}</strong>. Copy it now; it won’t be shown again.</p>

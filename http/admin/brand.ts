@@ -24,7 +24,7 @@ import { adminPage, type AdminVisit } from './login.ts'
 
 const languages = ['en', 'en-GB', 'de', 'de-AT', 'de-CH', 'fr', 'it', 'es', 'nl', 'pl', 'sv', 'da'] as const
 type TextGroup = MessageKey extends `${infer Prefix}.${string}` ? Prefix : never
-/** The heading of each group of texts, by key prefix. */
+/** The form heading for each group of editable storefront texts. A group is the prefix of its texts' keys. */
 const textGroupTitles: { readonly [group in TextGroup]: string } = {
   frame: 'Header and footer',
   problem: 'Error pages',
@@ -178,7 +178,7 @@ function parseLinks(text: string): object[] {
   })
 }
 
-/** Keeps only values that differ from the inherited brand, so later theme changes still apply to the others. */
+/** Converts the form to brand overrides. Values equal to the theme's are omitted, so that they follow the theme. */
 async function formToBrand(shop: AppContext, typed: FormValues, file: File | null): Promise<Brand> {
   const base = inheritedBrand(shop)
   const fields = (['name', 'description', 'locale', 'accent', 'paper'] as const).flatMap((name) => {
@@ -199,8 +199,8 @@ async function formToBrand(shop: AppContext, typed: FormValues, file: File | nul
 }
 
 /**
- * Re-renders the form with its input and the error. After an edit conflict the form gets the current revision, so that a
- * second save overwrites the other edit.
+ * Re-renders the form with its input and the error. If someone else saved the brand meanwhile, the form gets the current
+ * revision, so that saving again overwrites that person's edit.
  */
 function saveErrorView(shop: AppContext, typed: FormValues, error: SoukError): View {
   const { revision } = shop.node.settings.read(brandSetting)

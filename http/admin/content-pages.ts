@@ -89,7 +89,7 @@ function applyForm(pages: readonly ContentPage[], name: string | null, fields: F
   if (fields['remove'] === 'true') return pages.filter((page) => page.name !== name)
   const { title = '', text = '' } = fields
   const edited = { name: name ?? slugify(title), title: title.trim(), text: plainTextToHtml(text) }
-  // Resubmitting a new page after a lost response is idempotent.
+  // If an identical page exists, add nothing: the form was probably resubmitted after a lost response.
   if (name === null && pages.some((page) => isDeepStrictEqual(page, edited))) return [...pages]
   const next = name === null ? [...pages, edited] : pages.map((page) => (page.name === name ? edited : page))
   return check(contentPagesSchema, next, 'pages')
@@ -114,8 +114,8 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
     return saved()
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal') throw error
-    // After an edit conflict, the form is shown again with the current revision, so that a second save deliberately
-    // overwrites the other edit.
+    // If someone else saved the pages meanwhile, the form is shown again with the current revision, so that saving again
+    // deliberately overwrites that person's edit.
     const isConflict = error.code === 'precondition-failed'
     const revision = isConflict ? settings.read(contentPagesSetting).revision : Number(fields['revision'])
     const typed = { title: fields['title'] ?? '', text: fields['text'] ?? '', revision }

@@ -31,11 +31,11 @@ import { staffProblemView } from '../ui/problem-view.ts'
 
 const tokenCookie = 'souk_admin'
 const nameCookie = 'souk_admin_name'
-/** Holds the catalog version of the last response, for read-your-writes across nodes. */
+/** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
 /**
- * The lifetime of the catalog version cookie. It need only cover replication lag, and must not outlast the cluster: a new
- * cluster at the same URL restarts at version 0.
+ * The lifetime of the catalog version cookie. It only has to cover replication lag. It is short because a new cluster at
+ * the same URL starts at version 0, and pages would wait in vain for the version in an old cookie.
  */
 const versionMaxAgeSeconds = 10
 
@@ -52,7 +52,7 @@ export function adminPage(permission: Permission) {
     if (staff === null) return redirectToLogin(shop, context, token !== undefined)
     // Redirect roles that may not open the dashboard to their first menu item.
     if (path === '/admin' && !hasPermission(staff, permission)) return seeOther(shop, findLandingPath(staff))
-    // Read-your-writes: the previous response may have come from a node that is ahead of this node.
+    // Read-your-writes: if the browser has seen a newer catalog version on another node, wait for that version.
     const seen = Number(getCookie(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
     const result = await runAuthorized({ shop, context, staff }, permission, handler)
@@ -107,7 +107,7 @@ function redirectToLogin(shop: AppContext, context: Context, hadKey: boolean): R
   return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...logoutCookies(shop, context))
 }
 
-/** Accepts only admin paths, to prevent an open redirect. */
+/** Returns `next` if it is an admin path, and otherwise `/admin`, to prevent an open redirect. */
 function safeRedirectPath(next: string | undefined): string {
   return next !== undefined && /^\/admin(\/\w[\w.-]*)*$/.test(next) ? next : '/admin'
 }

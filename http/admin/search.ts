@@ -18,7 +18,7 @@ import { productRow } from './products/list.ts'
 const shownMax = 10
 /** The most result pages that one order search reads. Each page scans at most 5,000 orders. */
 const orderPagesMax = 10
-/** Matches `S-000123` or only its digits. The caller strips spaces, since long numbers are dictated in groups. */
+/** Matches an order number, `S-000123`, or only its digits. The caller removes spaces first. */
 const numberPattern = /^(?:s-?)?(\d{1,14})$/i
 const numberDigits = 6
 

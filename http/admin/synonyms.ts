@@ -72,8 +72,8 @@ export const synonymPages = [
       await settings.write(synonyms, groups, revision)
     } catch (error) {
       const code = isSoukError(error) ? error.code : ''
-      // After an edit conflict, the form is shown again with the current revision, so that a second save deliberately
-      // overwrites the other edit.
+      // If someone else saved the synonyms meanwhile, the form is shown again with the current revision, so that saving
+      // again deliberately overwrites that person's edit.
       const next = code === 'precondition-failed' ? settings.read(synonyms).revision : revision
       return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
     }

@@ -179,8 +179,8 @@ function deliveriesHtml(shop: AppContext, name: string, deliveries: readonly Del
 }
 
 /**
- * Renders the button that redelivers an event and all later ones. Resending only one would put an order's events out of
- * order.
+ * Renders the button that redelivers an event and all later events. Resending a single event would deliver a purchase's
+ * events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
   return html`<form method="post" action="${webhookHref(name)}/replay">

@@ -28,7 +28,7 @@ export type Media = { readonly [type: string]: z.ZodType }
 export type EndpointSpec = {
   readonly summary: string
   readonly headers?: z.ZodObject
-  /** `application/json` when absent. */
+  /** The accepted media types of the request body. Defaults to `application/json`. */
   readonly bodyTypes?: readonly string[]
   readonly bodySizeBytesMax?: number
   readonly isBodyOptional?: boolean
@@ -103,7 +103,7 @@ function createEndpointBuilder<Identity extends Caller>(
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
           const handle = (body: unknown): HandlerResult =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
-          // GET handlers are called synchronously, so that catalog reads need no promise.
+          // GET has no body to await, so its handler runs synchronously. That saves a promise on every catalog read.
           return name === 'get' ? handle(undefined) : readBody(context, endpoint).then(handle)
         }
         return identity.user === null ? run() : runForShopper(shop, context, identity.user, run)

@@ -59,7 +59,7 @@ const security = {
   'shopper or administrator': ['session', 'cookie', 'administrator'],
 } as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
 
-/** Lists the alternative security requirements. Roles go into the scope list, as OpenAPI 3.1 allows. */
+/** Returns an endpoint's OpenAPI security alternatives. Staff roles are listed as scopes, as OpenAPI 3.1 allows. */
 function toSecurity({ caller, roles }: EndpointMetadata): { [scheme: string]: string[] }[] {
   return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
     name === 'administrator' ? roles.map((role) => ({ [name]: [role] })) : [{ [name]: [] }],
@@ -159,7 +159,7 @@ function registerPage(shop: AppContext, path: string, summary: string): void {
 const description =
   'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
 
-/** Caches the document, which is built on first use. */
+/** Caches each app's OpenAPI document, which is built on first use. */
 const documents = new WeakMap<AppContext, object>()
 
 /** Returns the app's OpenAPI document. */

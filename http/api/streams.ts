@@ -23,7 +23,7 @@ export function openStream(
     'Cache-Control': 'no-store',
     'X-Accel-Buffering': 'no',
   }
-  // A HEAD response has no body, so its stream would never be closed.
+  // Open no stream for HEAD: the response has no body, so nothing would ever close the stream.
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
   const address = shop.clientIps.resolve(getIncoming(context))
   const isAuthorized =
@@ -49,7 +49,7 @@ export async function eventStreamResponse(
   const { channels } = shop
   const { subject, subscribe, snapshot } = source
   const channel = channels.get(subject, subscribe)
-  // Read the id before the snapshot, so that a concurrent event is duplicated and not lost.
+  // Read the newest event id before taking the snapshot, so that an event in between is sent twice instead of lost.
   const id = channel.newest
   const current = await snapshot()
   const missed = channel.since(context.req.header('last-event-id') ?? '')

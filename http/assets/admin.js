@@ -29,7 +29,7 @@ for (const list of document.querySelectorAll('form.selectable')) {
     updateSelection()
   })
   updateSelection()
-  // After Back, the browser restores the checkboxes only after this script has run.
+  // Update the selection on `pageshow`: after Back, the browser restores checkboxes only after this script has run.
   addEventListener('pageshow', updateSelection)
 }
 

@@ -51,7 +51,7 @@
     return fragment?.querySelector('.error') === null
   }
 
-  /** Additions run sequentially, because the first one may create the guest session. */
+  /** The queue of add-to-cart requests. They run one at a time, because the first may create the guest session. */
   let additions = Promise.resolve()
   const waitingChoices = new Set()
 
@@ -82,7 +82,7 @@
     true,
   )
 
-  /** The latest cart change. Responses to earlier changes are dropped, because they would overwrite newer input. */
+  /** The latest cart change request. Responses to earlier ones are not rendered: they would overwrite newer input. */
   let newest = null
   /** The most recent change request whose response contained the cart. That cart is shown if a later change fails. */
   let lastRendered = null
@@ -126,7 +126,7 @@
     input.dispatchEvent(new Event('change', { bubbles: true }))
   })
 
-  /** The id and row index of the element that had the focus before the swap, which may remove it. */
+  /** The id and row index of the focused element, saved before htmx replaces the cart's HTML, to restore the focus. */
   let focused = null
   const controls = () => [...document.querySelectorAll('#cart .cart button.link')]
 
@@ -175,7 +175,7 @@
   if (checkout !== null) {
     for (const [name, value] of Object.entries(readDraft())) {
       const control = checkout.elements[name]
-      // Input typed while this script was loading is newer than the draft.
+      // Restore the saved value, unless the shopper has already changed this control while the script was loading.
       if (control === undefined || (control instanceof Element && isChanged(control))) continue
       if (control.type === 'checkbox') control.checked = value
       else control.value = value

@@ -7,7 +7,7 @@
 const liveControls = '[hx-trigger*=change] :is(select, input:not([type=hidden]))'
 /** The htmx GET requests that are in flight. */
 const reads = new Set()
-/** The number of writes in flight or queued, and the navigation that waits for them. */
+/** The number of write requests in flight or queued. `leave` is a page navigation that waits for them to finish. */
 let writes = 0
 let leave = null
 /** The control in which the user is typing. Its text is not submitted yet, so it must not be reset. */

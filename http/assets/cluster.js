@@ -1,13 +1,11 @@
-/**
- * Refreshes the console on cluster events. If its node becomes unreachable, it redirects to the console of another node.
- */
+/** Refreshes the cluster status page on events. If the serving node fails, redirects to another node's page. */
 const refreshMs = 5000
 /** Coalesces a burst of events into one refresh. */
 const coalesceMs = 300
 const reconnectDelayMs = 500
 /**
- * The reconnect failures tolerated before the page looks for another node: enough to ride out a quick restart, or a load
- * balancer's failover.
+ * How many failed reconnects of the event stream the page tolerates before it looks for another node. That is enough for a
+ * quick node restart or a load balancer's failover.
  */
 const failuresMax = 2
 /**
@@ -27,7 +25,7 @@ function refresh() {
 }
 
 function listen() {
-  // The stream begins with the newest event.
+  // `limit=1` makes the stream replay only the newest past event before it sends live events.
   const source = new EventSource('/api/cluster/events?limit=1')
   source.addEventListener('open', () => void (failures = 0))
   source.addEventListener('event', () => void (refreshing ??= setTimeout(refresh, coalesceMs)))
@@ -56,7 +54,7 @@ async function failOverIfNeeded() {
   if (failures > failuresMax || isUnresponsive) {
     const urls = [...document.querySelectorAll('[data-url]')].map(({ dataset }) => dataset.url)
     const others = urls.filter((url) => url !== location.origin)
-    // Probe the current node first: it may only seem silent because the browser suspended this tab.
+    // Probe the node that served this page first: it may only seem silent because the browser suspended this tab.
     const own = probe(location.origin)
     const other = await own.catch(() => Promise.any(others.map(probe))).catch(() => location.origin)
     if (other !== location.origin) return location.replace(`${other}/cluster`)

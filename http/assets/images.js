@@ -71,7 +71,7 @@ async function upload(file) {
   uploaded += 1
 }
 
-/** Inserts the row in the order in which the files were chosen, regardless of which upload finishes first. */
+/** Inserts an uploaded image's row at `index`, so that rows follow the order in which the files were chosen. */
 function insert(html, index) {
   const later = [...list.children].find(({ dataset }) => Number(dataset.index) > index)
   if (later === undefined) list.insertAdjacentHTML('beforeend', html)
@@ -147,7 +147,7 @@ list.addEventListener('click', ({ target }) => {
 
 let dragged = null
 list.addEventListener('dragstart', (event) => {
-  // Leave the native dragging of text in inputs alone.
+  // A drag that starts in an input moves text, not the image's row, so leave it to the browser.
   if (event.target.tagName === 'INPUT') return
   dragged = event.target.closest('li')
   event.dataTransfer.effectAllowed = 'move'

@@ -1,7 +1,7 @@
 /** Autocomplete for the search box: suggests products and categories. The form also works without this script. */
 /* global parseHtml -- from shop.js, which precedes this file in the bundle */
 {
-  /** Debounce delay: longer than the gap between two keystrokes of a fast typist. */
+  /** The typing pause after which suggestions are fetched. It exceeds a fast typist's gap between keystrokes. */
   const debounceMs = 150
   const lengthMin = 2
   const cacheSizeMax = 50

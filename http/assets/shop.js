@@ -1,4 +1,4 @@
-/** Registers the service worker, and shows a notice when a request fails despite its retries. */
+/** Registers the service worker that retries failed requests, and shows a notice if a request still fails. */
 const { serviceWorker } = navigator
 // The service worker is optional: without it, failed requests are simply not retried.
 serviceWorker?.register('/assets/worker.js', { scope: '/' }).catch(() => {})
@@ -44,7 +44,7 @@ addEventListener('pageshow', ({ persisted }) => {
   for (const key of keys) key.value = `${key.value.split('.', 1)[0]}.${Date.now()}`
 })
 
-// Do not swap in an error response, so that the page and its URL stay as they were.
+// Keep htmx from inserting an error response into the page, so that the page and its URL stay as they were.
 document.addEventListener('htmx:before:swap', (event) => {
   if (event.detail.ctx.response.status >= 400) event.preventDefault()
 })

@@ -9,11 +9,11 @@ const firstPauseMs = 100
 const pauseMsMax = 1000
 const retryableStatuses = new Set([502, 503, 504])
 /**
- * The timeout of one attempt, needed because a stalled server keeps its connections open. It is longer than an order takes
- * even if the home server crashes.
+ * The timeout of one fetch attempt, needed because a stalled server keeps its connections open. It exceeds the time that
+ * placing an order takes, even if the shopper's home server crashes meanwhile.
  */
 const attemptTimeoutMs = 15000
-/** Long-running requests bypass the worker, because the browser would abort them when it stops the idle worker. */
+/** The paths of slow requests. They bypass the service worker, which the browser may stop in mid-request. */
 const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
 
 const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
@@ -41,7 +41,7 @@ async function handleFetch(event) {
   const { request, clientId } = event
   const response = await fetchWithRetry(event)
   if (request.mode !== 'navigate') return response ?? Response.error()
-  // A response without Souk-Node means that another application now serves this origin.
+  // A response without the Souk-Node header means that another application now serves this origin.
   const isOther = response?.type === 'basic' && response.status < 500 && !response.headers.has('souk-node')
   if (isOther) void registration.unregister()
   if (request.method === 'GET')

@@ -27,7 +27,7 @@ export type LogoType = (typeof logoTypes)[number]
 export const logoSizeBytesMax = 100 * 1024
 /** The size limit of the brand as JSON. */
 export const brandSizeBytesMax = 512 * 1024
-/** The size limit of the multipart form. It is generous so that an oversized photo gets a readable form error. */
+/** The size limit of the branding form. It far exceeds the logo limit, so a big logo gets a readable form error. */
 export const brandFormSizeBytesMax = 16 * 1024 * 1024
 
 function defineBrand(object: typeof z.object) {

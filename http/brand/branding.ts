@@ -45,7 +45,7 @@ export class Branding {
 
   #refresh(): void {
     const sources = this.#read()
-    // The change event also fires for unrelated settings.
+    // Skip the rebuild if the theme and the brand are unchanged, because changes to other settings also lead here.
     if (sources.every((source, index) => source === this.#sources[index])) return
     this.#sources = sources
     this.#brand = resolveBrand(...sources)
@@ -54,7 +54,7 @@ export class Branding {
   }
 }
 
-/** Skips text overrides that another release accepted but that are invalid in this release. */
+/** Builds the translated messages. Skips the merchant's texts that only another Souk release considers valid. */
 function createMessages({ locale, texts }: ResolvedBrand, currencyDigits: () => number): I18n {
   const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
   return new I18n(locale, currencyDigits, Object.fromEntries(usable))

@@ -2,11 +2,11 @@
 
 type Rgb = readonly [red: number, green: number, blue: number]
 
-/** WCAG 2.2 level AA requires 4.5 for text. The margin allows for rounding to hex. */
+/** The minimum contrast ratio of text. WCAG 2.2 level AA requires 4.5; the margin allows for rounding to hex. */
 const textContrastMin = 4.6
-/** WCAG 2.2 level AA requires 3 for the outlines of buttons and fields. */
+/** The minimum contrast ratio of the outlines of buttons and fields. WCAG 2.2 level AA requires 3. */
 const shapeContrastMin = 3.1
-/** The minimum contrast ratio between background and text. It is high to leave room for readable shades between them. */
+/** The minimum contrast ratio of page background to body text. It is high so that muted shades stay readable. */
 const paperContrastMin = 13
 /** The page background in dark mode. */
 export const darkPaper = '#171614'

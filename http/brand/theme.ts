@@ -17,8 +17,8 @@ const logos: { readonly [file: string]: LogoType } = {
   'logo.jpg': 'image/jpeg',
 }
 /**
- * The backoff range for retrying the theme's write to the settings. The write can be blocked for seconds by an election, or
- * for a day by members on an older release.
+ * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
+ * seconds, and members on an older release can block it for a day.
  */
 const retryMinMs = 1_000
 const retryMaxMs = 60_000

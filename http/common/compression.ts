@@ -4,16 +4,16 @@ import { brotliCompress, brotliCompressSync, constants, gzip, gzipSync } from 'n
 /** A supported Content-Encoding. */
 export type Encoding = 'br' | 'gzip'
 
-/** The smallest body that is compressed. Smaller ones fit into one network packet anyway. */
+/** The minimum length of a response body that gets compressed. A shorter body fits one network packet anyway. */
 const lengthMin = 1_200
-/** Levels for per-request compression: 0.2 ms per page. The next level takes twice as long and saves only 5%. */
+/** Compression levels for dynamic responses: 0.2 ms per page. One level higher doubles that and saves only 5%. */
 const fast = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 3 } }, gzip: { level: 3 } } as const
 /** Levels for static files, which are compressed once. */
 const best = { br: { params: { [constants.BROTLI_PARAM_QUALITY]: 11 } }, gzip: { level: 9 } } as const
 
 const compressors = { br: promisify(brotliCompress), gzip: promisify(gzip) } as const
 
-/** Caches the choice per Accept-Encoding value. Browsers send few distinct values. */
+/** Caches the chosen encoding per Accept-Encoding value. Browsers send few distinct values. */
 const encodingCache = new Map<string, Encoding | null>()
 const encodingCacheSizeMax = 100
 

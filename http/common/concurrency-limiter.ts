@@ -1,4 +1,4 @@
-/** Limits how many slots each key holds at the same time. */
+/** Limits the number of concurrent operations per key. Each running operation holds one slot. */
 export class ConcurrencyLimiter {
   readonly #max: number
   readonly #taken = new Map<string, number>()

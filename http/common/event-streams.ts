@@ -75,7 +75,7 @@ export class EventStream {
   #write(text: string): void {
     const controller = this.#controller
     if (controller === null) return
-    // Disconnect a slow consumer. It gets a snapshot when it reconnects.
+    // Disconnect a client whose queue is full. When it reconnects, it catches up on the current state.
     if ((controller.desiredSize ?? 0) <= 0) return this.#end(true)
     controller.enqueue(encoder.encode(text))
   }
@@ -242,12 +242,12 @@ export class Channel {
     return this.#recent
   }
 
-  /** The id of the newest event. A snapshot of the current state is sent with this id too. */
+  /** The id of the newest event. An event that gives a client the full current state reuses this id. */
   get newest(): string {
     return `${this.#id}-${this.#count}`
   }
 
-  /** Returns the events after `lastEventId`, or null if they are no longer buffered and the client needs a snapshot. */
+  /** Returns the events after `lastEventId`, or null if they are not all buffered anymore. */
   since(lastEventId: string): ServerSentEvent[] | null {
     if (lastEventId === this.newest) return []
     const [id, number] = lastEventId.split('-')
@@ -266,7 +266,7 @@ export class Channel {
   }
 }
 
-/** The channels by subject. A channel outlives its last stream for a while, so that a reconnect loses no event. */
+/** The event channels by subject, such as a user. A channel outlives its last stream, to cover a reconnect. */
 export class ChannelRegistry {
   readonly #channels = new Map<string, { channel: Channel; stop: () => void; idleSinceMs: number | null }>()
   readonly #now: () => number
@@ -291,7 +291,7 @@ export class ChannelRegistry {
     const entry = this.#channels.get(subject)
     if (entry !== undefined) {
       entry.idleSinceMs = entry.channel.idle ? this.#now() : null
-      // Reinsert, so that the map is ordered by idle time.
+      // Reinsert the entry, so that the map lists the channels that have been idle longest first.
       this.#channels.delete(subject)
       this.#channels.set(subject, entry)
     }
@@ -300,7 +300,7 @@ export class ChannelRegistry {
 
   #sweep(): void {
     const idle = [...this.#channels].filter(([, entry]) => entry.idleSinceMs !== null)
-    // Beyond the limit, evict the channels that have been idle longest.
+    // If more than `idleChannelsMax` channels are idle, evict those that have been idle longest.
     const excess = Math.max(0, idle.length - idleChannelsMax)
     idle.forEach(([subject, entry], index) => {
       const old = this.#now() - (entry.idleSinceMs ?? 0) > replayLifetimeMs

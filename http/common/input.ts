@@ -35,7 +35,7 @@ const nameLengthMax = 100
 
 const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
 
-/** Returns one error for each invalid field. Unknown fields come first, because a misspelled name also causes a missing one. */
+/** Returns one error per invalid field. Unknown fields come first, because a typo also makes a field missing. */
 export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
   const unknown = issues.flatMap((issue) =>
     issue.code === 'unrecognized_keys'
@@ -178,7 +178,7 @@ export async function readBytes(context: Context, sizeBytesMax: number): Promise
   return Buffer.concat(chunks)
 }
 
-/** Reads a body of known length in one call. Creating a web stream for it takes as long as serving a small request. */
+/** Reads a request body of known length in one call, which avoids the cost of creating a web stream. */
 async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
   checkContentLength(context, sizeBytesMax)
   try {

@@ -1,16 +1,16 @@
-/** The default limit of a request body. A cart change or an order has a few kB. */
+/** The default size limit of a request body. A cart change or an order takes a few kB. */
 export const jsonSizeBytesMax = 64 * 1024
-/** The limit of a product as JSON, equal to that of one catalog change. */
+/** The size limit of a product as JSON. It equals the size limit of one catalog change. */
 export const productSizeBytesMax = 512 * 1024
-/** The limit of the product form. Percent-encoding can triple the size. */
+/** The size limit of a submitted product form. Percent-encoding can triple a product's size. */
 export const productFormSizeBytesMax = 3 * productSizeBytesMax
-/** The limit of an import through the API, which is spooled to disk: a million products as CSV. */
+/** The size limit of a file imported through the API. It fits a million products as CSV. */
 export const importSizeBytesMax = 1024 * 1024 * 1024
-/** The limit of an import through the admin form, which is held in memory. */
+/** The size limit of a file imported through the admin form. The file is held in memory. */
 export const importFormSizeBytesMax = 64 * 1024 * 1024
-/** The limit of one uploaded image. The largest phone photos have about 20 MB. */
+/** The size limit of one uploaded image. The largest phone photos take about 20 MB. */
 export const imageUploadSizeBytesMax = 20 * 1024 * 1024
-/** The limit of a form with several images, which is held in memory. With JavaScript, images are uploaded one by one. */
+/** The size limit of a form with several images, which browsers send only without JavaScript. It is held in memory. */
 export const imageFormSizeBytesMax = 64 * 1024 * 1024
 /** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
 export const imagePixelsMax = 50_000_000
@@ -18,20 +18,20 @@ export const imagePixelsMax = 50_000_000
 export const uploadsMax = 8
 /** The limit of products per import. Their handles are held in memory, at about 100 bytes each. */
 export const importProductsMax = 1_000_000
-/** The limit of concurrent imports. They share one log, so more would not be faster. */
+/** The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster. */
 export const concurrentImportsMax = 2
 /** How many import jobs a node retains, with their results. */
 export const retainedImportJobsMax = 20
-/** How many files of import previews a node retains on disk. */
+/** How many uploaded files a node retains on disk after their import preview (dry run). */
 export const previewFilesMax = 4
-/** How long a node retains the file of an import preview. */
+/** How long a node retains an uploaded file after its import preview (dry run). */
 export const previewFileRetentionMs = 30 * 60_000
 /**
  * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms. Smaller batches
  * slow the import down: at half the size, each product takes 20% longer.
  */
 export const importBatchProductsMax = 100
-/** The size limit of an import's log entry. */
+/** The size limit of one batch of imported products, which is committed as one log entry. */
 export const importBatchSizeBytesMax = 128 * 1024
 /**
  * How many batches of an import are in flight: one commits while another is applied. More would delay shoppers' requests
@@ -60,7 +60,7 @@ export const cursorLengthMax = 2_000
 export const queryTextLengthMax = 200
 /** The most rejected lines that an import reports individually. */
 export const rejectedLinesMax = 10_000
-/** The size limit of an import's rejected lines and diff, which must fit into one RPC frame. */
+/** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
 export const importDetailsSizeBytesMax = 2 * 1024 * 1024
 
 /** How long a session token is valid. A guest's session also ends when the guest expires (--guest-cart-days). */
@@ -90,16 +90,16 @@ export const replayEventsMax = 32
 export const replayLengthMax = 64 * 1024
 /** How long a user's recent events stay buffered for replay after the user's last event stream has closed. */
 export const replayLifetimeMs = 60_000
-/** How many bytes may queue for a slow client before its stream is closed. It reconnects and gets a snapshot. */
+/** How many bytes may queue on a client's event stream before the node closes the stream as too slow. */
 export const streamQueueSizeBytesMax = 256 * 1024
 
 /** The window in which failed logins are counted. */
 export const loginWindowMs = 300_000
 /** The limit of failed logins per account and IP address in `loginWindowMs`. */
 export const loginFailuresMax = 20
-/** An account counts as under attack from this many failed logins across all IP addresses. */
+/** An account counts as under attack once it has this many failed logins across all IP addresses. */
 export const attackedAccountFailuresMin = 100
-/** The limit of failed logins per IP address for an account under attack. It still lets the owner log in. */
+/** The limit of failed logins per IP address for an account under attack. It is above 0, so the owner can log in. */
 export const attackedAccountLoginFailuresMax = 3
 /** The limit of wrong admin tokens and API keys per IP address in `adminGuessWindowMs`. */
 export const adminGuessesMax = 30
@@ -108,10 +108,10 @@ export const adminGuessWindowMs = 60_000
 
 /** The limit of API keys. They are stored in one setting, at about 300 bytes each. */
 export const keysMax = 500
-/** How long a retry of the request that created an API key still returns its secret. */
+/** How long after an API key's creation a retry of that request still returns the key's secret. */
 export const keyShownAgainMs = 86_400_000
 
-/** How long an import retries a batch. An election takes a second or two. */
+/** How long an import retries a failed batch of products. This outlasts a Raft election of a second or two. */
 export const importRetryMs = 10_000
 /** The delay between retries of an import batch. */
 export const importRetryPauseMs = 250
@@ -120,16 +120,16 @@ export const importRetryPauseMs = 250
 export const defaultTimeouts = {
   /** The timeout for a request's headers. */
   headersMs: 10_000,
-  /** The timeout for a request body other than an upload: 64 KiB at 52 kbit/s. */
+  /** The timeout for receiving a request body other than an upload. It allows 64 KiB at 52 kbit/s. */
   bodyMs: 10_000,
   /** An upload's throughput is averaged over this window, so that a short stall is tolerated. */
   importWindowMs: 30_000,
   importBytesPerSecondMin: 4_000,
-  /** The timeout for a whole upload: the largest import at 2.4 Mbit/s. */
+  /** The timeout for receiving a whole upload. It allows the largest import file at 2.4 Mbit/s. */
   importMs: 3_600_000,
   /**
-   * How long a client may go without reading a response before it is disconnected. Node reports progress only when a whole
-   * write completes, so the time for the pending bytes at `responseBytesPerSecondMin` is added.
+   * How long a client may go without reading a response before it is disconnected. The time to send the pending bytes at
+   * `responseBytesPerSecondMin` is added, because Node.js reports progress only when a whole write completes.
    */
   responseMs: 30_000,
   responseBytesPerSecondMin: 10_000,
@@ -143,20 +143,20 @@ export const defaultTimeouts = {
 }
 /** The shape of `defaultTimeouts`. */
 export type Timeouts = Readonly<typeof defaultTimeouts>
-/** The idle timeout of keep-alive connections. It exceeds that of common proxies, so that they close first. */
+/** The idle timeout of keep-alive connections. It exceeds that of common proxies, so the proxy closes first. */
 export const keepAliveTimeoutMs = 65_000
 /**
  * How long one event loop tick serves new requests before it rejects the rest with 503. In this time it can serve several
  * hundred requests, whose writes share one disk flush.
  */
 export const tickBudgetMs = 150
-/** How many requests per event loop tick are exempt from `tickBudgetMs`. A slow tick with fewer is not overload. */
+/** The first this many requests of an event loop tick are served even if the tick has exceeded `tickBudgetMs`. */
 export const tickRequestsMin = 64
-/** The limit of requests that wait for the disk or another member, at about 20 kB each. */
+/** The most requests that may wait for the disk or another member at once. Each takes about 20 kB of memory. */
 export const requestsInFlightMax = 2_000
 /** The minimum interval between repeats of a warning that clients can trigger. */
 export const throttledLogIntervalMs = 10_000
-/** The limit of open connections per node, at about 10 kB each. */
+/** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
 export const connectionsMax = 10_000
 /** The size limit of a request's headers. */
 export const headersSizeBytesMax = 16 * 1024

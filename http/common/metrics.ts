@@ -51,7 +51,7 @@ export class RequestMetrics {
     return { method, path, observe }
   }
 
-  /** Counts a request that was rejected before routing. It has its own route, so that it does not distort the latencies. */
+  /** Counts a request rejected before routing. The route label `refused` keeps it out of real routes' latencies. */
   countRejection(status: number): void {
     this.#durations.observe({ method: '*', route: 'refused', status }, 0)
     if (status >= 500) this.#node.statsHistory.countFailure()
@@ -68,7 +68,7 @@ export class RequestMetrics {
   }
 }
 
-/** Creates the default process metrics with slow sampling. The default timers would cost an idle node 0.5% of a core. */
+/** Creates the Node.js process metrics. They are sampled only once a second, to save CPU time on an idle node. */
 function createProcessMetrics(): Registry {
   const register = new Registry()
   const intervalMs = 1_000
@@ -77,7 +77,7 @@ function createProcessMetrics(): Registry {
     eventLoopMonitoringPrecision: intervalMs,
     eventLoopUtilizationTimeout: intervalMs,
   })
-  // Remove the event loop lag statistics: they include the sampling interval, so they would show a second of lag.
+  // Remove the event loop lag statistics, which count the one-second sampling interval as lag.
   for (const name of ['min', 'max', 'mean', 'stddev', 'p50', 'p90', 'p99'])
     register.removeSingleMetric(`nodejs_eventloop_lag_${name}_seconds`)
   return register

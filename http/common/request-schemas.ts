@@ -20,7 +20,7 @@ import { cursorLengthMax, listLimitDefault, listLimitMax, queryTextLengthMax } f
 const text = { type: 'string' } as const
 /** The length limit of category, vendor, tag and option names. */
 const nameLengthMax = 255
-/** A SKU in a request. The schema in node/ is not reused, because it is created before zod gains its `.openapi` method. */
+/** A SKU in a request. The SKU schema in node/ is not reused, because it lacks the `.openapi` method. */
 export const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
 /** The handle of a product in a request body. */
 export const handleField = idSchema<Handle>(parseHandle).openapi({
@@ -257,7 +257,7 @@ export const orderStatusBody = z
   .openapi('OrderStatus')
 /** The body that sets a log level. */
 export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
-/** A name without surrounding whitespace. The CSV import trims too, so exporting and reimporting changes nothing. */
+/** A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport unchanged. */
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape

@@ -25,8 +25,8 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
 }
 
 /**
- * Creates responses with the headers Souk-Node and Souk-Catalog-Version. Adding them in a Hono middleware would take longer
- * than a catalog query.
+ * Creates responses with the headers Souk-Node and Souk-Catalog-Version. A Hono middleware could add the headers too, but
+ * it would take longer than a catalog query.
  */
 export class ResponseFactory {
   readonly #node: NodeApi
@@ -41,7 +41,7 @@ export class ResponseFactory {
     return new Response(body, { status, headers })
   }
 
-  /** Marks large texts for compression, except those with an ETag, which would have to differ per encoding. */
+  /** Creates a text response. A large one is marked for compression, unless it has an ETag, which is per encoding. */
   #text(text: string, status: number, headers: HeaderList): Response {
     if ('ETag' in headers || !isWorthCompressing(text)) return this.raw(text, status, headers)
     headers['Vary'] = 'Accept-Encoding'

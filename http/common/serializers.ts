@@ -23,8 +23,8 @@ export function serializeMoney(amount: number, { code, digits }: Currency): Mone
 const storedPrice = /"price":\{"amount":\d+,"currency":"[A-Z]{3}"/g
 
 /**
- * Adds `digits` (the currency's decimal places) to each price in stored product JSON. They are not stored, because that
- * would change the catalog's digest. A regex is used, because parsing would dominate the cost of a product list.
+ * Adds `digits` (the currency's decimal places) to each price in stored product JSON. Storing `digits` would change the
+ * catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
  */
 export function serializeProduct(storedJson: string, { digits }: Currency): string {
   return storedJson.replace(storedPrice, `$&,"digits":${digits}`)

@@ -2,7 +2,7 @@ import { html } from 'hono/html'
 import type { Measure, Series, StatsSeries } from '../../node/shop/monitoring/stats.ts'
 import type { Html } from '../ui/layout.ts'
 
-/** Each point shows the maximum of this many values, so downsampling hides no peak. */
+/** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
 const valuesPerPoint = 3
 const minuteMs = 60_000
 const height = 40

@@ -8,7 +8,7 @@ import type { Html, View } from '../ui/layout.ts'
 import { chartsHtml } from './charts.ts'
 
 const eventsMax = 50
-/** Carts that await replication are reported only after this long, because a shorter wait is normal during a restart. */
+/** The console reports unreplicated carts only after this long, because a shorter delay is normal in a restart. */
 const backlogNoticeMs = 60_000
 const downKinds = new Set(['dead', 'silent', 'stopped'])
 
@@ -20,7 +20,7 @@ type ConsoleState = {
 
 function healthHtml({ condition }: ClusterView): Html {
   const [worst, ...lesser] = condition.troubles
-  // Omit a lesser problem if the worst one, shown as the headline, involves all its nodes. Each node's card still lists it.
+  // List a lesser problem only if it involves a node that the worst problem, shown as the headline, does not.
   const others = lesser.filter(({ nodes }) => !nodes.every((node) => worst?.nodes.includes(node)))
   return html`<div class="condition ${condition.state}" role="status">
     <h1>${condition.sentence}</h1>
@@ -85,7 +85,7 @@ function renderRoles(member: MemberStatus): Html[] {
 function renderNotes({ view }: ConsoleState, member: MemberStatus): Html[] {
   const problems = member.troubles.map(
     ({ kind, sentence, remedy }) =>
-      // The card's header already says that the member is down.
+      // If the member is down, show only the remedy, because the header of the member's card already says it is down.
       html`<p class="error">
         ${downKinds.has(kind) ? '' : html`<strong>${sentence}</strong>`} ${remedy ?? ''}
       </p>`,

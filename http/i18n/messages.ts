@@ -11,7 +11,7 @@ export type MessageKey = keyof typeof en
 export type Messages = { readonly [name in MessageKey]: string }
 type Values = { readonly [name: string]: string | number | Html }
 
-/** Other languages fall back to English messages, but keep their formats for money and dates. */
+/** The built-in messages by language. Other languages get English messages, but their own money and date formats. */
 const languages: { readonly [language: string]: Messages } = { en, de }
 
 /** Returns the built-in messages for a locale. */
@@ -21,9 +21,9 @@ export function getBuiltInMessages(locale: string): Messages {
 
 /** Formats the storefront's messages, money and dates for one locale. */
 export class I18n {
-  /** Such as `en` or `de-AT`. */
+  /** The shop's locale, such as `en` or `de-AT`. */
   readonly locale: string
-  /** The locale list for `Intl`: the shop's locale, then `en`. Otherwise an unknown locale would fall back to the host's. */
+  /** The shop's locale, then `en`. Without `en`, `Intl` would replace an unknown locale with the host's locale. */
   readonly locales: string[]
   readonly #currencyDigits: () => number
   readonly #texts: Messages

@@ -8,15 +8,15 @@ import { serve } from '../security/serve.ts'
 
 /** Image URLs are content-addressed, so they can be cached forever. */
 const cacheImmutable = 'public, max-age=31536000, immutable'
-/** The bundled images may change with a release. */
+/** The Cache-Control value for built-in images. They are cached for only a day, as a release may change them. */
 const cacheOneDay = 'public, max-age=86400'
 
 const drawingsDirectory = new URL('../assets/drawings/', import.meta.url)
 const drawings = new Set(readdirSync(drawingsDirectory))
 
 /**
- * Returns the bundled SVG for a name such as `Indigo Kilim.svg`: an image of the sample catalog, or else the placeholder.
- * Shops may have stored `/drawings/` URLs with any name, so none is a 404.
+ * Returns the built-in SVG image of a sample product, for a name such as `Indigo Kilim.svg`. An unknown name gets a
+ * placeholder image instead of a 404, because products may have stored `/drawings/` URLs with any name.
  */
 function readDrawing(name: string): string {
   const file = name.toLowerCase().replaceAll(' ', '-')

@@ -5,7 +5,7 @@ import { Semaphore } from '../../node/util/semaphore.ts'
 import { uploadsMax } from '../common/limits.ts'
 import { resizeImage } from './resize.ts'
 
-/** A stored image. `src` is its URL for products; `acks` of the `wanted` replicas have stored it. */
+/** A stored image. `src` is its URL. `acks` counts the replicas that stored it, and `wanted` is the target count. */
 export type UploadedImage = {
   readonly src: string
   readonly width: number
@@ -18,7 +18,7 @@ export type UploadedImage = {
 export class ImageUploader {
   readonly #images: NodeApi['images']
   #count = 0
-  /** Serializes resizing, to leave the other CPU cores to shoppers. */
+  /** Lets only one image be resized at a time, which leaves the other CPU cores for shoppers' requests. */
   readonly #resizing = new Semaphore(1)
 
   constructor(images: NodeApi['images']) {

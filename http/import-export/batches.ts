@@ -24,7 +24,7 @@ import type { ImportResponse } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'
 import type { LineChange, RejectedLine } from './csv/products.ts'
 
-/** The size limit of one product's change: that of a command, minus room for its envelope. */
+/** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
 
 type Difference = NonNullable<ImportResponse['diff']>[number]
@@ -69,9 +69,9 @@ export class ImportTally {
   }
 
   /**
-   * Records a batch's result; call it in file order. Returns the items to retry one by one: those rejected because the
-   * batch was too large, and those with a SKU conflict if this batch committed before an earlier one, which may free the
-   * SKU.
+   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected because the
+   * batch was too large, and items with a SKU conflict if this batch committed ahead of an earlier batch, because that
+   * batch may have freed the SKU.
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest
@@ -136,14 +136,14 @@ type Send = (changes: readonly ProductChange[], isFirst: boolean) => Promise<Res
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
 /**
- * Returns a function that commits one batch. An error of the first batch is rethrown. Later batches are retried for
- * `importRetryMs` and then fail with `outcome-unknown`, because the original error would imply that nothing was imported.
+ * Returns a function that commits one batch. It rethrows an error of the first batch. It retries a later batch for
+ * `importRetryMs` and then throws `outcome-unknown`, because earlier batches have already changed the catalog.
  */
 function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
-  // Pipelining: the next batch can be committed while this node is still applying the previous batch.
+  // The catalog version of the last committed batch. A new batch waits only for this node to apply that version.
   let ownVersion = 0
   return async (changes, isFirst) => {
-    // The command id hashes the handles, not the position, because a retried import may be batched differently.
+    // Derive the command id from the batch's product handles, not its index: a retried import may batch differently.
     const handles = changes.map(({ handle }) => handle).join(' ')
     const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
     const deadlineMs = performance.now() + importRetryMs

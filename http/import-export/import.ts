@@ -31,7 +31,7 @@ export async function receiveImport(
     await file.close()
     throw error
   }
-  // A retry with the same idempotency key and file gets the same command ids, so it resumes on any node.
+  // Command ids derive from this hash of the idempotency key and file, so a retried import resumes on any node.
   const name = [key ?? randomUUID(), hash.digest('hex')].join('\0')
   const keyHash = createHash('sha256').update(name).digest('hex')
   const drop = async (): Promise<void> => await file.close()

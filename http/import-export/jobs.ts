@@ -48,7 +48,7 @@ export class ImportJobs {
   readonly #clusterImports: NodeApi['imports']
   readonly #logger: Logger
   readonly #now: () => number
-  /** By id, oldest first. */
+  /** This node's import jobs by id, oldest first. */
   readonly #jobs = new Map<string, ImportJob>()
   readonly #listeners = new Map<string, Set<(job: ImportJob) => void>>()
   readonly #files = new PreviewFiles<PreviewFile>()
@@ -127,7 +127,7 @@ export class ImportJobs {
     }
     const timer = setInterval(() => {
       poll().catch((error: unknown) => {
-        // The node that runs the import may be busy or down. The next poll retries.
+        // Ignore a SoukError: the node that runs the import may be busy or down, and the next poll tries again.
         if (!isSoukError(error)) throw error
       })
     }, pollIntervalMs).unref()

@@ -101,7 +101,7 @@ export async function exportOrders(
       yield formatOrders(page.items, format, shop.node.catalog.currency())
       if (page.next === null) return
       page = await shop.node.orders.list({ ...filter, cursor: page.next })
-      // The headers are already sent and cannot mark the file as stale, so abort the download.
+      // Abort the download if a later page is stale, because the headers that would mark it so are already sent.
       if (page.stale && !first.stale)
         throw new SoukError('no-primary', 'the quorum was lost during the export')
     }

@@ -4,7 +4,7 @@ type Droppable = { readonly drop: () => Promise<void> }
 
 /** Retains the files of import previews for a limited time, so that confirming needs no second upload. */
 export class PreviewFiles<File extends Droppable> {
-  /** By preview job id, oldest first. */
+  /** The retained files by the id of their preview job, oldest first. */
   readonly #entries = new Map<string, { readonly file: File; readonly timer: NodeJS.Timeout }>()
 
   add(preview: string, file: File): void {

@@ -28,7 +28,7 @@ export class Spool {
       try {
         return new Spool(await open(join(directory, 'spool'), 'wx+', 0o600))
       } finally {
-        // On POSIX, an unlinked file stays usable until it is closed.
+        // Unlink the temporary file at once. On POSIX, it stays usable until its handle is closed.
         await rm(directory, { recursive: true, force: true })
       }
     } catch (error) {

@@ -9,7 +9,7 @@ import { roles, type Staff } from './roles.ts'
 import type { TokenSigner } from './tokens.ts'
 
 const keySchema = z.object({
-  /** Changes when a key is recreated under the same name. */
+  /** The API key's id. It changes when a key is recreated under the same name. */
   id: z.string(),
   name: z.string(),
   role: z.enum(roles),
@@ -28,7 +28,7 @@ const registry: Setting<readonly ApiKey[]> = {
   schema: z.array(keySchema).readonly(),
   initial: [],
 }
-/** The day of last use by key id. A separate setting, so that recording a use never conflicts with editing keys. */
+/** The day of each API key's last use, by id. It is stored apart from the keys, so their updates never conflict. */
 const uses: Setting<{ readonly [id: string]: string }> = {
   name: 'key-uses',
   schema: z.record(z.string(), z.string()),
@@ -52,7 +52,7 @@ export class ApiKeys {
     of: [],
     keys: new Map(),
   }
-  /** Ids of keys whose use today has not been committed yet. */
+  /** The ids of API keys that were used today, but whose day of last use is not yet written to the log. */
   readonly #used = new Set<string>()
   #isWriting = false
 
@@ -84,7 +84,7 @@ export class ApiKeys {
     return key === undefined || this.isExpired(key) ? null : key
   }
 
-  /** Returns false if this node may have missed a revocation, because no primary has confirmed its list for 10 seconds. */
+  /** Returns false if no primary has confirmed this node's key list for 10 seconds, so a revocation may be missing. */
   isCurrent(): boolean {
     return this.#settings.isCurrent()
   }
@@ -119,7 +119,7 @@ export class ApiKeys {
         })
       }
     } catch (error) {
-      // The key's next use retries the write.
+      // Failing to record an API key's use is harmless, because the key's next use records it again.
       if (isSoukError(error))
         this.#logger.debug(
           { reason: error.message },
@@ -134,9 +134,8 @@ export class ApiKeys {
   /**
    * Creates a key, or updates the role and expiry of the key with this name. The secret is derived from the idempotency key
    * `requestKey`, so a retry returns the same secret.
-   *
    * @throws `conflict` if `isNew` is set and the name is taken, or at `keysMax`. `invalid-request` for an expiry in the
-   * past. `forbidden` if the key would outlive its creator's. Also the errors of a log proposal.
+   * past. `forbidden` if the key would outlive its creator's key. Also the errors of a log proposal.
    */
   async put(
     { name, role, ends }: Pick<ApiKey, 'name' | 'role' | 'ends'>,
@@ -175,7 +174,7 @@ export class ApiKeys {
     await this.#settings.update(registry, (keys) => keys.filter((key) => key.name !== name))
   }
 
-  /** Derives one candidate secret per signing key. New API keys use the first. */
+  /** Derives one possible API key secret from each of the cluster's signing keys. A new API key gets the first. */
   #deriveSecrets(id: string, requestKey: string): string[] {
     return this.#signer.sign('key', JSON.stringify([id, requestKey])).map((signature) => `souk_${signature}`)
   }

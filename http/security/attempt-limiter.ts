@@ -20,7 +20,7 @@ function hashAccount(text: string): string {
 /** Limits password guesses, order lookups, password resets, registrations and new guests on this node. */
 export class AttemptLimiter {
   readonly #limits: IpLimits
-  /** Failed logins per account and IP address. The next two count them per account, and per IP address. */
+  /** Failed logins per pair of account and IP address. `#accounts` and `#addresses` count them by each alone. */
   readonly #attempts = new WindowCounter(loginWindowMs)
   readonly #accounts = new WindowCounter(loginWindowMs)
   readonly #addresses = new WindowCounter(loginWindowMs)

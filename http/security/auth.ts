@@ -35,7 +35,7 @@ export type Credentials =
 
 /** A shopper's session token with its verified claims. */
 export type Shopper = { readonly token: string; readonly claims: SessionClaims }
-/** An authenticated shopper. With `byCookie`, the token is HttpOnly and must not appear in a response body. */
+/** An authenticated shopper. If `byCookie`, the token came from an HttpOnly cookie, so no response may show it. */
 export type AuthenticatedShopper = Shopper & { readonly byCookie: boolean }
 
 const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
@@ -90,9 +90,8 @@ export class Authenticator {
   }
 
   /**
-   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. The admin token may be
-   * shared, so `name` supplies its user's name.
-   *
+   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. Several people may share
+   * the admin token, so `name` returns the name of the person who uses it.
    * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid. `behind` if
    * this node may have missed the key's revocation.
    */

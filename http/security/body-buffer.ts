@@ -17,7 +17,7 @@ type PendingBody = {
   readonly isUpload: boolean
   /** Whether the request was passed to the app, which reads the rest of the body. */
   isDispatched: boolean
-  /** The start of the current measuring window. `bytesRead` is the socket's counter at that time. */
+  /** When the current window for measuring throughput began. `bytesRead` is the socket's byte count at that time. */
   sinceMs: number
   bytesRead: number
 }
@@ -120,7 +120,7 @@ export class BodyBuffer {
     const isSlow = bytesRead - body.bytesRead < (importBytesPerSecondMin * importWindowMs) / 1_000
     body.sinceMs = nowMs
     body.bytesRead = bytesRead
-    // A full buffer means that this node is slow, not the client.
+    // Do not time out a request whose buffer is full, because then this node is slow, not the client.
     return isSlow && !isFull(request)
   }
 

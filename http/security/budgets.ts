@@ -16,7 +16,7 @@ export type Budget = TimeBudget | CountBudget
 type Rates = {
   /** For each IP address. */
   readonly address?: Rate
-  /** For each IP address, counting only the time beyond `fastRequestMs` that a handler or a large response takes. */
+  /** The rate per IP address for slow requests. Only the time beyond `fastRequestMs` of each request is charged. */
   readonly slowRequests?: Rate
   /** For each shopper. */
   readonly shopper?: Rate
@@ -30,22 +30,22 @@ export const fastRequestMs = 2
 
 /**
  * Returns the rate limits for `shoppers` behind one IP address (--shoppers-per-address). Of 1,000 shoppers, 150 are assumed
- * to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms. Together they
- * change carts 33 times a second, 30 log in within a minute, and all order in the same minute and again half an hour later.
- * Only the `address` rates grow with `shoppers`, so the others protect the node even if it is very large.
+ * to open a page every ten seconds: 15 pages or searches a second at up to 10 ms, and 360 images at 0.3 ms. The 1,000
+ * change carts 33 times a second, 30 log in per minute, and all order in one minute and again half an hour later. Only the
+ * `address` rates grow with `shoppers`, so the other rates always protect the node.
  */
 export function computeBudgets(shoppers: number): Budgets {
   const scale = (factor: number, perSecond: number, burst: number): Rate => ({
     perSecond: factor * perSecond,
     burst: factor * burst,
   })
-  // Time limits do not scale down below 1,000 shoppers, because even a single shopper needs the burst to load a page.
+  // Limits on event loop time never drop below those for 1,000 shoppers: one page load needs that burst size.
   const time = (perSecond: number, burst: number): Rates => ({
     address: scale(Math.max(1, shoppers / 1_000), perSecond, burst),
     slowRequests: { perSecond, burst },
   })
   const factor = Math.max(0.1, shoppers / 1_000)
-  // One shopper gets a tenth of the rate for 1,000 shoppers, which is enough to fill a cart in one burst.
+  // Each shopper's limit on operations is a tenth of that for 1,000 shoppers, enough to fill a cart in one burst.
   const count = (perSecond: number, burst: number): Rates => ({
     address: scale(factor, perSecond, burst),
     shopper: scale(0.1, perSecond, burst),

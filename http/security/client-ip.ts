@@ -11,13 +11,13 @@ type ClientOptions = {
 
 const unknownAddress = 'unknown'
 
-/** Only requests from these ranges trigger the warning about an untrusted proxy, so clients on the internet cannot. */
+/** Private IP ranges. Only their requests trigger the untrusted-proxy warning, so internet clients cannot. */
 const privateRanges = ['loopback', 'private', 'uniqueLocal']
 
 /** Returns the canonical form of an IP address, with IPv4-mapped addresses as IPv4. Null if `text` is not an IP address. */
 function canonicalize(text: string): string | null {
   if (isIPv4(text)) return text
-  // ipaddr.js rejects some zone ids, such as `%br-1`.
+  // Strip the IPv6 zone id, because ipaddr.js rejects some of them, such as `%br-1`.
   return isIPv6(text) ? ipaddr.process(text.replace(/%.*/, '')).toString() : null
 }
 
@@ -69,7 +69,7 @@ export class ClientIpResolver {
   /** Returns whether the client uses HTTPS, according to a trusted proxy or else the public URL. */
   isSecure(incoming: Incoming | undefined): boolean {
     if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
-      // The first entry is from the outermost proxy. A client that forges it affects only its own cookie.
+      // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the forger's cookie.
       const [scheme = ''] = String(incoming.headers['x-forwarded-proto'] ?? '').split(',', 1)
       if (/^\s*https?\s*$/i.test(scheme)) return scheme.trim().toLowerCase() === 'https'
     }

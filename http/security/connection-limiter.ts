@@ -46,7 +46,7 @@ export class ConnectionLimiter {
     return [...this.#open.keys()].reduce(addTraffic, this.#closedTraffic)
   }
 
-  /** Tracks a new connection, or destroys it at the limit of the node or, unless it is a trusted proxy, its IP address. */
+  /** Tracks a new connection, or destroys it at the per-node or per-IP limit. Trusted proxies have no per-IP limit. */
   add(socket: Socket): void {
     if (this.#open.size >= connectionsMax) {
       socket.destroy()

@@ -12,7 +12,7 @@ const preflightHeaders = {
 const exposedHeaders =
   'ETag, Location, Retry-After, Souk-Cart-Acks, Souk-Catalog-Version, Souk-Home, Souk-Node, Souk-Stale'
 
-/** Returns `products` for `/api/products/lamp?q=`. The URL is not decoded, so other spellings get no CORS headers. */
+/** Returns the first path segment after `/api/`, such as `products`. It is not percent-decoded. */
 function parseResource(url: string): string | undefined {
   return /^\/api\/([a-z-]+)(?=[/?]|$)/.exec(url)?.[1]
 }
@@ -22,7 +22,7 @@ export class Cors {
   readonly #origins: ReadonlySet<string>
   readonly #resources: ReadonlySet<string | undefined>
 
-  /** `origins` must be spelled as in the Origin header. `paths` are the endpoints to open to them. */
+  /** `origins` are the allowed origins, spelled as in the Origin header. `paths` are the endpoints they may call. */
   constructor(origins: readonly string[], paths: readonly string[]) {
     this.#origins = new Set(origins)
     this.#resources = new Set(paths.map(parseResource).filter((subject) => subject !== undefined))

@@ -12,7 +12,7 @@ import {
 import type { RequestMetrics } from '../common/metrics.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
-/** Paths that operators need during an overload. */
+/** The paths that load shedding never rejects, because operators need them during an overload. */
 const exemptPaths =
   /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
 
@@ -21,7 +21,7 @@ const overloaded = new StaticError(
   'Try again in a moment.',
 )
 
-/** Sheds load: rejects requests that the node cannot serve in time with 503 `overloaded`, so that the others stay fast. */
+/** Sheds load: rejects excess requests with 503 `overloaded`, so that the accepted requests stay fast. */
 export class LoadShedder {
   readonly #context: StaticErrorContext
   readonly #log: ThrottledLog
@@ -58,7 +58,7 @@ export class LoadShedder {
     this.#isInTick = true
     this.#requestsInTick = 0
     this.#tickBeganMs = this.#nowMs()
-    // Immediates run after all ready sockets have been read.
+    // Mark the end of the tick with `setImmediate`, which runs after all ready sockets have been read.
     setImmediate(() => (this.#isInTick = false))
   }
 

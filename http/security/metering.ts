@@ -19,7 +19,7 @@ export type Handler = (context: Context) => Response | Promise<Response>
  */
 export function admit(shop: AppContext, context: Context, { budget, ms, counts }: Cost): Client {
   const { limiter, clientIps, auth } = shop
-  // The route itself reports invalid credentials.
+  // Authenticate only to find the shopper to charge. The route's handler reports invalid credentials.
   const credentials = counts === undefined ? null : auth.tryAuthenticate(context)
   const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
   const client = { address: clientIps.resolve(getIncoming(context)), user }

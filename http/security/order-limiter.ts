@@ -8,8 +8,8 @@ import { LruMap } from '../../node/util/lru.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 
 /**
- * How many order ids are remembered, so that their retries are free. A rate-limited retry of an evicted id needs an order
- * lookup.
+ * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited client retries an
+ * order whose id was evicted, the order is looked up instead.
  */
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
@@ -59,7 +59,7 @@ export class OrderLimiter {
     return admission
   }
 
-  /** Lets a rate-limited request through if its order already exists, as it then retries a request sent to another node. */
+  /** Admits a rate-limited request if its order already exists, because the request is then a retry. */
   async #admitRetry(shopper: Shopper, id: OrderId): Promise<{ isOutcomeCharged: boolean }> {
     try {
       await this.#orders.get(id, shopper.user)
@@ -68,7 +68,7 @@ export class OrderLimiter {
       if (!isSoukError(error) || error.code !== 'not-found') throw error
     }
     for (const budget of budgets) this.#limiter.require(budget, shopper)
-    // `require` did not throw, so the rate limits have refilled during the order lookup.
+    // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new order.
     return this.#admit(shopper, id) ?? { isOutcomeCharged: false }
   }
 }

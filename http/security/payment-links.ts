@@ -9,7 +9,7 @@ import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 /** The URLs of the external payment page and of the shop to which it returns shoppers. */
 type PaymentUrls = { readonly page: string; readonly shop: string }
 
-/** Browsers treat these two loopback names as different hosts with separate cookies. */
+/** Maps `localhost` and `127.0.0.1` to each other. Browsers treat them as two hosts with separate cookies. */
 const otherLoopbackHost = new Map([
   ['localhost', '127.0.0.1'],
   ['127.0.0.1', 'localhost'],

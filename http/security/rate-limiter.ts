@@ -9,14 +9,14 @@ import { TokenBuckets } from './token-buckets.ts'
 /** The client that a request is charged to: its IP address, and the shopper if there is a session. */
 export type Client = { readonly address: string; readonly user?: UserId | undefined }
 
-/** Caps the measured time of a request. Anything longer is a process stall, which the client did not cause. */
+/** The most time charged for one request. A longer time means a process stall, which the client did not cause. */
 const measuredMsMax = 200
 /** Reading, serializing and compressing this many characters of a response takes about a millisecond. */
 const charactersPerMs = 40_000
 
 type Buckets = { readonly [name in keyof Budgets[Budget]]?: TokenBuckets | undefined }
 
-/** Enforces the rate limits on this node, with token buckets per IP address and shopper. A request needs a token in each. */
+/** Enforces this node's rate limits. A request needs a token in the buckets of both its IP address and its shopper. */
 export class RateLimiter {
   readonly #buckets: ReadonlyMap<string, Buckets>
   readonly #log: ThrottledLog
@@ -75,7 +75,7 @@ export class RateLimiter {
     } finally {
       const tookMs = Math.min(this.#nowMs() - beganMs, measuredMsMax)
       this.charge(budget, client, tookMs)
-      // A request faster than `fastRequestMs` earns tokens back, so occasional delays by the OS scheduler average out.
+      // A request faster than `fastRequestMs` refunds tokens, which offsets requests that the OS scheduler delayed.
       this.#buckets.get(budget)?.slowRequests?.charge(client.address, tookMs - fastRequestMs)
     }
   }

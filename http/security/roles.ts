@@ -15,7 +15,7 @@ export type Staff = {
 export const defaultAdminName = 'admin'
 
 const namePattern = /^[\p{L}\p{N}][\p{L}\p{M}\p{N} .,'_@-]{0,59}$/u
-/** Checked before Unicode normalization, which takes quadratic time on long runs of combining marks. */
+/** The length limit of a staff name before Unicode normalization, which can take quadratic time on long input. */
 const rawLengthMax = 500
 
 /** Returns the normalized staff name, or null if `raw` is not a valid name. */

@@ -1,11 +1,11 @@
-/** The cost of every route that needs no API key. rate-limits.test.ts fails for a route that is missing here. */
+/** The rate limit cost of every route that needs no API key. rate-limits.test.ts fails if a route is missing. */
 
 import type { CountBudget, TimeBudget } from './budgets.ts'
 
 /** What one request is charged, besides the measured time of its handler's synchronous part and the size of its response. */
 export type Cost = {
   readonly budget: TimeBudget
-  /** The fixed charge in milliseconds: an estimate of the work that is not measured, after an `await` or on other members. */
+  /** A fixed charge in milliseconds. It estimates unmeasured work: code after an `await`, and work on other members. */
   readonly ms: number
   /** The extra time that is charged if the handler fails. */
   readonly failureMs?: number
@@ -33,7 +33,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
     ],
   ],
   [{ budget: 'files', ms: 0.1 }, ['GET /assets/{name}', 'GET /drawings/{name}', 'GET /robots.txt']],
-  // A miss costs extra, because this node then asks every member for the image.
+  // A request for a missing image costs extra, because this node then asks every member for the image.
   [{ budget: 'files', ms: 0.3, failureMs: 20 }, ['GET /pictures/{name}/{file}']],
   [{ budget: 'system', ms: 5 }, ['GET /metrics']],
   [
@@ -86,7 +86,7 @@ const groups: readonly (readonly [cost: Cost | 'free', routes: readonly string[]
   [{ budget: 'shop', ms: 10 }, ['GET /orders', 'GET /api/orders']],
   // These routes also have hourly limits per IP address, which `AttemptLimiter` enforces.
   [remote, ['POST /find-order', 'POST /forgot', 'POST /api/password-resets', 'POST /api/guests']],
-  // Logouts need no count limit of their own: each session ends only once, and new sessions are limited.
+  // The number of logouts is not limited, because each session ends only once and new sessions are limited.
   [remote, ['POST /logout', 'POST /account/logout', 'DELETE /api/session']],
   // The number of orders is limited by `OrderLimiter`, which exempts retries. A failure costs extra, because each retry of
   // a refused order prices the cart again.
@@ -136,5 +136,5 @@ export const routeCosts: ReadonlyMap<string, Cost | 'free'> = new Map(
   groups.flatMap(([cost, routes]) => routes.map((route) => [route, cost] as const)),
 )
 
-/** The cost of waiting for the catalog version that a request names, on any route. The request stays in memory meanwhile. */
+/** The rate limit cost of waiting for the version in Souk-Catalog-Version. A waiting request occupies memory. */
 export const versionWaitCost: Cost = { budget: 'shop', ms: 10 }

@@ -14,7 +14,7 @@ export class StaticError {
   readonly #code: SoukError['code']
   readonly #status: number
   readonly #problem: Representation
-  /** The HTML version. It links no stylesheet, which would be another request to a busy server. */
+  /** The error as an HTML page. It links no stylesheet, which would be another request to a busy server. */
   readonly #page: Representation
 
   /** `remedy` is the advice shown on the HTML page. */

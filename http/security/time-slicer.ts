@@ -4,7 +4,7 @@ import { SoukError } from '../../node/util/errors.ts'
 
 /** How long jobs may run in one event loop tick; the last job may overrun. Far below the Raft election timeout. */
 const sliceMs = 50
-/** The most queued jobs; more are rejected as `overloaded`. With jobs of 50 ms, the last one waits for 13 seconds. */
+/** The most queued jobs. More are rejected as `overloaded`. If each takes 50 ms, a full queue takes 13 seconds. */
 const waitingMax = 256
 
 /** Runs jobs immediately until this tick's time slice is used up, and queues the rest for later ticks (FIFO). */

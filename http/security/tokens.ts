@@ -28,13 +28,13 @@ export type SessionClaims = {
   readonly user: UserId
   /** The log index of the account's last "revoke all sessions" when this session began; 0 for a guest. */
   readonly since: LogIndex
-  /** The cluster in which an account's session began; null for a guest, and in tokens of earlier releases. */
+  /** The id of the cluster that issued an account's session. Null for a guest, and in tokens of earlier releases. */
   readonly cluster: string | null
   readonly issuedAtMs: number
   readonly expiresAtMs: number
 }
 
-/** The size of the cache of verified tokens: a few megabytes. */
+/** The most verified session tokens that are cached. Together they take a few megabytes. */
 const verifiedMax = 10_000
 /** The length limit of a token. Longer input is rejected without verification. */
 const tokenLengthMax = 2_000
@@ -54,7 +54,7 @@ export function verifyToken(signer: TokenSigner, label: Label, raw: string): unk
   return JSON.parse(Buffer.from(payload, 'base64url').toString('utf8'))
 }
 
-/** Returns whether `raw` has the prefix of a session token, which startup forbids for the admin token. */
+/** Returns whether `raw` has the prefix of a session token. A node rejects an admin token with this prefix. */
 export function isSessionToken(raw: string): boolean {
   return raw.startsWith(`${versions.session}.`)
 }

@@ -4,7 +4,7 @@ import { hasPermission, type Staff, type Permission } from '../security/roles.ts
 import type { Layout, Html } from './layout.ts'
 import { noIndex } from './seo.ts'
 
-/** `current` matches the paths on which the item is highlighted. An item without a permission is public. */
+/** An admin menu item. It is highlighted on paths that match `current`, and is public if it has no `permission`. */
 type MenuItem = readonly [href: string, label: string, current: RegExp, permission?: Permission]
 
 const shopMenu: readonly MenuItem[] = [
@@ -56,7 +56,7 @@ export function adminLayout(
   { staff = null, permission = 'system', path = '', q = '' }: LayoutOptions = {},
 ): Layout {
   const isOpen = (item: MenuItem): boolean => mayOpen(staff, item)
-  // Hide the buttons from a role that cannot write on this page.
+  // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
   const header = html`<header class="admin-bar ${isReader ? 'read-only' : ''}">

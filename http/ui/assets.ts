@@ -69,7 +69,7 @@ class Asset {
 }
 
 const cacheForever = 'public, max-age=31536000, immutable'
-/** For URLs without a content hash, whose content may change with a release. */
+/** The Cache-Control value for asset URLs without a content hash, whose content may change with a release. */
 const cacheForADay = 'public, max-age=86400'
 
 const logoNames = {
@@ -146,7 +146,7 @@ export class Assets {
     const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
     const asset = this.#files.get(stem + extension)
     if (asset === undefined) return null
-    // During a rolling upgrade, the URL's content hash may be that of another release's file. Do not cache such a response.
+    // Cache forever only if the URL's hash matches this file. In a rolling upgrade, it may be from another release.
     return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
   }
 }

@@ -29,7 +29,7 @@ export type Field = {
   readonly options?: Html
 }
 
-/** Renders the control. A textarea gets an extra leading newline, because browsers drop the first one. */
+/** Renders a field's input, select or textarea. A textarea gets a leading newline, because browsers drop one. */
 function control(field: Field, value: string, attributes: Html): Html {
   const { type = 'text', rows, options } = field
   if (options !== undefined)

@@ -24,7 +24,7 @@ const descriptionRules: sanitizeHtml.IOptions = {
   nestingLimit: 30,
 }
 
-/** The nesting limit, as in browsers. Parsing takes quadratic time in the number of open elements. */
+/** The maximum nesting depth of HTML in a product description. Parsing takes time quadratic in the depth. */
 const openElementsMax = 512
 
 class TooDeep extends Error {}

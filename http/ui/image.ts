@@ -15,7 +15,7 @@ const shownWidths = {
 } as const
 type ImageUse = keyof typeof shownWidths
 
-/** The width for browsers without `srcset` support. */
+/** The width in pixels of the image that browsers without `srcset` support load. */
 const fallbackWidth = 640
 /** The size of placeholders and of images with unknown dimensions. CSS sets the displayed height. */
 const defaultSize = { width: 400, height: 300 }

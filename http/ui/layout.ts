@@ -29,7 +29,7 @@ export type View = {
 const htmxConfig = JSON.stringify({
   // Keep htmx from injecting its loading indicator styles, because the Content Security Policy forbids inline styles.
   includeIndicatorCSS: false,
-  // htmx leaves these attributes alone in an update: its own default, and `open`, so that an opened menu stays open.
+  // Attributes that htmx keeps when it updates the page: its own marker, and `open`, so that an open menu stays open.
   morphIgnore: ['data-htmx-powered', 'open'],
 })
 

@@ -109,7 +109,7 @@ export function hasAccount(shopper: Shopper | null): shopper is Shopper {
   return shopper !== null && !isGuest(shopper.claims.user)
 }
 
-/** The timeout for looking up the shopper's name for the header. */
+/** How long a page waits for the shopper's name before its header shows a generic account label instead. */
 const nameWaitMs = 150
 
 async function loadAccountName({ node, i18n }: AppContext, shopper: Shopper | null): Promise<string | null> {
@@ -119,7 +119,7 @@ async function loadAccountName({ node, i18n }: AppContext, shopper: Shopper | nu
 }
 
 const securityHeaders = {
-  // No inline scripts and styles.
+  // This policy forbids inline scripts and styles, to limit cross-site scripting.
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
   'Cross-Origin-Opener-Policy': 'same-origin',

@@ -23,7 +23,7 @@ const kinds = {
   504: 'unknown',
 } as const satisfies { readonly [status in Problem['status']]: string }
 
-/** Gives a form that explains an error the status and the headers of that error, such as `Retry-After`. */
+/** Returns the view with the HTTP status and headers (such as `Retry-After`) that belong to `error`. */
 export function withProblemStatus(view: View, error: SoukError): View {
   const { status, headers } = toProblem(error)
   return { ...view, status, headers: { ...view.headers, ...headers } }

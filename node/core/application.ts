@@ -18,7 +18,7 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
   /** In dependency order, which is also the order in which they are created and started. */
   readonly modules: Modules
   readonly layout: Layout
-  /** The names of the parts that are hashed first in the state digest. The other modules follow in list order. */
+  /** Names of the data sets that the state digest (a hash that voters compare) covers first. The rest follow. */
   readonly digestPrefix: readonly string[]
   /** The fields that the modules add to messages of the core. */
   readonly fields: readonly Fields[]

@@ -32,7 +32,7 @@ export type Services = { readonly [name: string]: object }
 /** One database, as a module's table classes use it. */
 export type Database = { readonly connection: Connection; readonly meta: Meta }
 
-/** What a module contributes to the types of a node. */
+/** The types of a module's rows, services and ports, from which the type of the whole node is built. */
 type ModuleTypes = Readonly<Record<'rows' | 'localRows' | 'services' | 'ports', unknown>>
 
 /** Combines one contribution of all `Modules`. */
@@ -102,11 +102,11 @@ export type Module<Types extends ModuleTypes = ModuleTypes> = ModuleDefinition<
   Services,
   unknown
 > & {
-  /** Carries the module's types. It has no value at run time. */
+  /** Exists only so that TypeScript can look up the module's types. It has no value at run time. */
   readonly types?: Types
 }
 
-/** Checks a module's commands in the result type, because TypeScript checks arguments before it has inferred `Rows`. */
+/** The result type of `defineModule`: the module, or an error text if a command uses undeclared rows. */
 type Checked<Commands, Rows, Types extends ModuleTypes> = [Commands] extends [
   AnyCommand<Core<Rows>['stores']['shop']>,
 ]

@@ -20,7 +20,7 @@ import type { CoreOptions } from './options.ts'
 import { ignoreDiskFull } from './sqlite/disk-full.ts'
 import { wireCore, type Core } from './wiring.ts'
 
-/** The timeout of the primary transfer at shutdown. It is longer than an election, so the transfer rarely misses it. */
+/** How long shutdown waits for another voter to take over as primary. It is longer than an election takes. */
 const transferTimeoutMs = 2_500
 /** The time allowed for the last messages to be sent before the transport stops. */
 const lingerMs = 200
@@ -121,7 +121,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#retireStaleData(reason, [])
   }
 
-  /** Marks the data directory as permanently stale, tells the peers in the handshake, and then ends the process. */
+  /** Stops this node and marks its data directory as unusable. Peers get a moment to learn why before it exits. */
   #retireStaleData(reason: string, recoveryRecords: readonly RecoveryRecord[]): void {
     if (this.#clock.isStopped) return
     const { stores, clock, logger, onFatal, nodeConfig } = this.#options
@@ -154,7 +154,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     if (!raftDriver.isPrimary() || raftDriver.config.voters.length < 2) return
     const timeout = pause(clock, transferTimeoutMs).then(() => false)
     const isTransferred = await Promise.race([raftDriver.transfer(null), timeout])
-    // When the whole cluster shuts down, the last voter has no successor. That deserves no warning.
+    // Warn only if another voter is alive. When the whole cluster shuts down, the last voter has no successor.
     const others = raftDriver.config.voters.filter((voter) => voter !== selfId)
     if (!isTransferred && others.some((voter) => failureDetector.alive(voter)))
       this.#options.logger.warn({}, 'the primary transfer timed out; the voters will hold an election')
@@ -203,7 +203,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     return {
       protocol: this.#protocol,
       peerConnected: (peer) => {
-        // A stopped node must not announce its current run (incarnation) to the peer, which would record it as valid.
+        // Ignore new connections once stopped, or the peer would record this run of the node (its incarnation) as valid.
         if (this.#clock.isStopped) return
         this.#incarnations.connected(peer)
         this.#fencing.connected(peer)

@@ -10,7 +10,7 @@ export class UsageError extends Error {
 
 type Flag = {
   readonly help: string
-  /** The placeholder in the help: `csv|jsonl` restricts the choices, `URL[,…]` allows repetition. Omit it for a boolean. */
+  /** Help placeholder for the value, absent for a boolean. `csv|jsonl` limits the choices; `URL[,…]` allows several. */
   readonly value?: string
   readonly schema?: z.ZodType
   readonly fallback?: string

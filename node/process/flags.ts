@@ -14,7 +14,7 @@ import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
 export type NodeFlags = ReturnType<typeof checkFlags>
 
-/** Upper bound of the default Raft heartbeat interval. Not lower, because each heartbeat wakes every voter. */
+/** Upper bound of the default Raft heartbeat interval. A lower one would wake idle voters more often. */
 const heartbeatMsMax = 200
 const backupKeepDefault = 24
 

@@ -37,8 +37,8 @@ type Address = { readonly address: string; readonly family: number }
 type ResolveHost = (host: string) => Promise<readonly Address[]>
 
 /**
- * Resolves with DNS queries first, and only then with `dns.lookup`, which also knows local names but shares libuv's thread
- * pool with password hashing.
+ * Returns a host name resolver that queries DNS directly. It uses `dns.lookup`, which also knows local names, only as a
+ * fallback, because that call shares libuv's thread pool with password hashing.
  */
 function createSystemResolver(): ResolveHost {
   const resolver = new Resolver({ timeout: dnsTimeoutMs, tries: 1 })
@@ -170,7 +170,7 @@ async function readBodyPrefix(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).subarray(0, responseSizeBytesMax).toString()
 }
 
-/** Returns the error's message. For a dial to several addresses, returns the first one's. */
+/** Returns the error's message. If connecting failed at several addresses, returns the first failure's message. */
 function describeError(error: unknown): string {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error
   return first instanceof Error ? first.message : String(first)

@@ -3,9 +3,9 @@ import { runInNewContext } from 'node:vm'
 
 /** Below this event loop load the node is idle, and a GC pause of about 50 ms is harmless. */
 const idlePercentMax = 10
-/** Consecutive idle samples required before a collection. */
+/** Consecutive load samples (one per second) that must find the node idle before a GC is forced. */
 const idleSamplesMin = 10
-/** Busy load samples required since the last forced GC. Less activity leaves too little garbage to justify another. */
+/** A GC is forced only if this many load samples found the node busy since the last one, so that garbage exists. */
 const busySamplesMin = 3
 /** Minimum heap growth since the last forced GC that justifies the pause of another. */
 const growthBytesMin = 16 * 1024 * 1024
@@ -28,7 +28,7 @@ export function processHeap(): Heap {
  */
 export function createIdleCollector({ sizeBytes, collect }: Heap): (loadPercent: number) => void {
   let idleSamples = 0
-  // Startup counts as a busy period.
+  // Count startup as a busy period, so that its garbage is collected when the node first goes idle.
   let busySamples = busySamplesMin
   let collectedBytes = 0
   return (loadPercent) => {

@@ -73,7 +73,7 @@ export class ImageDirectory implements ImageStorage {
     }
   }
 
-  /** Lists the images. A file's mtime records when it was last needed. */
+  /** Lists the images. A file's mtime is the last time that its image was marked as in use. */
   async *list(): AsyncGenerator<StoredImage> {
     for await (const entry of this.names()) {
       const { success, data: name } = imageNameSchema.safeParse(entry)

@@ -45,7 +45,7 @@ function parseLine(text: string, line: number): Key {
 function parseKeys(text: string): Key[] {
   const keys: Key[] = []
   for (const [index, raw] of text.split('\n').entries()) {
-    // This also removes a carriage return and a byte order mark.
+    // `trim` also removes a carriage return and a byte order mark.
     const line = raw.trim()
     if (line === '' || line.startsWith('#')) continue
     const key = parseLine(line, index + 1)

@@ -48,8 +48,8 @@ function refuse(reason: string): never {
 }
 
 /**
- * Returns the highest index known to be committed. The commit index is not stored and a power failure may have rolled back
- * applied rows, so this also uses other evidence.
+ * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred from the
+ * applied index, the stored vote, and the order outcomes that were applied to the carts.
  */
 function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const { index, config } = shop.applied()
@@ -57,8 +57,8 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const self = log.identity().memberId
   const lastIndex = log.lastIndex()
   if (log.termAt(lastIndex) !== term) return index
-  // The whole log is committed if another voter was primary in this term: it and this node both have the last entry, and
-  // two of at most three voters are a quorum.
+  // The last entry is of the current term. If this voter was not that term's primary, both it and the primary have the
+  // entry. Two of at most three voters are a quorum, so the whole log counts as committed.
   if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
     return Math.max(index, lastIndex)
   const soldIndex = local.carts.soldWatermark()
@@ -88,7 +88,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
   return {
     clusterId,
     member,
-    /** Whether it has all orders and accounts through `lastIndex`, that is, it was a voter or learner. */
+    /** Whether the surviving node was a voter or learner, and so has all orders and accounts through `lastIndex`. */
     hasOrders,
     lastIndex: Math.max(log.lastIndex(), applied.index),
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,

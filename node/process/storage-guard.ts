@@ -32,7 +32,7 @@ const pauseFactor = 50
 const rescueIntervalMs = 250
 /** Extra pause after failing to copy deleted databases back to disk, because the attempt may have filled the disk. */
 const rescueRetryDelayMs = 5_000
-/** Corruption this soon after a rebuild indicates a bad disk, so the node exits instead of rebuilding again. */
+/** If `shop.db` is corrupt again this soon after a rebuild, the node exits, because its disk is probably failing. */
 const rebuildCooldownMs = 30 * 60_000
 
 const remedies = {
@@ -73,7 +73,7 @@ export class StorageGuard {
     this.#exit = exit
   }
 
-  /** Whether the node has stopped serving. Only this guard may then end the process. */
+  /** Whether the node has stopped serving after a storage failure. Only `StorageGuard` may then end the process. */
   get isFenced(): boolean {
     return this.#isFenced
   }
@@ -182,7 +182,7 @@ export class StorageGuard {
     return false
   }
 
-  /** Restarts with `execve`, which keeps the process id, so the repair needs no supervisor. */
+  /** Restarts the process to rebuild a corrupt `shop.db`. It uses `execve`, so no supervisor is needed. */
   #restart(failure: CorruptShopError): never {
     const isAgain = this.#clock.monotonicMs() - this.#rebuiltAtMs < rebuildCooldownMs
     if (isAgain || this.#isStopping || process.execve === undefined)

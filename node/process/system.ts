@@ -25,7 +25,7 @@ type TimerBucket = {
 }
 
 class CoalescedTimers {
-  /** Keyed by wall-clock time, so that all nodes wake together and their messages cause no extra wakeups. */
+  /** Shared timers by wall-clock due time. All nodes thus wake together, so their messages cause no extra wakeups. */
   readonly #byMoment = new Map<number, TimerBucket>()
 
   wait(delayMs: number, callback: () => void): CancelTimer {
@@ -43,7 +43,7 @@ class CoalescedTimers {
   #getBucket(momentMs: number, delayMs: number): TimerBucket {
     const dueMs = performance.now() + delayMs
     const known = this.#byMoment.get(momentMs)
-    // Reuse the shared timer only if it is due at the same monotonic time, which a jump of the wall clock changes.
+    // Reuse the timer for this wall-clock time unless the wall clock has jumped since the timer was set.
     if (known !== undefined && Math.abs(known.dueMs - dueMs) <= 1) return known
     const fire = (): void => {
       this.#remove(momentMs, bucket)
@@ -79,7 +79,7 @@ export function systemClock(): Clock {
 /** The largest range that `crypto.randomInt` supports. */
 const randomRange = 2 ** 48 - 1
 
-/** Random bytes are fetched in bulk, because each call costs microseconds and most callers need only a few. */
+/** Random bytes fetched at once into a pool, because each fetch costs microseconds and most callers need few. */
 const poolSizeBytes = 4_096
 
 /** Returns a cryptographically secure source of randomness. */
@@ -184,7 +184,7 @@ const redactedFields = [
   'signature',
 ]
 
-/** Buffer for log lines while stdout is unwritable. */
+/** Most bytes of log lines that are buffered while stdout is unwritable. */
 const logBufferBytesMax = 1024 * 1024
 
 /** Returns a stdout stream that drops lines on write errors (full disk, closed terminal) instead of crashing. */

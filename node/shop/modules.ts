@@ -32,8 +32,8 @@ export const application = defineApplication({
     monitoringModule,
   ],
   baseline: { shop: shopMigrations, local: localMigrations },
-  // The order of the first parts of the state digest. It must never change, because voters on different releases compare
-  // digests.
+  // Fixes the order in which these parts are hashed, ahead of all others, into the state digest. It must never change,
+  // because voters on different releases compare digests.
   digestPrefix: ['currency', 'catalogVersion', 'orders', 'accounts', 'clusterTime', 'members'],
 })
 

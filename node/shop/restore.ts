@@ -111,7 +111,7 @@ function startNewTimeline(
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
-    // Set the replicated clock to now. It runs at most 10% fast, so it would need ten days per day of the backup's age.
+    // Advance cluster time to now. Otherwise it would catch up with the wall clock by only one day in ten days.
     tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))

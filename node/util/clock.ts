@@ -32,7 +32,7 @@ export interface Logger {
 
 /** Hashes and verifies passwords with scrypt, off the event loop. The simulator uses a fast fake. */
 export interface PasswordHasher {
-  /** Hashes a password. Anonymous callers (`anonymous`) get less capacity, so sign-ups cannot starve account owners. */
+  /** Hashes a password. `anonymous` callers get less hashing capacity, so sign-ups cannot starve account owners. */
   hash(password: string, caller: 'anonymous' | 'owner'): Promise<string>
   /** Checks a password. With a null `hash` (no such account) it takes equally long and returns false. */
   verify(password: string, hash: string | null): Promise<boolean>

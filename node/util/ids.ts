@@ -2,7 +2,7 @@
 
 import { SoukError } from './errors.ts'
 
-/** A member's libp2p peer id in base58. It is permanently bound to the member's `log.db`. */
+/** A member's libp2p peer id in base58. It never changes for the lifetime of the member's `log.db`. */
 export type MemberId = string & { readonly __brand: 'MemberId' }
 /** The operator's name for a node, such as `n1`. It is unique within a cluster. */
 export type NodeName = string & { readonly __brand: 'NodeName' }
@@ -23,8 +23,8 @@ export type IncarnationId = string & { readonly __brand: 'IncarnationId' }
 /** A 256-bit digest as 64 lowercase hex digits. */
 export type Digest = string & { readonly __brand: 'Digest' }
 /**
- * The unique id of a cart entry: `k:…` if derived from an idempotency key, otherwise `WRITER.COUNTER`, where the writer is
- * the run of a node that created the entry.
+ * The unique id of a cart entry. It is `k:…` if derived from an idempotency key. Otherwise it is `WRITER.COUNTER`, where
+ * `WRITER` identifies the node process that created the entry.
  */
 export type Tag = string & { readonly __brand: 'Tag' }
 
@@ -93,7 +93,7 @@ export function createIncarnationId(random: Uint8Array): IncarnationId {
   return Buffer.from(random.subarray(0, 16)).toString('hex') as IncarnationId
 }
 
-/** Creates a command id from random bytes. It deduplicates the proposing node's own retries, but not a client's. */
+/** Creates a random command id. The log deduplicates this node's retries by it, but not a client's new request. */
 export function randomCommandId(random: Uint8Array): CommandId {
   return `c:${Buffer.from(random).toString('hex')}` as CommandId
 }

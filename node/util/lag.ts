@@ -3,7 +3,7 @@ import type { Clock } from './clock.ts'
 /** How long a replica may lag before it counts as behind. Under steady writes, every replica lags briefly. */
 const toleratedMs = 2_000
 
-/** Tells a replica that is falling behind from one that trails only briefly, by watching a position such as a log index. */
+/** Detects a replica that stays behind, ignoring brief lag. It watches a position, such as a log index. */
 export class LagTracker {
   readonly #clock: Clock
   #awaited: { readonly position: number; readonly sinceMs: number } | null = null

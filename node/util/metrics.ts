@@ -25,7 +25,7 @@ type Report = (name: string, help: string, value: number, labels?: Readonly<Reco
 /** Reports the current values of some metrics. It runs once per scrape. */
 export type Collector = (report: { readonly gauge: Report; readonly counter: Report }) => void
 
-/** A node's Prometheus metrics. Counters are plain numbers until a scrape, so they are cheap and can be read synchronously. */
+/** A node's Prometheus metrics. Counters are kept as plain numbers, so they are cheap to update and to read. */
 export class Metrics {
   readonly #help: CounterHelp
   readonly counters: Map<CounterName, number>
@@ -37,7 +37,7 @@ export class Metrics {
   )
   readonly #collectors: Collector[] = []
 
-  /** The counters in `help` start at 0, because Prometheus misses the increase to the first value that it sees. */
+  /** Starts each counter named in `help` at 0. Prometheus would miss the first increment of an unreported counter. */
   constructor(help: CounterHelp = {}) {
     this.#help = help
     this.counters = new Map(Object.keys(help).map((name) => [name as CounterName, 0]))

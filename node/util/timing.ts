@@ -65,10 +65,10 @@ export class Watermark {
   }
 }
 
-/** Periodic timers are coalesced on multiples of this interval, because each wake-up costs an idle node CPU time. */
+/** Periodic timers fire on multiples of this interval, so that an idle node wakes up less often and saves CPU. */
 const timerAlignmentMs = 200
 
-/** Rounds a delay so that it ends on a multiple of 200 ms of wall time. Shorter delays are returned unchanged. */
+/** Rounds a delay so that it ends on a multiple of 200 ms of wall time. A delay under 200 ms is left unchanged. */
 export function alignedDelayMs(clock: Clock, intervalMs: number): number {
   if (intervalMs < timerAlignmentMs) return intervalMs
   const nowMs = clock.wallMs()
@@ -147,8 +147,8 @@ export function outcomeUnknown(): SoukError {
 }
 
 /**
- * The default range of retry delays. The minimum is about as long as an election. The maximum can be high without delaying
- * recovery, because callers notice a new primary immediately.
+ * The default range of retry delays. The minimum is about as long as an election. The high maximum does not slow a
+ * failover, because callers are notified of a new primary without waiting for the delay.
  */
 export const defaultBackoff = { minMs: 100, maxMs: 5_000 }
 /** The most times that a backoff delay doubles, which keeps the exponentiation from overflowing. */

@@ -120,15 +120,14 @@ async function stop(local: LocalNode): Promise<void> {
       throw new CliError(`${local.name} did not stop within ${stopWaitMs / 1000} s and was killed`)
     }
     progress(`${local.name} stopped`)
-    // Deleting the pid file marks the node as stopped instead of dead, unless it was restarted concurrently.
+    // Delete the pid file, so the node shows as stopped and not as crashed. Keep it if the node was just restarted.
     if (livePid(local) === null) rmSync(local.pidFile, { force: true })
   }
 }
 
 /**
  * Kills a node and empties its directory. If the other voters form a quorum, the cluster is told that an empty node may
- * replace this member. Otherwise the node is removed from the cluster first, because no membership change could commit
- * without it.
+ * replace this member. Otherwise the member is removed before it is killed, while its vote can still commit the removal.
  */
 async function wipe(options: Options, { directory, record, local }: Target): Promise<void> {
   const { view, nodes } = await clusterStatus(directory, record)
@@ -196,7 +195,7 @@ async function remove(options: Options, { directory, record, local }: Target): P
     throw new CliError(`no other node is ready to remove ${local.name} from the cluster`)
   const responds = (await fetchClusterStatus(local.url)) !== null
   await leave(createClient(directory, through.local), local.name, options.yes)
-  // Deleting the directory before the hand-off completes would lose data that only this node has.
+  // Wait until the node has handed its carts to other members, because its directory may hold their only copy.
   if (responds && !(await waitForHandOff(local.url, handOffWaitMs)))
     throw new CliError(
       `${local.name} left the cluster, but still has carts to hand off; retry later, or kill it first to discard them`,

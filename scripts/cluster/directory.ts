@@ -28,7 +28,7 @@ const recordSchema = z.object({
   nodes: z.array(positive).readonly(),
   /** The index of the next node to add. It only increases, so that a removed node's index is never reused. */
   nextIndex: positive,
-  /** True once the first nodes have been ready, after which there is data to lose. */
+  /** True once the cluster has been bootstrapped. From then on, the launcher refuses to start it without any data. */
   initialised: z.boolean(),
   /** The state of the sample catalog. It stays `wanted` until loaded, so that the next `up` retries an interrupted import. */
   sample: z.enum(['wanted', 'loaded', 'none']),
@@ -41,7 +41,7 @@ export type LocalNode = Readonly<ReturnType<typeof getNode>>
 
 const basePortDefault = 8080
 const secretBytes = 32
-/** Matches exactly the entries that the launcher creates, which `--fresh` deletes. */
+/** Matches the names that the launcher creates in the data directory. `--fresh` deletes only these. */
 const ownEntry =
   /^(n\d+|n\d+\.(log|log\.1|pid)|cluster\.json(\.new)?|cluster-secret|admin-token|launcher\.lock(-journal)?)$/
 
@@ -68,8 +68,8 @@ export function claimDirectory(directory: string): void {
   } catch (error) {
     throw new CliError(`can't create the directory ${directory}: ${getErrorMessage(error)}`, { cause: error })
   }
-  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before any node directory, so
-  // in this sequence its new nodes are never seen without it.
+  // List the directory before reading cluster.json. A concurrent launcher writes cluster.json before it creates node
+  // directories, so if the listing has any of those, the read also finds cluster.json.
   const entries = readdirSync(directory)
   if (readRecord(directory) !== null) return
   const foreign = entries.find((entry) => !ownEntry.test(entry))
@@ -90,7 +90,7 @@ export function claimDirectory(directory: string): void {
 /** Deletes the launcher's files from the data directory, and nothing else. */
 export function deleteData(directory: string): void {
   for (const entry of readdirSync(directory)) {
-    // The caller holds the lock. Deleting its file would let a second launcher in.
+    // Keep `launcher.lock`. The caller holds that lock, and deleting the file would let a second launcher take it.
     if (!ownEntry.test(entry) || entry === 'launcher.lock') continue
     rmSync(join(directory, entry), { recursive: true, force: true })
   }
@@ -197,7 +197,7 @@ export function listNodes(directory: string, record: ClusterRecord): LocalNode[]
   return record.nodes.map((index) => getNode(directory, record, index))
 }
 
-/** Returns true if any of the node's databases exists, which means that it has an identity. */
+/** Returns true if any of the node's database files exists, which means that the node has run before. */
 export function hasData(node: LocalNode): boolean {
   // If a running node's databases are deleted, it saves copies as `*.rescued` for its next start. They count as data.
   const files = ['log.db', 'shop.db', 'local.db'].flatMap((file) => [file, `${file}.rescued`])

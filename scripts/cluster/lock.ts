@@ -4,7 +4,7 @@ import { waitUntil } from '../../cli/wait.ts'
 import { getClusterFiles } from './directory.ts'
 import { progress } from './progress.ts'
 
-/** How long to wait for another launcher's lock. It holds it while nodes start: about a minute for 25 on 2 cores. */
+/** How long to wait for another launcher to release the data directory. Starting 25 nodes can take it a minute. */
 const lockWaitMs = 120_000
 
 /**
@@ -31,7 +31,7 @@ export async function withLock<T>(directory: string, task: () => Promise<T>): Pr
 
 function tryLock(database: Database.Database): boolean {
   try {
-    // Nothing is written, so no journal file is needed.
+    // Avoid creating a journal file, because this database serves only as a lock and is never written.
     database.pragma('journal_mode = MEMORY')
     database.exec('BEGIN EXCLUSIVE')
     return true

@@ -59,7 +59,7 @@ async function main(): Promise<void> {
 
 function reportError(error: unknown): void {
   const { text, exitCode } = describeError(error)
-  // Prints only a hint, because the full help would push the error off the screen.
+  // After a usage error, point to `--help` instead of printing the help, which would push the error off the screen.
   const hint = error instanceof UsageError ? '\nlaunch-cluster.sh --help lists all commands and options' : ''
   progress(`${text}${hint}`)
   process.exitCode = exitCode

@@ -58,7 +58,7 @@ export type Options = Readonly<ReturnType<typeof parseOptions>>
 const countDefault = 3
 /** The highest node index. It keeps HTTP ports below the libp2p ports, which start 1000 higher. */
 export const nodeIndexMax = 200
-/** Keeps the last node's libp2p port below 65536. */
+/** The highest allowed `--base-port`. It keeps the libp2p port of every possible node below 65536. */
 const basePortMax = 65_535 - 1000 - nodeIndexMax
 
 /** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
@@ -77,7 +77,7 @@ export function parseOptions(args: readonly string[]) {
   return {
     command,
     data,
-    // Null means the value stored in cluster.json, or else the default.
+    // These two options are null if omitted. The value in cluster.json, or else the default, then applies.
     basePort: parseNumber('--base-port', values['base-port'], basePortMax),
     eligible: parseNumber('--eligible', values.eligible, nodeIndexMax),
     fresh: values.fresh ?? false,

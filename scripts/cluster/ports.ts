@@ -23,7 +23,7 @@ export async function checkPorts(
     { port: httpPort, use: `HTTP of ${name}` },
     { port: p2pPort, use: `libp2p of ${name}` },
   ])
-  // The shop's shared port is legitimately in use while any node runs.
+  // Check the shop's port only if no node is running, because all running nodes share that port.
   if (listNodes(directory, record).every((node) => livePid(node) === null))
     wanted.unshift({ port: record.basePort, use: 'shop' })
   let taken: string[] = []

@@ -8,7 +8,7 @@ import type { LocalNode } from './directory.ts'
 
 type ProcessState =
   | { readonly kind: 'running' | 'paused'; readonly pid: number }
-  /** Exited without `stop` or `down`: the pid file still exists. */
+  /** The process is gone but its pid file remains, so it was not ended by the `stop` or `down` command. */
   | { readonly kind: 'dead' }
   /** Stopped by `stop` or `down`, or never started. */
   | { readonly kind: 'stopped' }

@@ -29,11 +29,11 @@ const shopWaitMs = 3_000
 export const readyWaitUpMs = 90_000
 /** The most nodes that start at once. On a machine with 2 cores, more only slow each other down. */
 const concurrentStartsMax = 4
-/** How long to wait for a node to become ready before starting the next one anyway, because it may need that peer. */
+/** How long to wait for a node to be ready before starting the next anyway. The first may need the next as a peer. */
 const startSlotMs = 8_000
 /** Timeout for a spawned process to get from fork to exec. */
 const execWaitMs = 10_000
-/** A larger log is rotated at the next start. One old log is retained. */
+/** A node's log file that exceeds this size is rotated when the node next starts. One old file is retained. */
 const logSizeBytesMax = 16 * 1024 * 1024
 /** Log lines shown when a node fails to start. */
 const logTailLines = 20
@@ -45,7 +45,7 @@ const soukEntry = fileURLToPath(new URL('../../cli/main.ts', import.meta.url))
 export function nodeArguments(directory: string, record: ClusterRecord, node: LocalNode): string[] {
   const files = getClusterFiles(directory)
   const all = listNodes(directory, record)
-  // Otherwise the nodes would silently bootstrap an empty shop.
+  // Refuse to start if an existing cluster has lost all its data, or the nodes would bootstrap an empty shop.
   if (record.initialised && !all.some(hasData))
     throw new CliError('no node has any data: the cluster is lost; start over with up --fresh')
   const flags = ['--name', node.name, '--data', node.directory]
@@ -91,7 +91,7 @@ export async function launch(
     await once(child, 'spawn')
     child.unref()
     writeFileSync(node.pidFile, `${child.pid}\n`, { mode: 0o600 })
-    // Until exec completes, the process does not have the node's arguments and `livePid` would not recognize it.
+    // Wait for the child to exec. `livePid` recognizes a node by its command line, which the child lacks until then.
     const hasEnded = (): boolean => child.exitCode !== null || child.signalCode !== null
     await waitUntil(() => livePid(node) !== null || hasEnded(), execWaitMs)
     progress(`started ${node.name} (pid ${child.pid}) at ${node.url}`)
@@ -130,7 +130,7 @@ export function nodeEnvironment(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const given = Object.entries(env).filter(([name]) => !ownVariable.test(name))
   const shoppers =
     env['SOUK_TRUSTED_PROXY'] === undefined ? { SOUK_SHOPPERS_PER_ADDRESS: localShoppersPerAddress } : {}
-  // Nodes stop without delay. The default delay lets a load balancer notice, but a local cluster has none.
+  // Turn off the shutdown delay. It gives a load balancer time to notice, and a local cluster has no load balancer.
   return { ...shoppers, SOUK_STOP_DELAY: '0s', ...Object.fromEntries(given) }
 }
 

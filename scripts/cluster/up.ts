@@ -81,7 +81,7 @@ async function startAll(directory: string, options: Options, count: number): Pro
   return initialized
 }
 
-/** Starts the first nodes together, because bootstrap needs all of them. */
+/** Starts the first nodes of a new cluster together, because the cluster forms only when all of them are running. */
 async function bootstrap(directory: string, before: ClusterRecord, count: number): Promise<void> {
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const nodes = listNodes(directory, record)

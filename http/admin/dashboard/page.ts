@@ -24,7 +24,7 @@ const daysShown = 30
 const week = 7
 const ordersShown = 6
 const refusedShown = 3
-/** The timeout for the import and webhook status from other nodes. */
+/** How long the dashboard waits for import and webhook status from other nodes before it renders without them. */
 const remoteTimeoutMs = 400
 const recentMs = 2 * 86_400_000
 
@@ -66,7 +66,7 @@ async function loadDashboard(shop: AppContext) {
 
 const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
 
-/** Counts are capped at `countedMax`; a capped count gets a plus sign. */
+/** Formats a count. Counting stops at `countedMax`, so a count that reaches it gets a plus sign. */
 function countText(count: number): string {
   return `${count.toLocaleString('en')}${count >= countedMax ? '+' : ''}`
 }
@@ -196,7 +196,7 @@ function problemsHtml(shop: AppContext, { refused, imports, webhooks, sales }: D
   </section>`
 }
 
-/** Shown until the first catalog change. */
+/** The dashboard's welcome notice for a new shop. It is shown until the first catalog change. */
 const firstSteps = html`<p class="notice">
   Welcome! <a href="/admin/new">Add your first product</a> or <a href="/admin/import">import a catalog</a>,
   then set your shop’s <a href="/admin/shop">name and colors</a>.

@@ -39,7 +39,7 @@ const importFields = z.object({
   dryRun: z.literal('true').optional(),
   key: keyField,
 })
-/** Allowance for multipart boundaries and the other form fields. */
+/** The bytes that an upload may have beyond the file size limit, for multipart boundaries and other form fields. */
 const multipartOverheadBytes = 8_192
 
 function rejectedTable({ rejected }: ImportResponse): Html | '' {
@@ -86,7 +86,7 @@ function confirmImportHtml(job: ImportJob): Html | '' {
   </form>`
 }
 
-/** While the import runs, htmx polls the page. Without JavaScript there is a reload link. */
+/** Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads it. */
 function jobView(shop: AppContext, job: ImportJob, message: string | null = null): View {
   const { id, state, read, products, done, answer, problem, endedAt } = job
   const title = headlines[state][job.dryRun ? 1 : 0]

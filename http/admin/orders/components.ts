@@ -39,7 +39,7 @@ export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boo
   return isOpen(order) && !(payments.requiresPrepayment && isUnpaid(order))
 }
 
-/** Returns the `open` filter value that selects the orders ready to ship. */
+/** Returns the value of the order list's `open` query parameter that selects the orders ready to ship. */
 export function readyToShipFilter({ payments }: AppContext): OpenOrders {
   return payments.requiresPrepayment ? 'paid' : 'any'
 }

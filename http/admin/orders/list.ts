@@ -26,7 +26,7 @@ import {
   shipmentHtml,
 } from './components.ts'
 
-/** Stores the last filter, which is restored when the list is opened without a query. */
+/** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
 const filterCookie = 'souk_admin_orders'
 const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
 const pageLength = 50
@@ -102,7 +102,7 @@ const printButton = (sheet: string, label: string): Html =>
     ${label}
   </button>`
 
-/** The ship buttons appear only on tabs that can contain shippable orders. */
+/** Renders the order list's bulk actions. The ship buttons appear only on tabs that can list shippable orders. */
 const actions = ({ status = '', payment }: FormValues): Html =>
   html`<div class="actions" role="toolbar" aria-label="Bulk actions">
     <span class="count" role="status"></span>

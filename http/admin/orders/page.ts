@@ -179,7 +179,7 @@ function orderView(
 
 const formSchema = z.object({
   status: orderStepSchema,
-  /** The revision that the page showed, for optimistic concurrency control. */
+  /** The order's revision when the page was rendered, for optimistic concurrency control. */
   revision: z.coerce.number().pipe(z.int().min(0)).optional(),
   reference: orderStatusBody.shape.reference,
   key: keyField.default(''),

@@ -15,7 +15,7 @@ const paymentMessages = {
   refunded: 'The payment was refunded.',
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
-/** The form for each status that staff can record. */
+/** The button label and hint of the form for each payment status that staff can record. */
 const actions = {
   paid: { button: 'Mark as paid', hint: 'The transaction reference from your bank or payment provider.' },
   refunded: {

@@ -41,7 +41,7 @@ export function parseShipment(carrier = '', tracking = ''): Shipment {
   return check(shipmentFields, Object.fromEntries(given), 'form')
 }
 
-/** Accepts only order list URLs, to prevent an open redirect. */
+/** Returns the form's `back` URL if it is an order list URL, else `/admin/orders`, to prevent an open redirect. */
 function returnHref({ back = '' }: FormValues): string {
   return back.startsWith('/admin/orders?') ? back : '/admin/orders'
 }

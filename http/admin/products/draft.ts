@@ -31,7 +31,7 @@ function joinValues(values: readonly string[]): string {
   return values.join(values.some((value) => value.includes(',')) ? ' | ' : ', ')
 }
 
-/** Splits on `|` if the text has one, so that values can contain commas; otherwise on commas. */
+/** Splits a list of option values on `|` if it has one, so that values can contain commas; otherwise on commas. */
 function splitValues(text: string): string[] {
   return trimNonEmpty(text.split(text.includes('|') ? '|' : ','))
 }
@@ -112,7 +112,7 @@ function readVariant(draft: Draft, line: number, price: Money): object {
   return { sku: trimmed(draft, `sku.${line}`), title, options: Object.fromEntries(options), price }
 }
 
-/** Returns the options in form order. Drops values that lost their last variant, but keeps values that never had one. */
+/** Returns the product's options, such as size, without the values whose last variant this edit removed. */
 function resolveOptions(body: ProductBody, draft: Draft, before: Product | null): ProductBody['options'] {
   const used = new Map(deriveOptions(body.variants).map(({ name, values }) => [name, values]))
   const usedBefore = new Map(deriveOptions(before?.variants ?? []).map(({ name, values }) => [name, values]))

@@ -98,7 +98,7 @@ function variantsHtml(fields: Fields, currency: string): Html {
     >`
 }
 
-/** Renders the product form with its values and errors. A draft without `version` is new and gets a handle input. */
+/** Renders the product form with its values and errors. A new product (no `version`) also gets a handle input. */
 export function productForm(options: FormOptions): Html {
   const { draft, action, key, currency, preview, categories } = options
   const { version, status } = draft

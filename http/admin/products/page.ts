@@ -113,7 +113,7 @@ function newView(shop: AppContext, state: FormState): View {
   return { title: 'New product', body, scripts: ['images.js'], status: state.status ?? 200 }
 }
 
-/** A deleted product still shows its history, from which it can be restored. */
+/** Renders the page of a missing or deleted product, with the history from which staff can restore the product. */
 async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
   const body = html`${backToList}
     <h1>${handle} <small>does not exist or was deleted</small></h1>

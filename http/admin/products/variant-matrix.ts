@@ -28,8 +28,8 @@ function toSkuSuffix(values: readonly string[]): string {
 }
 
 /**
- * Returns the prefix for generated SKUs: what precedes the option values in an existing SKU, or else one made from the
- * handle.
+ * Returns the prefix for generated SKUs. It is the part of an existing SKU that precedes the option values or, if no SKU
+ * has that form, is derived from the product's handle.
  */
 function findSkuPrefix(lines: readonly VariantRow[], handle: string): string {
   for (const { sku, values } of lines) {
@@ -46,7 +46,7 @@ function claimUniqueSku(wanted: string, taken: Set<string>): string {
   return sku
 }
 
-/** Returns the price of the row that shares the most option values. */
+/** Suggests a new variant's price: that of the row in `lines` that has the most option values in common with it. */
 function suggestPrice(values: readonly string[], lines: readonly VariantRow[]): string {
   let best = { similarity: -1, price: '' }
   for (const line of lines) {
@@ -81,7 +81,7 @@ export function buildVariantMatrix(
     }
   }
   match((own, wanted) => own === wanted)
-  // A variant with no value for a newly added option takes the first free combination that matches its other values.
+  // Second pass: a variant that lacks a value for a new option gets the first unassigned combination that fits it.
   match((own, wanted) => own === '' || own === wanted)
   const taken = new Set(lines.map(({ sku }) => sku.toUpperCase()))
   const prefix = findSkuPrefix(lines, handle)

@@ -1,4 +1,4 @@
-/** Bulk product changes. Products changed after `catalogVersion` are skipped, so a retry cannot raise a price twice. */
+/** Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe. */
 
 import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
@@ -73,7 +73,7 @@ export const bulkBody = z
 type BulkBody = z.output<typeof bulkBody>
 type PriceChange = Exclude<BulkBody['change'], { kind: 'status' }>
 
-/** Yield to the event loop after this many products. */
+/** How many products a bulk change processes before it yields to the event loop. */
 const productsPerTick = 50
 
 /** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
@@ -109,7 +109,7 @@ function toProductChange(
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }
 
-/** Returns the handles of all products to change. They are collected first, because changes would disturb the pagination. */
+/** Returns the handles of all products to change. Changing products while paging through them would shift pages. */
 async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
   if (listed !== undefined) return [...new Set(listed)]
   const handles = new Set<Handle>()
@@ -156,7 +156,7 @@ export async function applyBulkChange(
   await sendAll(shop, lines(), { ...options, keyHash }, tally)
   const report = tally.toReport(options.dryRun)
   const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
-  // A preview returns the version that it read; the client confirms by sending that version back.
+  // A preview returns the catalog version that it read. To apply the change, the client sends that version back.
   const catalogVersion = options.dryRun ? seen : report.catalogVersion
   return { ...report, catalogVersion, matched: handles.length, rejected }
 }

@@ -6,7 +6,7 @@ import type { AppContext } from '../../context.ts'
 import type { Staff } from '../../security/roles.ts'
 import { administrator } from '../endpoint.ts'
 
-/** The erasure request. The email format is not validated, because an order's contact email is not either. */
+/** The body of an erasure request. The email's format is not validated, because orders accept any text as email. */
 export const erasureBody = z
   .strictObject({ email: z.string().trim().min(3).max(254) })
   .openapi('ErasureRequest')

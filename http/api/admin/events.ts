@@ -68,14 +68,14 @@ function streamFeed(
     stream.sendAll(
       events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
     )
-  // Sends new events to the client. If a read is already running, it only flags that another read must follow.
+  // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another read.
   const poll = async (): Promise<void> => {
     hasMore = true
     if (isSending) return
     isSending = true
     try {
       while (hasMore && (await stream.waitForCapacity())) {
-        // Clear the flag before the read, so that an event that arrives during it is not missed.
+        // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is not missed.
         hasMore = false
         const page = await shop.node.feed.read({ ...query, after: cursor, isCurrent: false })
         if (!page.isEnd) hasMore = true

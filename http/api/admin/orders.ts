@@ -78,7 +78,7 @@ export const adminOrderRoutes = [
       return toOrderPageResponse(shop, page, serializeOrder)
     },
   }),
-  // Must precede `/api/admin/orders/{id}`, which would also match.
+  // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
   administrator('orders:read').get('/api/admin/orders/export', {
     summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
     query: orderExportQuery,

@@ -38,8 +38,8 @@ function parseEtag(tag: string): number | null {
 }
 
 /**
- * Parses If-Match and If-None-Match (RFC 9110, sections 13.1.1 and 13.1.2). A command carries only one version, so from a
- * list this picks the tag that matches the local product. A weak or unknown tag becomes version 0, which never matches.
+ * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version, so of several
+ * ETags this prefers that of this node's copy. A weak or malformed ETag becomes version 0, which never matches.
  */
 function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
   const ifMatch = context.req.header('if-match')?.trim()
@@ -60,7 +60,7 @@ function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pic
 type AppliedChange = ProductOutcome & { readonly version: number }
 
 /**
- * Commits one product change. A repeated `id` returns the first result.
+ * Commits one product change. A retry with the same command `id` returns the first attempt's result.
  * @throws the code of the rejection, such as `precondition-failed` or `conflict`
  */
 export async function commitProductChange(
@@ -82,7 +82,7 @@ async function commit({ shop, context, staff }: AdminRequest, change: ProductCha
   return await commitProductChange(shop, change, staff.name, id)
 }
 
-/** Responds with the product as of this change, even if it has been changed again since. */
+/** Responds with the product as it was at catalog `version`, even if it has been changed again since. */
 function changedProductResponse({ shop, context }: AdminRequest, handle: Handle, version: number): Response {
   const { catalog } = shop.node
   const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
@@ -160,7 +160,7 @@ export const productRoutes = [
       const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
       const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
       const { version } = await commit(request, change).catch((error: unknown) => {
-        // If the client sent no precondition, this error comes from our own `ifMatch: '*'`: the product does not exist.
+        // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not exist.
         const isMissing =
           given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
         throw isMissing ? productNotFound(error) : error

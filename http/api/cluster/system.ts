@@ -10,7 +10,7 @@ const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),
 })
 
-/** Returns the collector for the version, connections, streams and logged errors. */
+/** Returns the metrics collector for the software version, HTTP connections, event streams and logged errors. */
 function httpCollector(shop: AppContext): Collector {
   const { connections, bodies, streams, loadShedder, logger, version, node } = shop
   return ({ gauge, counter }) => {

@@ -55,8 +55,8 @@ const logoutQuery = z.strictObject({
 })
 
 /**
- * Runs `authenticate` (a login, registration or password reset). If the request has a guest session, passes it the guest,
- * whose cart and orders are merged into the account, and then revokes the guest's session.
+ * Runs `authenticate` (a login, registration or password reset). If the request has a guest session, `authenticate`
+ * receives the guest, whose cart and orders are merged into the account. The guest's session is then revoked.
  */
 async function replacingGuest(
   shop: AppContext,

@@ -78,7 +78,7 @@ export function toProductQuery(
   return {
     ...omitUndefined({ ...filters, status }),
     ...(words === '' ? {} : { q: words }),
-    // Relevance is undefined without search terms.
+    // Without search terms there is no relevance to sort by, so sort by title.
     sort: sort === 'relevance' && words === '' ? 'title' : sort,
   }
 }
@@ -98,16 +98,16 @@ export function serializeProductList(
 }
 
 /**
- * Extracts `catalogVersion` from product JSON without parsing it. A product option of that name can't match, because option
- * values are quoted strings.
+ * Extracts the numeric `catalogVersion` field from product JSON without parsing it. A variant option that is also named
+ * "catalogVersion" can't match, because option values are quoted strings.
  */
 export function extractCatalogVersion(productText: string): string {
   return /"catalogVersion":(\d+)/.exec(productText)?.[1] ?? '0'
 }
 
 /**
- * Returns whether product JSON has the status `active`. It parses the JSON only if a text search finds another status,
- * which could also belong to a product option named "status".
+ * Returns whether product JSON has the status `active`. For speed, it parses the JSON only if the text contains a draft or
+ * archived status. Text alone can't decide that case, because a variant option may also be named "status".
  */
 export function isActive(productText: string): boolean {
   if (!productText.includes('"status":"draft"') && !productText.includes('"status":"archived"')) return true

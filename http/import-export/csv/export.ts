@@ -55,6 +55,6 @@ export function formatCsvProduct(product: Product, optionColumns: number, digits
       first ? status : '',
     ]
   })
-  // Unquoted, a carriage return would end the record when the file is read again.
+  // Quote fields that contain a line break. An unquoted carriage return would end the record on reimport.
   return stringify(lines, { quoted_match: /[\r\n]/ })
 }

@@ -28,7 +28,7 @@ export type LineChange = { readonly change: ProductChange; readonly line: number
 /** Looks up a product's current state, so that custom variant titles can be preserved. */
 export type ProductLookup = (handle: Handle) => ProductFields | null
 
-/** A temporary file for the CSV rows. The import first writes and counts them, then rereads them to group them by product. */
+/** A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by product. */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
 
 /** An error in one CSV line. The import skips the product that the line belongs to, and continues. */
@@ -78,7 +78,7 @@ type ReadContext = {
   readonly owners: Map<Sku, Handle>
 }
 
-/** Limits the characters buffered for incomplete products. A file sorted by handle buffers one product at a time. */
+/** The most characters that a CSV import buffers for products whose rows have not all been read yet. */
 const bufferedLengthMax = 64 * 1024 * 1024
 
 function readHandle(row: Row): Handle {
@@ -194,7 +194,7 @@ function optionNames(rows: readonly [Row, ...Row[]]): Map<number, string> {
   return new Map(names.filter(([, name]) => name !== ''))
 }
 
-/** A row without a SKU, price or option value only adds an image. */
+/** Returns whether the row describes a variant. A row without a SKU, price or option value only adds an image. */
 function isVariantRow(row: Row): boolean {
   const columns = ['Variant SKU', 'Variant Price', ...row.header.options.map(optionValueColumn)]
   return columns.some((column) => row.text(column) !== '')
@@ -232,7 +232,7 @@ function readPrice({ digits, currency }: ReadContext, row: Row): Variant['price'
   return { amount, currency }
 }
 
-/** Generates a missing SKU from the handle and the option values. */
+/** Returns the row's SKU. If that column is empty, builds a SKU from the handle and the option values. */
 function readSku(handle: Handle, row: Row, options: { [name: string]: string }): Sku {
   const raw = row.text('Variant SKU')
   try {

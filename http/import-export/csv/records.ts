@@ -7,7 +7,7 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { createUtf8Decoder } from '../spool.ts'
 import { Header } from './columns.ts'
 
-/** `line` is the line on which the record begins; the header is on line 1. */
+/** One CSV record. `line` is the line on which it begins; the header is on line 1. */
 type CsvRecord = { readonly line: number; readonly fields: readonly string[] }
 /** A parsed header and the data records, which can be iterated only once. */
 export type CsvFile = { readonly header: Header; readonly records: AsyncIterable<CsvRecord> }
@@ -15,7 +15,7 @@ export type CsvFile = { readonly header: Header; readonly records: AsyncIterable
 /** The length limit of a CSV record. A longer one indicates an unclosed quote, as fields have at most 100,000 characters. */
 const recordLengthMax = 2_000_000
 
-/** Bytes parsed per event loop tick. Small, because csv-parse takes 40 µs for each line with the wrong number of columns. */
+/** CSV bytes parsed per event loop tick. It is small, because csv-parse is slow on lines with a wrong column count. */
 const bytesPerTick = 4_096
 
 type Parsed = { record: string[]; info: { bytes: number } }
@@ -76,7 +76,7 @@ async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvR
     const ready = found
     found = []
     for (const [index, { record, info }] of ready.entries()) {
-      // The record ends at the chunk boundary, so an LF may still follow its CR.
+      // Defer a record that ends with the chunk, because the LF of its CRLF may arrive in the next chunk.
       if (!complete && info.bytes >= counter.end) {
         found = [...ready.slice(index), ...found]
         return

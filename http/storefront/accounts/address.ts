@@ -28,7 +28,7 @@ const maxLengths = {
 type FieldName = keyof typeof maxLengths
 const fieldNames = Object.keys(maxLengths) as FieldName[]
 
-/** Deliberately loose: accepts digits with the separators that are common in any country. */
+/** Matches a phone number. It is deliberately loose, and accepts the separators that are common in any country. */
 const phonePattern = /^\+?[\d\s()/.-]{5,}$/
 
 function validateField(i18n: I18n, name: FieldName, text: string, country: string): string | null {

@@ -4,7 +4,7 @@ import { html, raw } from 'hono/html'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'
 
-/** ISO 3166-1 alpha-2. `Intl` can translate these codes but cannot list them. */
+/** All ISO 3166-1 alpha-2 country codes. `Intl` can translate these codes but cannot list them. */
 const codes =
   `AD AE AF AG AI AL AM AO AQ AR AS AT AU AW AX AZ BA BB BD BE BF BG BH BI BJ BL BM BN BO BQ BR BS BT BV BW BY BZ CA CC CD CF CG
   CH CI CK CL CM CN CO CR CU CV CW CX CY CZ DE DJ DK DM DO DZ EC EE EG EH ER ES ET FI FJ FK FM FO FR GA GB GD GE GF GG GH GI GL

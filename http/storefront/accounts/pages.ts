@@ -145,7 +145,7 @@ function accountForm(
 ): Page {
   return visitors.post(path, async (visit) => {
     const { shop, context, shopper } = visit
-    // Every account form revokes the current session, so a resubmission after a lost response has none. Send it to login.
+    // Redirect to login without a session. Each of these forms ends the session, so a resubmitted form has none.
     if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
     const typed = await readForm(context)
     const form = (message: string): Promise<View> => accountView(visit, shopper, alert(message))

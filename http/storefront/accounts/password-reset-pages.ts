@@ -116,7 +116,7 @@ export const passwordResetPages = [
   visitors.get('/new-password', async ({ shop, context }) => {
     const { token = '' } = context.req.query()
     const claims = shop.passwordLinks.verify(token)
-    // GET does not consume the token, because email scanners prefetch links. Only the POST does.
+    // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes it.
     const isExpired = claims === null || shop.node.users.isRevoked({ ...claims, id: '' })
     return isExpired ? linkExpiredView(shop.i18n) : await newPasswordView(shop, { ...claims, token }, {})
   }),

@@ -31,7 +31,7 @@ const changeForm = addForm.extend({
   /** Set by the plus and minus buttons, which work without JavaScript. */
   step: z.enum(['1', '-1']).transform(Number).optional(),
   remove: z.literal('true').optional(),
-  /** The line's previous title and quantity (`was`), for the status message and for undoing a removal. */
+  /** The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal. */
   title: z.string().max(1_100).default(''),
   was: z.string().max(9).default(''),
 })
@@ -245,7 +245,7 @@ async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<
   }
 }
 
-/** Describes the change. After a removal it adds an undo button. */
+/** Renders the status message for a cart change. After a removal, it includes an undo button. */
 function changedText(i18n: I18n, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
   const total = i18n.money(cart.total, cart.currency)
   const item = cart.items.find((one) => one.sku === sku)
@@ -264,7 +264,7 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
   const { key, sku, quantity: typed, step = 0, remove } = form
   try {
     const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
-    // Successive edits submit the same form `key`. Include the quantity, or a later edit would be deduplicated as a retry.
+    // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
     const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
     const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)

@@ -41,7 +41,7 @@ export function parseFilterParams(url: string, currency: Currency): { [name: str
   }
 }
 
-/** Accepts both `$1,000.50` and `1.000,50 €`. */
+/** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
 function parseMinorUnits(name: string, text: string, { digits }: Currency): string {
   const plain = text.replace(/[\s\p{Sc}]/gu, '')
   // A separator before three digits groups thousands, unless the currency has three decimals.
@@ -65,7 +65,7 @@ function filterLink({ path, filter }: FacetPanel, change: Filter, label: string,
   </li>`
 }
 
-/** Renders a filter menu, collapsed so that keyboard users can skip it. The shared `name` keeps at most one menu open. */
+/** Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is open. */
 function menu(title: string, choices: Html): Html {
   return html`<details class="facet" name="facet">
     <summary>${title}</summary>

@@ -33,7 +33,7 @@ function card(i18n: I18n, product: Product): Html {
   </a>`
 }
 
-/** htmx attributes that replace only the result list, leaving the rest of the page in place. */
+/** htmx attributes that replace only the list of products, leaving the rest of the page in place. */
 const swaps = html`hx-target="#results" hx-select="#results" hx-swap="outerMorph"`
 
 function sortForm(i18n: I18n, { sort, ...rest }: Filter): Html {
@@ -65,8 +65,8 @@ function sortForm(i18n: I18n, { sort, ...rest }: Filter): Html {
 }
 
 /**
- * "Show more" reloads the list with a higher limit, so the Back button restores the scroll position. At the maximum limit
- * it switches to cursor pagination.
+ * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button restores the
+ * scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
  */
 function pagination(
   i18n: I18n,

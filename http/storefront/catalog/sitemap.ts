@@ -6,7 +6,7 @@ import type { AppContext } from '../../context.ts'
 import { serve } from '../../security/serve.ts'
 import { escapeHtml, productPath, toQueryString } from '../../ui/format.ts'
 
-/** The sitemap protocol allows 50,000 URLs per file; 10,000 render in a few milliseconds. */
+/** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
 const urlsPerPage = 10_000
 
 /** Private pages and fragments that crawlers should skip. */

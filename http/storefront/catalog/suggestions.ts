@@ -18,7 +18,7 @@ export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPr
   return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
 }
 
-/** Explains that the results are for the nearest match instead of `q`. Returns an empty string if they are for `q`. */
+/** Returns a notice that the search results are for a corrected query, or an empty string if `q` was not corrected. */
 export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {
   if (nearest === null) return ''
   return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })

@@ -26,7 +26,7 @@ import { prefillContact, savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { itemRemark } from '../cart/pages.ts'
 
-/** The value of the `to` field for a newly entered address. No saved address id can contain a plus sign. */
+/** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
 const newAddress = '+'
 const keyForm = z.object({ key: keyField, hash: z.string() })
 
@@ -35,15 +35,15 @@ type Form = {
   readonly errors?: Errors
   readonly message?: Html
   /**
-   * The idempotency key and cart hash of an attempt whose outcome is unknown. The form resubmits them, so a retry cannot
-   * order twice.
+   * The idempotency key and cart hash of an earlier checkout whose outcome is unknown. The form resubmits both, so a retry
+   * cannot order twice.
    */
   readonly attempt?: { readonly key: string; readonly hash: string }
   readonly saved: readonly SavedAddress[]
   readonly isGuest: boolean
 }
 
-/** Renders a choice between the saved addresses and the input fields, which the CSS hides unless they are selected. */
+/** Renders a choice between the saved addresses and a new one. CSS shows `fields` only if a new one is chosen. */
 function addressChoice(i18n: I18n, { saved, typed }: Form, fields: Html): Html {
   const chosen = typed['to'] ?? saved[0]?.id ?? newAddress
   const choice = (value: string, text: Html | string): Html =>
@@ -122,8 +122,8 @@ function checkoutView({ i18n, payments }: AppContext, cart: CartView, form: Form
   const body = html`<h1>${title}</h1>
     ${alert(notice === null ? null : html`<p>${notice}</p>`)}
     ${cart.items.length === 0 && attempt === undefined ? nothing : order}`
-  // Browsers restore form input on Back only for pages that they may store, so guests get `no-cache`. Accounts keep
-  // `no-store`, because their address book must not reappear after logout.
+  // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
+  // default `no-store`, because their address book must not reappear after logout.
   return { title, body, headers: form.isGuest ? { 'Cache-Control': 'private, no-cache' } : {} }
 }
 
@@ -225,7 +225,7 @@ export const checkoutPages = [
     ])
     if (cart.items.length === 0) return seeOther(shop, '/cart')
     const { email } = contact
-    // With saved addresses, the fields are for a new address and start empty.
+    // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
     const typed = saved.length === 0 ? addressToFormValues(contact) : email === undefined ? {} : { email }
     const form = { typed, saved, isGuest: isGuest(shopper.claims.user) }
     return checkoutView(shop, cart, form)

@@ -34,7 +34,7 @@ export function orderLines(i18n: I18n, { lines, total, currency }: OrderRecord):
 
 /** Renders an order's status history. */
 export function orderHistory(i18n: I18n, { history }: OrderRecord): Html {
-  // Further `shipped` entries only correct the tracking number, so show just the first.
+  // Show only the first `shipped` entry of the history, because later ones only correct the tracking number.
   const shipped = history.findIndex(({ status }) => status === 'shipped')
   const shown = history.filter(({ status }, index) => status !== 'shipped' || index === shipped)
   return html`<h2>${i18n.t('order.history')}</h2>

@@ -18,7 +18,7 @@ import { paymentNotice } from './pay.ts'
 
 const numberLengthMax = 40
 
-/** Renders the order lookup form. The default heading suits embedding it in another page. */
+/** Renders the order lookup form. Its default heading is meant for a form embedded in another page. */
 export function lookupForm(
   i18n: I18n,
   typed: FormValues = {},
@@ -40,7 +40,7 @@ function formView(i18n: I18n, typed: FormValues, message: string | null): View {
 }
 
 /**
- * Order numbers are sequential and guessable, so the email must match too.
+ * Finds an order by its number and email. The email is required because order numbers are guessable.
  * @throws `not-found` for a wrong number and a wrong email alike
  */
 async function findOrder({ node }: AppContext, typed: FormValues): Promise<OrderReadResult> {
@@ -54,8 +54,8 @@ async function findOrder({ node }: AppContext, typed: FormValues): Promise<Order
 }
 
 /**
- * Number and email are weak credentials (both may be on the parcel), so this view is read-only and omits the contact
- * details.
+ * Renders an order that was found by its number and email. Both may be printed on the parcel, so the view is read-only and
+ * omits the contact details.
  */
 function foundView(shop: AppContext, found: OrderReadResult): View {
   const { i18n } = shop

@@ -69,7 +69,7 @@ function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOp
     ${isForGuest ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>` : ''}`
 }
 
-/** The cancel button is inside a `<details>` element, which serves as the confirmation step. */
+/** Renders the form that cancels an order. The shopper must first open a `<details>` element, as a confirmation. */
 function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
   return html`<details class="confirm">
     <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
@@ -192,7 +192,7 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
   return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 
-/** Without a session, offers login and the guest order lookup. */
+/** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
 function anonymousView({ shop: { i18n }, context }: Visit): View {
   const link = html`<a href="/login${toQueryString({ next: context.req.path })}"
     >${i18n.t('orders.logOnLink')}</a

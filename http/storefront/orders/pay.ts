@@ -8,7 +8,7 @@ import type { AppContext } from '../../context.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther, visitors } from '../../ui/pages.ts'
 
-/** Renders "Pay now" if the order is payable, as a link, because the CSP blocks forms that lead to another site. */
+/** Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another site. */
 export function payLink({ i18n, payments }: AppContext, order: OrderRecord, isButton = true): Html | '' {
   const url = payments.urlFor(order)
   if (url === null) return ''

@@ -6,11 +6,11 @@ import { isFarAhead } from '../raft/types.ts'
 import type { Dependencies } from './dependencies.ts'
 import { announcementSchema, announcementTopic } from './messages.ts'
 
-/** How often the primary gossips its term, voters and data versions. Repeating reaches members that missed one. */
+/** How often the primary gossips its term, voters and data versions, so that a lost message is soon replaced. */
 const announceIntervalMs = 1_000
 /** The delay between a change and the primary's announcement of it, so that a burst of changes is announced once. */
 const announceSoonDelayMs = 30
-/** The primary counts as unknown when its last announcement is older than this. */
+/** A node forgets who the primary is when the primary's last announcement is older than this. */
 const hintTtlMs = 4_000
 
 type Announcement = MessageOf<typeof announcementTopic>
@@ -109,7 +109,7 @@ export class Announcer {
     return 'accept'
   }
 
-  /** Gossip takes several routes, so an older announcement can arrive after a newer one. */
+  /** Returns whether an announcement is older than the one already accepted. Gossip can reorder messages. */
   #isStale({ term, configIndex }: Announcement): boolean {
     const hint = this.#hint
     return hint !== null && (term < hint.term || (term === hint.term && configIndex < hint.configIndex))

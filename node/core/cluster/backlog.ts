@@ -18,7 +18,7 @@ const count = z.int().min(0)
 
 const backlogSchema = z.object({
   kind: text().max(40),
-  /** What the member lacks, or has yet to send to other members. */
+  /** The number of items that the member lacks, or has yet to send to other members. */
   pending: count,
   /** How many items there are in all, if the member knows. */
   total: count.optional(),

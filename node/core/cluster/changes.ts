@@ -78,7 +78,7 @@ type ReplicatedTable<R> = {
 type Follower<Request, Page> = {
   /** Returns the log index of the newest change in this node's `shop.db`. Called for every applied batch. */
   newestIndex(): LogIndex
-  /** Returns the log index through which `store` has processed the changes. */
+  /** Returns the log index of the last change that this node has processed. */
   watermark(): LogIndex
   /** Returns the request for the page after `afterIndex`. */
   request(afterIndex: LogIndex): Request
@@ -101,8 +101,8 @@ export class ChangeStreams {
   }
 
   /**
-   * Processes the changes that the local `shop.db` already has, as after a crash or restore. Waiting for the primary's
-   * announcement is not enough, because the primary itself receives none.
+   * Processes the changes that are in the local `shop.db` but were not handled before a crash or restore. Normally the
+   * primary's announcement triggers this work, but the primary itself receives no announcements.
    */
   start(): void {
     for (const catchUp of this.#catchUps) catchUp()

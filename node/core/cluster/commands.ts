@@ -48,8 +48,8 @@ export function findNameConflict({ node, replaceable }: MemberRecord): string | 
 }
 
 /**
- * Adds a member or updates its addresses. A wiped node rejoins with a new id under its old name. If the old member is
- * marked replaceable, the node inherits its eligibility and capacity, and the old id is banned.
+ * Adds a member or updates its addresses. A wiped node rejoins under its old name with a new id. If an operator marked the
+ * old member replaceable, the node takes over its capacity and right to vote, and the old id is banned.
  */
 function applyMemberJoin(
   tables: ClusterRows,
@@ -180,7 +180,7 @@ export const weighMember = command('member.weigh', {
   },
 })
 
-/** Records that users' data has reached the server sets of member list `version`, and forgets the earlier sets. */
+/** Records that users' data has reached the server sets of member list `version`, and forgets older lists. */
 export const completeHandOff = command('member.settled', {
   level: 5,
   body: z.object({ version: z.int().min(0) }),

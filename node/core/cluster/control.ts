@@ -16,9 +16,9 @@ const transferTimeoutMs = 4_000
 const successorKnownMs = 1_000
 /** How often an operator action checks whether it has taken effect. Such actions are rare, so polling is enough. */
 const pollIntervalMs = 10
-/** Time to replace a voter: the successor catches up, two membership changes commit, and gossip spreads the result. */
+/** How long the removal of a voter waits for another member to take over its vote, before the removal fails. */
 const retirementTimeoutMs = 10_000
-/** Time for the failure detector to declare a crashed member dead (three missed heartbeats). */
+/** How long replacing a member waits for it to be declared dead. If it is still alive then, the request fails. */
 const failureDetectionMs = 4_000
 /** The timeout of the RPC that sets a member's log level. Short, because its handler does no I/O. */
 const logLevelTimeoutMs = 2_000
@@ -192,8 +192,8 @@ export class ClusterControlService {
   }
 
   /**
-   * Waits until the member is no longer a voter. This must precede the removal: afterward peers reject its log, and the
-   * operator may wipe its disk at once.
+   * Waits until the member is no longer a voter. A voter must not be removed earlier, because peers reject a removed
+   * member's Raft messages, and the operator may wipe its disk at once.
    */
   async #waitUntilReplaced(id: MemberId): Promise<void> {
     const { clock, primaryTracker, raftDriver } = this.#options

@@ -2,7 +2,7 @@ import type { MemberId } from '../../util/ids.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
 import type { Dependencies } from './dependencies.ts'
 
-/** Why a member drains on its own initiative. */
+/** Why a member drains (gives its users and the primary role to other members) without an operator's request. */
 export type DrainReason =
   | 'starting'
   | 'stopping'
@@ -12,7 +12,7 @@ export type DrainReason =
   | 'behind'
   | 'no-route'
 
-/** The log text for each reason to drain. For `halted` the Raft driver supplies the text. */
+/** The log message for each reason why a node gives up its users. The Raft driver supplies the one for `halted`. */
 const reasonTexts: { readonly [Reason in Exclude<DrainReason, 'halted'>]: string } = {
   stopping: 'it is being stopped',
   starting: 'it is starting',
@@ -78,7 +78,7 @@ export class DrainTracker {
     this.ownReason()
   }
 
-  /** Records that this node's files are lost or corrupt, so that its last heartbeat reports it. */
+  /** Records that this node's files are lost or corrupt, so that its final heartbeat before shutdown reports it. */
   storageFailed(): void {
     this.#hasStorageFailed = true
   }

@@ -13,14 +13,14 @@ const heartbeatIntervalMs = 1_000
  * of 25 members keep two cores busy.
  */
 const membersAtFullRate = 10
-/** A member counts as dead after three missed heartbeats, so one lost message is tolerated. */
+/** A member counts as dead after this many heartbeat intervals of silence, which tolerates lost messages. */
 const missedHeartbeatsMax = 3.2
-/** This long after startup, every live member's heartbeat has arrived, so a missing one means that the member is down. */
+/** How long after startup a node waits for heartbeats before it concludes that a silent member is down. */
 const warmUpMs = 5_000
-/** Delay before probing a port again that did not refuse the connection. */
+/** The delay between checks of whether a disconnected member's port refuses connections, which proves it exited. */
 const probeRetryDelayMs = 500
 
-/** A member's progress in moving users' data to new server sets: the member list version that each phase has reached. */
+/** A member's progress in moving users' data: the newest member lists for which it has scanned and replicated it. */
 export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersion'>
 
 /** The heartbeat fields that other services supply to the failure detector. At run time, modules add their own. */
@@ -147,9 +147,8 @@ export class FailureDetector {
   }
 
   /**
-   * Sends the last heartbeat before a shutdown. `isCopy` reports that this node's data directory is an outdated copy. It
-   * goes to each peer directly, because a gossiped message could arrive after the connection closes and would then not be
-   * trusted.
+   * Sends the final heartbeat before a shutdown, directly to each peer: peers distrust a gossiped one that arrives after
+   * the connection closes. `isCopy` reports that this node's data directory is an outdated copy.
    */
   announceShutdown({ isCopy }: { isCopy: boolean }): void {
     for (const { id } of this.#options.transport.connected()) this.#send(id, { isCopy })
@@ -182,7 +181,7 @@ export class FailureDetector {
       // The peer has restarted, so tell Raft that its previous process is gone, along with any lease that it held.
       if (seen.starts > 0) this.#reportGone(peer.id)
       seen.starts = peer.hello.starts
-      // A new incarnation restarts its sequence numbers.
+      // A restarted peer numbers its heartbeats from the beginning again.
       seen.sequence = -1
     }
     seen.stopping = false
@@ -244,7 +243,7 @@ export class FailureDetector {
     this.changed.emit(id, alive)
   }
 
-  /** Tells Raft that the member's process has exited: its port refuses, or a newer incarnation has connected. */
+  /** Tells Raft that the member's process has exited: its port refuses connections, or the member has restarted. */
   #reportGone(member: MemberId): void {
     this.#options.raftDriver.input({ kind: 'peer-gone', member })
   }
@@ -283,7 +282,7 @@ export class FailureDetector {
     this.#options.incarnations.advanceAge()
     this.announce()
     const nowMs = this.#options.clock.monotonicMs()
-    // Time during which this process was stalled does not count against the peers.
+    // If this process stalled, extend each peer's heartbeat deadline by the stall, so that none is wrongly marked dead.
     const intervalMs = this.#intervalMs()
     const stalledMs = Math.max(0, nowMs - this.#heartbeatDueMs - intervalMs)
     this.#heartbeatDueMs = nowMs + intervalMs

@@ -33,7 +33,7 @@ export function withFields<Schema extends z.ZodType>(schema: Schema, all: readon
 }
 
 type Provider<Values> = {
-  /** Returns this node's values. Called for each message sent. */
+  /** Returns the values that this node puts in a module's extra message fields. Called for each message sent. */
   values(): Values
   /** Returns why a peer's join or bootstrap request must be refused, or null. */
   check(received: Values): string | null

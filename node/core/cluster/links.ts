@@ -4,13 +4,13 @@ import type { Dependencies } from './dependencies.ts'
 
 const pollIntervalMs = 1_000
 /**
- * After this many consecutive polls without a route to the primary, this node stops serving users. Finding a relay or
- * noticing that the primary is dead takes less time.
+ * A node stops serving users after this many consecutive checks, one per second, find no route to the primary. The limit
+ * leaves time to find a relay or to notice that the primary is dead.
  */
 const noRoutePollsMax = 6
 /**
- * A link is reported as cut once it has been down for this many consecutive polls. The wait avoids false reports after a
- * stall or partition, when some links reconnect before others.
+ * A link between two members is reported as cut once it has been down for this many consecutive checks, one per second. The
+ * wait avoids false reports after a stall or partition, when some links reconnect before others.
  */
 const cutPollsMin = 5
 

@@ -12,7 +12,7 @@ export function createLogBacklog(
     backlog: () => {
       const hint = announcer.hint()
       if (hint === null || ![...hint.voters, ...hint.learners].includes(selfId)) return lag.measure(0, 0)
-      // The local commit index never exceeds the local log, so only the primary's announcement shows the full lag.
+      // This node's commit index is capped by its own log, so also use the index that the primary announced.
       const newest = Math.max(raftDriver.raft.commitIndex, hint.configIndex)
       return lag.measure(primaryTracker.followsLog() ? raftDriver.appliedIndex : 0, newest)
     },

@@ -20,7 +20,7 @@ export const memberRecordSchema = z.object({
     .regex(/^[^\s/]+:\d{1,5}$/),
   eligible: z.boolean(),
   draining: z.boolean(),
-  /** Relative weight in placement. */
+  /** The member's relative capacity. Its share of the users is proportional to this number. */
   capacity: z.number().min(0).max(1_000),
   /** Log index at which the member joined. */
   joinedIndex: z.int().min(0),
@@ -28,7 +28,7 @@ export const memberRecordSchema = z.object({
   level: z.int().min(1).optional(),
   /** The member's failure zone. All members without one are treated as sharing a single extra zone. */
   zone: zoneSchema.optional(),
-  /** The member's weight: the fraction of `capacity` that placement uses after an overload. Defaults to 1. */
+  /** The fraction of `capacity` that counts when users are assigned. Lowered after an overload. Defaults to 1. */
   capacityShare: z.number().gt(0).lt(1).optional(),
   /** Set by an operator when the member's disk is lost. The next node that joins under this name replaces it. */
   replaceable: z.literal(true).optional(),

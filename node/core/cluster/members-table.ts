@@ -21,8 +21,8 @@ export type Placement = {
   readonly members: readonly Omit<PlacementMember, 'capacityShare'>[]
 }
 /**
- * The maximum number of member lists kept while users' data moves to new server sets. Overlapping joins each add one, and
- * the oldest are dropped.
+ * The maximum number of member lists kept while users' data moves to new server sets. Each membership change during a move
+ * adds a list, and the oldest lists are dropped.
  */
 export const placementsMax = 12
 
@@ -37,7 +37,7 @@ export type ClusterLocal = {
 /** The three databases as the cluster module sees them. */
 export type ClusterStores = Readonly<{ log: LogStore; shop: ClusterRows; local: ClusterLocal }>
 
-/** Stores the tables `members` and `removed_members`, and the placements. */
+/** Stores the members, the removed members, and the earlier member lists whose server sets may still hold data. */
 export class MemberTable {
   /**
    * Emitted inside the transaction that applies `cluster.create` or stores a peer's member list, so that modules can store
@@ -57,7 +57,7 @@ export class MemberTable {
     return this.#meta.get('members_version', 0)
   }
 
-  /** Sets the member list's version after a change, and records a new placement if the change affects server sets. */
+  /** Sets the member list's version after a change. If the change affects server sets, also keeps the earlier list. */
   setVersion(version: LogIndex): void {
     const before = this.placements()
     this.#meta.set('members_version', version)

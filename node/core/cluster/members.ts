@@ -12,8 +12,8 @@ import { membersRpc, type MemberList } from './messages.ts'
 
 const memberListTimeoutMs = 1_500
 /**
- * The delay before requesting a peer's member list again. Short, because until this node has received one, it serves users'
- * data as incomplete.
+ * The delay before requesting a peer's member list again. It is short because a node without a member list cannot confirm
+ * that it has all of a user's data.
  */
 const retryDelayMs = 1_000
 /** How long a removed member stays connected, so that it learns of its removal from the primary's announcements. */
@@ -28,7 +28,7 @@ type MembersOptions = Dependencies<'clusterTime' | 'raftDriver' | 'rpc' | 'store
 /** The member list. Voters read it from the log; non-voters fetch the newest version from any member. */
 export class Members {
   readonly #options: MembersOptions
-  /** Emitted when the list has changed. A list from a peer also has the modules' fields. */
+  /** Emitted when the member list has changed. A list received from a peer includes the fields that modules added. */
   readonly changed = new Emitter<[list: object]>()
   /** Emitted when a newly connected peer has responded with its member list. */
   readonly received = new Emitter<[list: MemberList]>()

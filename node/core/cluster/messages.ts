@@ -93,7 +93,7 @@ export const logLevelRpc = rpc('log-level', {
   response: z.object({}),
 })
 
-/** Requests a full snapshot, for a former non-voter or a member that lost shop.db. */
+/** Requests a full snapshot. Sent by a member that starts to follow the log, or that has lost shop.db. */
 export const snapshotRequestRpc = rpc('snapshot-want', { request: z.object({}), response: z.object({}) })
 
 /** The RPCs of this module. */
@@ -129,7 +129,7 @@ export const heartbeatSchema = z.object({
   member: memberIdSchema,
   starts: z.int().min(1),
   life: incarnationIdSchema,
-  /** A counter that grows while this run of the member writes to disk. It exposes older copies of the data directory. */
+  /** A counter that grows while the sender writes to disk. A lower value later reveals a rolled-back data directory. */
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
   isCopy: z.boolean().optional(),

@@ -6,7 +6,7 @@ import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { Dependencies } from './dependencies.ts'
 import { snapshotRequestRpc } from './messages.ts'
 
-/** How often to check whether the known primary has changed. Its announcement expires without an event. */
+/** How often to check whether the known primary has changed. Polled, because an announcement expires silently. */
 const pollIntervalMs = 500
 /**
  * A node that the primary no longer announces as a voter or learner stops following the log after this long without
@@ -81,7 +81,7 @@ export class PrimaryTracker {
     if (!this.followsLog()) return this.#options.announcer.lastReceived()?.voters ?? []
     const hint = this.#options.announcer.hint()
     const { config, appliedIndex, raft } = this.#options.raftDriver
-    // Prefer the primary's announcement if it demotes this node, whose log gets no more entries and still lists it.
+    // If the primary announces that this node is no longer a voter, believe it: the local log may never get that change.
     const isHintNewer = hint !== null && hint.term >= raft.term && hint.configIndex > appliedIndex
     return isHintNewer && !hint.voters.includes(this.#options.selfId) ? hint.voters : config.voters
   }
@@ -168,7 +168,7 @@ export class PrimaryTracker {
       logger.info({}, 'no longer a voter: following the catalog broadcast from now on')
   }
 
-  /** Moves the log's start to an installed snapshot, keeping acknowledged entries that follow it. */
+  /** Discards the log entries that an installed snapshot covers, and keeps the acknowledged entries after them. */
   #snapshotInstalled(): void {
     const { clock, logger, stores, raftDriver } = this.#options
     const { log, shop } = stores

@@ -11,7 +11,7 @@ import { nextVoterChange } from './voters.ts'
 
 /** How often the primary checks the set of voters. It also does so after each applied batch of log entries. */
 const reconcileIntervalMs = 200
-/** A tick this late means that the process stalled, so the failure detector's view is stale. */
+/** A gap this long between timer ticks means that this process stalled, so live members may look dead. */
 const stallThresholdMs = 3 * reconcileIntervalMs
 /** How often the primary records each member's acknowledged log position. */
 const recordAcksIntervalMs = 10_000
@@ -71,7 +71,7 @@ export class Reconciler {
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }
 
-  /** One pass of the loop. Cheap enough to run after each applied batch. */
+  /** Runs one pass of the primary's control loop. Cheap enough to run after each applied batch of log entries. */
   #reconcile(): void {
     this.#detectStall()
     const raftDriver = this.#options.raftDriver
@@ -203,8 +203,8 @@ export class Reconciler {
         raftDriver.input({ kind: 'snapshot-sent', to, ok: true, index })
       },
       (error: unknown) => {
-        // `conflict` is harmless: the member's catalog became newer than the snapshot during the transfer, so it waits for
-        // the next one.
+        // `conflict` is harmless: the member's catalog became newer than the snapshot during the transfer, so the member
+        // waits for a newer snapshot.
         const level = isSoukError(error) && error.code === 'conflict' ? 'info' : 'warn'
         this.#options.logger[level]({ to, reason: String(error) }, 'a snapshot transfer failed; retrying')
         this.#options.clock.timer(snapshotRetryDelayMs, () => {

@@ -7,8 +7,8 @@ import type { MemberRecord } from './member.ts'
 import { backlogsRpc } from './messages.ts'
 
 /**
- * How long a removal waits for other members to copy the member's data before it fails with a progress report. Longer than
- * failure detection takes.
+ * How long the removal of a member waits for the others to copy its data before the removal fails. The time suffices for
+ * the failure detector to notice a member that has just died.
  */
 const waitMs = 5_000
 const pollIntervalMs = 250

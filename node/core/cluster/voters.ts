@@ -1,7 +1,7 @@
 import type { MemberId } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 
-/** A member as the primary sees it when choosing voters. A voter that has no `VoterCandidate` was removed or replaced. */
+/** A member as the primary sees it when choosing voters. Removed and replaced members have no such record. */
 export type VoterCandidate = {
   readonly id: MemberId
   /** Voters are spread over zones. Members without a zone together count as one additional zone. */
@@ -36,8 +36,8 @@ export type VoterDecision =
 export const learnerTimeoutMs = 10_000
 
 /**
- * How long the first learner of a new cluster waits for a second, so that the cluster goes straight to three voters. With
- * two voters, the death of either would stop it.
+ * How long a sole voter waits for a second learner before it promotes the first, so that the cluster goes straight to three
+ * voters. A cluster of two voters stops if either dies.
  */
 export const secondLearnerWaitMs = 2_000
 
@@ -84,7 +84,7 @@ function analyze({ members, config, replaceVoterAfterMs, quietForMs, self }: Vot
     config.voters.filter((id) => !mustGo(id)).map((id) => member(id)?.zone),
     isLearner,
   )
-  // If one zone has two voters more than another, moving one vote evens them out.
+  // Voters are uneven if a spare member's zone has at least two voters fewer than some other zone.
   const isUneven = (): boolean =>
     spares.some((id) => config.voters.some((voter) => votersInZone(voter) >= votersInZone(id) + 2))
   const areAllResponsive = config.voters.every((id) => id === self || isResponsive(member(id)))
@@ -147,7 +147,7 @@ function findSuccessor({ config, self, member, isUnfit }: View): MemberId | null
   return others.find((id) => member(id)?.caughtUp === true) ?? null
 }
 
-/** Moves on from four voters, which tolerate no more failures than three: to five if possible, else back to three. */
+/** Takes a cluster of four voters to five if possible, else to three. Four tolerate no more failures than three. */
 function leaveFour(view: View): VoterDecision {
   const [next] = view.ready
   if (next !== undefined) return promote(view, next)
@@ -162,8 +162,8 @@ function replaceOne(view: View): VoterDecision {
 }
 
 /**
- * Grows from 1 to 3 or from 3 to 5 voters once two learners have caught up, so that an even count is brief. A lone learner
- * still joins a single voter, because it adds a second replica.
+ * Grows from 1 to 3 or from 3 to 5 voters once two learners have caught up, so that an even count is brief. If a sole voter
+ * has only one learner, that learner is promoted anyway, to give the log a second replica.
  */
 function grow(view: View): VoterDecision {
   const { voters, learners } = view.config

@@ -8,14 +8,14 @@ import type { HomeLocal } from './context.ts'
 import type { HomeAssignment } from './messages.ts'
 import { isHigher } from './selection.ts'
 
-/** Cached assignments, about 200 bytes each. Evicted ones are read from disk or looked up again. */
+/** The maximum number of home assignments cached in memory, about 200 bytes each. */
 const cachedAssignmentsMax = 20_000
-/** The activity time on disk may lag this much, because users count as idle only after minutes. */
+/** How often at most a user's last activity is written to disk. Users count as idle only after several minutes. */
 const activityWriteIntervalMs = 60_000
 
 type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; activityWrittenAtMs: number }
 
-/** Caches home assignments, each replaced only by a higher (epoch, home). Members of the server set also persist them. */
+/** Caches which member is each user's home server; the highest epoch wins. The user's server set also persists it. */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
   readonly #local: Pick<HomeLocal, 'records'>
@@ -53,8 +53,8 @@ export class AssignmentStore {
   }
 
   /**
-   * Adopts an assignment if it is higher than the local one, and returns whether it was. With `persist`, resolves only
-   * after the write. `isHome`: the assignment names this node.
+   * Adopts a home assignment if it is newer than the local one, and returns whether it was. With `persist`, resolves only
+   * after the disk write. `isHome` says that the assignment makes this node the home server.
    */
   async adopt(
     user: UserId,

@@ -10,10 +10,10 @@ type Homes = { readonly assignments: AssignmentStore; readonly data: UserData }
 type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**
- * Tracks the move of users' data to new server sets after the member list changes, and has the earlier sets forgotten once
- * they are not needed. Phase 1 (`placedVersion`): every member scans its data under the new list, so none writes to earlier
- * sets anymore. Phase 2 (`settledVersion`): every member waits until the data that it had at that point is replicated in
- * the new sets.
+ * Tracks the move of users' data to new server sets after the member list changes. In phase 1 (`placedVersion`), every
+ * member scans its data under the new list and stops writing to the earlier sets. In phase 2 (`settledVersion`), every
+ * member waits until the scanned data is replicated in the new sets. The primary then tells all members to forget the
+ * earlier sets.
  */
 export class HandOffTracker {
   readonly #context: HomeContext
@@ -31,8 +31,8 @@ export class HandOffTracker {
   }
 
   /**
-   * Forgets the server sets from when this node was the only member, if it has served no user. Otherwise reads would still
-   * need a response from this node, and fail if it died.
+   * Forgets the server sets from when this node was the only member, provided that it has served no user. While those sets
+   * are kept, every quorum read needs a response from this node, and fails if it is down.
    */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context

@@ -21,7 +21,7 @@ type Homes = {
 }
 
 type RequestOptions = {
-  /** `keyed` and `unkeyed` are writes with and without an idempotency key. Before it is forwarded, a write gets a `key`. */
+  /** Whether the request is a read, or a write with (`keyed`) or without (`unkeyed`) an idempotency key. */
   readonly kind: 'read' | 'keyed' | 'unkeyed'
   /** Extra time added to the deadline, for a request that is slow to process. */
   readonly workMs?: number
@@ -42,7 +42,7 @@ type RetryState = {
   readonly request: HomeRequest & { key?: string | undefined }
   kind: RequestOptions['kind']
   readonly deadlineMs: number
-  /** Since when no home server could be found. */
+  /** The monotonic time since which no home server could be found for the request, or null. */
   unreachableSinceMs: number | null
   /** Members that failed this request. They are retried only when no others are left. */
   readonly failed: Set<MemberId>
@@ -146,10 +146,10 @@ export class HomeClient {
     const failure = classifyFailure(error)
     if (failure === 'refused') throw this.#finalError(state, error)
     if (failure === 'unknown') {
-      // A write without a key, which only ever runs locally, is not safe to retry.
+      // A write without an idempotency key is not safe to retry. Only writes that run on this node lack such a key.
       if (state.kind === 'unkeyed') throw error
       state.isUnknown ||= state.kind === 'keyed'
-      // A live home server deduplicates by the key, so retry there.
+      // If the home server is still alive, retry there: it recognizes a duplicate by its idempotency key.
       const isSelf = home === this.#context.selfId
       if (isSelf || (!this.#probe.isUnresponsive(home) && (await this.#probe.ping(home))))
         return await pause(this.#context.clock, retryDelayMs)

@@ -28,11 +28,11 @@ import { noHome } from './retry-policy.ts'
 import { selectHome, isHigher } from './selection.ts'
 import { noUserData, type UserData } from './user-data.ts'
 
-/** The maximum rounds of queries to find a home server. Each rules out a member or learns a newer assignment. */
+/** The maximum number of query rounds in one search for a user's home server. */
 const roundsMax = 4
-/** How often to report progress after a change of server sets, if no module stores user data and reports it itself. */
+/** How often a node updates its progress in moving users' data to new server sets, if no module does so. */
 const handOffIntervalMs = 1_000
-/** Size of the server set cache. */
+/** The maximum number of users whose server sets are cached. */
 const cachedUsersMax = 20_000
 
 /** The addresses of a user's home server and server set, and the assignment's epoch. */
@@ -43,7 +43,7 @@ type FindOptions = {
   readonly isExcluded?: (member: MemberId) => boolean
   /** The user is new and has no data. */
   readonly isNew?: boolean
-  /** Requires a remote home server to confirm, for callers that can't retry elsewhere. */
+  /** Requires a remote home server to confirm that it serves the user, for callers that can't retry elsewhere. */
   readonly mustConfirm?: boolean
 }
 
@@ -54,11 +54,11 @@ const toSetKey = (set: readonly MemberId[]): string => set.toSorted().join()
 /** Finds each user's home server, and appoints a new one from the server set when it is dead or draining. */
 export class Homes {
   readonly #context: HomeContext
-  /** Emitted when the placement changes, so that users may have new server sets. */
+  /** Emitted when the members or their capacities change, so that users may have new server sets. */
   readonly setsChanged = new Emitter()
   readonly lookup: HomeLookup
   readonly assignments: AssignmentStore
-  /** Shared with the modules, so that a user's data and assignment commit together. */
+  /** Batches writes to `local.db`. Modules share it, so that a user's data and home assignment commit together. */
   readonly commit: GroupCommit
   readonly service: HomeService
   readonly handOff: HandOffTracker
@@ -69,7 +69,7 @@ export class Homes {
   #placements: readonly Placement[] = []
   /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
   readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
-  /** Users assigned to a member since each of its heartbeats, so that a burst does not all go to one member. */
+  /** Counts users assigned to a member since its last heartbeat, so that a burst does not all go to one member. */
   readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
 
   constructor(context: HomeContext) {
@@ -86,7 +86,7 @@ export class Homes {
     context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
-  /** Registers the one module that keeps user data at home servers. It must report its progress to `handOff`. */
+  /** Registers the one module that keeps user data at home servers. It must report its scans to `this.handOff`. */
   attach(data: UserData): void {
     assert(this.data === noUserData, 'only one module can attach user data')
     this.data = data
@@ -165,8 +165,8 @@ export class Homes {
   }
 
   /**
-   * Returns whether this node is the first live member of the user's set, counting the home server first. Two nodes may
-   * both believe so.
+   * Returns whether this node is the first live member of the user's server set, counting the home server first. Two nodes
+   * that disagree about which members are alive may both get true.
    */
   isResponsibleFor(user: UserId): boolean {
     const { failureDetector, selfId } = this.#context
@@ -180,7 +180,7 @@ export class Homes {
   }
 
   /**
-   * Adopts an assignment if it is higher than the local one, and returns whether it was. A member of the server set
+   * Adopts a home assignment if it is newer than the local one, and returns whether it was. A member of the server set
    * persists it first. If this node was the home server, it marks the user's data as possibly stale.
    */
   async adopt(user: UserId, record: HomeAssignment | null): Promise<boolean> {
@@ -278,7 +278,7 @@ export class Homes {
       const decision = selectHome({
         self: this.#context.selfId,
         isSelfDraining: this.isDraining(),
-        // Read again: a node that has just started may have received the member list only now.
+        // Compute the server set anew: a node that has just started may have received the member list during the query.
         set: this.serverSet(user),
         responses,
         record: this.record(user),
@@ -343,7 +343,7 @@ export class Homes {
     return { record: this.record(user) ?? record, serving: this.isHome(user) }
   }
 
-  /** Prefetches the data while the user's request is still in flight. */
+  /** Starts reading the user's data from its replicas, so that it is ready when the user's request arrives. */
   #prefetch(user: UserId): void {
     this.data.activate(user).catch((error: unknown) => {
       this.#context.logger.debug({ reason: String(error) }, 'failed to prefetch a user’s data')

@@ -3,12 +3,12 @@ import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import { pingRpc } from './messages.ts'
 
-/** While a response is outstanding, the member is pinged at this interval. */
+/** How often a node pings a home server while it waits for that server's response to a forwarded request. */
 const pingIntervalMs = 100
 /** A member counts as unresponsive if a ping takes this long. A busy event loop alone can add 150 ms at each end. */
 const pingTimeoutMs = 500
 
-/** If a ping's timeout fires more than this late, this process stalled, and the member is not blamed. */
+/** A ping timeout that fires more than this late is ignored: it shows that this process stalled, not the peer. */
 const stallToleranceMs = 50
 
 type ProbeState = {

@@ -73,7 +73,7 @@ export function fewestUsers(
   return leastLoaded(candidates, (member) => ({ ...getLoad(member), loadPercent: 0 }))
 }
 
-/** Rebalancing starts when a member has this many times another's users per capacity. */
+/** Users start to move when one member has this many times as many users per unit of capacity as another. */
 const migrationRatio = 1.5
 /** Rebalancing starts only if two members also differ by this many users, because small counts vary by chance. */
 const migrationUsersMin = 20
@@ -81,7 +81,7 @@ const migrationUsersMin = 20
 const migrationEndRatio = 1.04
 /** Rebalancing stops when two members differ by at most this many users. Each move changes the difference by two. */
 const migrationEndUsers = 2
-/** The CPU difference, in percentage points, at which idle users move. Wide, so that they don't move back and forth. */
+/** Idle users move to a member whose CPU load is this many points lower. The wide gap prevents oscillation. */
 const migrationLoadPercent = 50
 
 /** Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference. */

@@ -14,13 +14,13 @@ import {
 } from './placement.ts'
 
 const rebalanceIntervalMs = 1_000
-/** Users that a draining node moves per tick. Each costs two RPCs and two writes. */
+/** The maximum number of users that a draining node moves per second. Each move costs two RPCs and two writes. */
 const drainUsersMax = 100
-/** Users moved per tick to balance load. Few, so that heartbeats show the effect before the next tick. */
+/** The maximum number of users moved per second to balance load. Low, so that load reports keep up with the moves. */
 const balancedUsersMax = 10
-/** The maximum number of recently served users that one tick considers moving. Others wait for their next request. */
+/** The maximum number of recently served users that one rebalancing pass considers for a move to another member. */
 const visitorsMax = 1_000
-/** Assignments scanned per tick. The next tick continues at the cursor. */
+/** The maximum number of home assignments that one rebalancing pass scans. The next pass continues after them. */
 const rowsPerTickMax = 500
 
 /**
@@ -81,7 +81,7 @@ export class Rebalancer {
     const idleSinceMs = clusterTime.nowMs() - nodeConfig.idleAfterMs
     const isIdle = (row: AssignmentRow): boolean => row.lastActiveAtMs <= idleSinceMs
     const visiting = visitors.flatMap((user) => this.#homes.assignments.get(user) ?? [])
-    // Once per tick, because counting this node's users is a database query.
+    // Read this node's load once per pass, because counting its users is a database query.
     const own = this.#homes.getLoad(selfId)
     let moved = 0
     let isUneven: boolean | null = null
@@ -91,7 +91,7 @@ export class Rebalancer {
       const left = { ...own, users: own.users - moved }
       const fewer = this.#findTargetByUsers(row.user, left)
       isUneven = isUneven === true || fewer !== null
-      // High CPU load moves only idle users, because the load may be over by an active user's next request.
+      // High CPU load moves only idle users, because the spike may have ended before an active user's next request.
       const target = fewer ?? (isIdle(row) ? this.#findTargetByCpu(row.user, left) : null)
       if (target === null || !(await this.#move(row, target))) continue
       this.#homes.countAssigned(target)
@@ -134,7 +134,7 @@ export class Rebalancer {
     return idlest !== null && isMuchBusier(own, getLoad(idlest)) ? idlest : null
   }
 
-  /** Sends the user's data to `target`, then appoints it at the next epoch. Returns false if either step fails. */
+  /** Sends the user's data to `target`, then makes `target` the home server. Returns false if either step fails. */
   async #move(row: AssignmentRow, target: MemberId): Promise<boolean> {
     const { metrics, selfId } = this.#context
     try {

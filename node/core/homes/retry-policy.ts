@@ -35,7 +35,7 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
       return 'record' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':
-    // `forbidden`: the two nodes disagree about membership.
+    // `forbidden` means that this node and the home server disagree about who is a member.
     case 'forbidden':
       return 'not-done'
     case 'internal':

@@ -37,7 +37,7 @@ export type SelectionInput = {
   readonly isSelfDraining: boolean
   /** The user's server set, in order of preference. */
   readonly set: readonly MemberId[]
-  /** This node's own assignment for the user. */
+  /** The user's home assignment as this node knows it. */
   readonly record: HomeAssignment | null
   /** The responses of the members that could be reached. */
   readonly responses: ReadonlyMap<MemberId, LookupResponse>

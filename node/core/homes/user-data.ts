@@ -11,7 +11,7 @@ export type UserData = {
   deactivateAll(): void
   /** Sends the user's data to the next home server. Resolves false unless that member confirms the same content. */
   transfer(user: UserId, to: MemberId): Promise<boolean>
-  /** Returns whether some local data has been under-replicated continuously since `atMs`. */
+  /** Returns whether some user data on this node has had too few replicas ever since `atMs`. */
   hasWaitedSince(atMs: number): boolean
 }
 

@@ -5,15 +5,15 @@ import type { Meta } from '../sqlite/meta.ts'
 
 /** The number of catalog versions kept for lagging members. One that is further behind is sent a snapshot. */
 const versionsMax = 2_000
-/** Total size of the retained versions, about that of a large catalog's snapshot. */
+/** The maximum total size of the catalog versions kept for lagging members, about that of a large snapshot. */
 const versionsSizeBytesMax = 64 * 1024 * 1024
 /**
- * The size limit of retained catalog versions while a member downloads a snapshot and needs the versions after it. Beyond
- * this, the member must start over.
+ * The maximum total size of the catalog versions kept for a member that is downloading a snapshot and needs the later
+ * versions. If they exceed this size, the member must download a newer snapshot.
  */
 const versionsHeldSizeBytesMax = 256 * 1024 * 1024
 
-/** One version's changes, in a form that only the catalog module knows. */
+/** The changes that make up one catalog version. Only the catalog module knows the other fields. */
 type Versioned = { readonly version: CatalogVersion }
 type Row = { version: number; size_bytes: number }
 
@@ -44,7 +44,7 @@ export class VersionTable {
     this.#meta.set('catalog', { version, digest })
   }
 
-  /** Advances the version number without changing the catalog. Drops retained versions, because no pull can cross the gap. */
+  /** Jumps to `version` without changing the catalog. Deletes the stored versions, which no longer lead up to it. */
   skipTo(version: CatalogVersion): void {
     this.setCurrent({ ...this.current(), version })
     this.#connection.run('DELETE FROM catalog_versions')

@@ -7,7 +7,7 @@ import { yieldToEventLoop } from '../../util/timing.ts'
 import type { LogClient } from './client.ts'
 
 const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
-/** The delay after a pull that no member could serve. */
+/** The delay before trying again when no member could supply the next page of changes. */
 const retryDelayMs = 1_000
 
 /** A page contains every change after the requested index, up to and including `throughIndex`. */
@@ -32,8 +32,8 @@ interface ChangeSource<Page extends ChangePage> {
 }
 
 /**
- * Returns the log index through which a page of changes is complete. Each of `lists` is in log order. One that reached its
- * `limit` is complete through its last row, any other through `newest`.
+ * Returns the log index up to which a page holds every change. Each of `lists` is in log order. A list that reached its
+ * `limit` is complete up to its last row, and any other list up to `newest`.
  */
 export function pageEnd(
   newest: LogIndex,
@@ -44,7 +44,7 @@ export function pageEnd(
   )
 }
 
-/** Pulls the changes after a watermark, for members that do not apply the log or were offline. */
+/** Fetches the changes that this node has not stored yet, because it does not apply the log or was offline. */
 export class ChangePuller<Page extends ChangePage = ChangePage> {
   readonly #context: ChangePullerContext
   readonly #source: ChangeSource<Page>
@@ -95,7 +95,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     this.#cancel = this.#context.clock.timer(retryDelayMs, () => this.pullThrough(0))
   }
 
-  /** Pulls pages up to the target. Returns false if no member had the next page. */
+  /** Pulls pages of changes until this node has all known ones. Returns false if no member had the next page. */
   async #pull(): Promise<boolean> {
     while (!this.#context.clock.isStopped && this.#source.watermark() < this.#target) {
       const page = await this.#nextPage(this.#source.watermark())

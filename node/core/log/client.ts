@@ -19,15 +19,15 @@ import { VoterReads, type LogClientOptions, type QueryDefinition, type QueryOpti
 
 /** The default timeout of a proposal: longer than an election, shorter than a browser's timeout. */
 const proposeTimeoutMs = 5_000
-/** Limits each attempt, so that an unresponsive primary cannot use up the caller's whole timeout. */
+/** The timeout of one attempt to propose a command, so that an unresponsive primary leaves time for a retry. */
 const attemptTimeoutMs = 1_500
-/** The delay between attempts. A change of primary ends it early. */
+/** The delay between attempts to propose a command. A change of primary ends the delay early. */
 const retryDelayMs = 50
 /** The maximum number of proposals in flight at one node. Bounds memory, because each holds its command body. */
 const commandsInFlightMax = 10_000
 /** The maximum size of a command, which leaves headroom below the 4 MiB limit of a log entry. */
 const commandSizeBytesMax = 3 * 1024 * 1024
-/** How long `waitLocal` waits for this node to apply the command. */
+/** How long a proposal with the option `waitLocal` waits for this node to apply the committed command. */
 const applyWaitMs = 2_000
 
 /** The result of a command, and a log index at which it has been applied. */
@@ -61,7 +61,7 @@ export class LogClient {
     })
     options.shop.replaced.on((by) => {
       if (by !== 'full') return
-      // Fail proposals that the installed snapshot covers as `outcome-unknown`: it does not show which ones committed.
+      // Fail pending proposals that the installed snapshot covers: a snapshot does not show whether they committed.
       for (const index of this.#entries.keys())
         if (index <= options.raftDriver.appliedIndex) this.#entries.reject(index, outcomeUnknown)
     })
@@ -132,7 +132,7 @@ export class LogClient {
       if (remainingMs <= 0)
         throw maybeSent ? outcomeUnknown() : (diskFullError ?? noPrimary('no primary could be reached'))
       const primary = this.#targetPrimary()
-      // A long `timeoutMs` is meant for slow commands. A missing primary is still reported after the default timeout.
+      // If no primary has taken the command within the default timeout, fail now, even if `timeoutMs` is longer.
       if (!maybeSent && clock.monotonicMs() - startMs >= proposeTimeoutMs)
         throw diskFullError ?? noPrimary('no primary is accepting commands')
       if (primary !== null) {
@@ -204,8 +204,8 @@ export class LogClient {
   }
 
   /**
-   * Returns whether this node accepts commands as primary. A new primary does so before it has a lease, which saves callers
-   * a retry. That is safe, because they can commit only after the first entry of its term.
+   * Returns whether this node accepts commands as primary. A new primary accepts them before it has a lease, which saves
+   * callers a retry. That is safe, because the commands can commit only after the first entry of its term.
    */
   #acceptsCommands(): boolean {
     const { raft, halted } = this.#options.raftDriver
@@ -289,7 +289,7 @@ export class LogClient {
   }
 }
 
-/** Classifies a failed attempt. `final` is thrown to the caller; the other two are retried with the same id. */
+/** Classifies a failed proposal. A `final` error is thrown; after the others, the same command id is retried. */
 function classifyFailure(error: unknown): 'final' | 'not-done' | 'unknown' {
   if (!isSoukError(error)) return 'final'
   if (error.code === 'no-primary' || error.code === 'disk-full') return 'not-done'

@@ -27,7 +27,7 @@ export class ClusterClock implements ClusterTime {
     this.#updatedAtMs = options.clock.monotonicMs()
   }
 
-  /** Falls back to the wall clock while cluster time is unknown. Such a node does not serve requests yet. */
+  /** Returns cluster time, or the wall clock while cluster time is unknown and this node serves no requests yet. */
   nowMs(): number {
     return Math.floor(this.#timeMs === 0 ? this.#options.clock.wallMs() : this.#timeMs)
   }

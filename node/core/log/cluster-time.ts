@@ -6,14 +6,14 @@ import { dayMs } from '../../util/ids.ts'
 const stepMaxMs = 10 * 60_000
 /** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
 const earliestMs = 20_000 * dayMs
-/** The rate limits for slewing toward the wall clock. They keep every expiry accurate to within 10%. */
+/** Cluster time runs at 0.9 to 1.1 times real speed to approach the wall clock, so expiries are within 10%. */
 const rateMin = 0.9
 const rateMax = 1.1
 /** A secondary's cluster time advances at most this many times faster than real time to catch up with the primary's. */
 const followRateMax = 2
-/** The largest backward step that counts as an ordinary clock correction. */
+/** If the wall clock steps back by at most this much, displayed timestamps hold still instead of going back. */
 const correctionMaxMs = 60_000
-/** The persisted time moves in steps of at least this size, to avoid a write for every command. */
+/** The stored cluster time advances in steps of at least this size, to avoid a write for every command. */
 const rowStepMs = 1_000
 
 /** Returns the initial cluster time of a new cluster. */

@@ -45,7 +45,7 @@ type Definition<Rows, Body, Value, Stored> = {
    * level, because a voter must halt at a kind that it does not know. A new command takes the next unused level.
    */
   readonly level: number
-  /** Never widen a released schema, or voters on different releases would disagree. New content needs a new kind. */
+  /** The schema of the body. Never widen it after a release, or old and new voters would disagree; add a new kind. */
   readonly body: z.ZodType<Body>
   /** Validates the result at the proposer, which may have received it over the network. */
   readonly result?: z.ZodType

@@ -7,7 +7,7 @@ import type { LogStore } from './store.ts'
 
 /** The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying it. */
 export const logSizeBytesMax = 32 * 1024 * 1024
-/** Entries that a lagging member or a snapshot download needs are retained up to this count. */
+/** The maximum number of log entries kept for a lagging member or for one that is downloading a snapshot. */
 export const retainedEntriesMax = 200_000
 /**
  * The maximum size of the log entries kept for a lagging member. Beyond it the member gets a snapshot, so that it cannot
@@ -24,7 +24,7 @@ export type LogExtent = {
   readonly lastIndex: LogIndex
   readonly appliedIndex: LogIndex
   readonly sizeBytes: number
-  /** The indexes from which members will resume. They still need all later entries. */
+  /** The log indexes from which lagging members will resume replication. They still need all later entries. */
   readonly needed: readonly LogIndex[]
   /** Entries through this index hold erased personal data, and are compacted regardless of the log's size. */
   readonly erasedIndex: LogIndex

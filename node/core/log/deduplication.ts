@@ -2,8 +2,8 @@ import { dayMs, type CommandId, type LogIndex } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 
 /**
- * Results are retained for this many log entries. That is two minutes at 1,600 entries per second, and nodes retry for one
- * minute.
+ * A command's result is kept for this many log entries, so that a retry is recognized as a duplicate. That is two minutes
+ * at 1,600 entries per second, and nodes retry for one minute.
  */
 const entriesMax = 200_000
 /** The maximum number of command results kept for 24 hours: 100 per second all day, which takes 2 GB. */
@@ -38,7 +38,7 @@ export class DeduplicationTable {
     this.#connection.run('DELETE FROM command_results WHERE "index" <= ?', index - entriesMax)
   }
 
-  /** Returns whether `day_results` has capacity. Row numbers are contiguous, so the first and last give the count. */
+  /** Returns whether table `day_results` has room for another row. Its first and last row numbers give its size. */
   hasDayCapacity(logTimeMs: number): boolean {
     const sql = 'SELECT number, log_time_ms AS logTimeMs FROM day_results ORDER BY number LIMIT 1'
     const oldest = this.#connection.one<{ number: number; logTimeMs: number }>(sql)

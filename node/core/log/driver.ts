@@ -17,7 +17,7 @@ import { RaftSender, partitionAppends } from './sender.ts'
 import { hasWrites, type LogStore } from './store.ts'
 import { Ticker, toRaftTiming } from './ticks.ts'
 
-/** The inbox limit. Beyond it, messages are dropped (Raft retransmits) and proposals are rejected. */
+/** The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals rejected. */
 const inboxInputsMax = 20_000
 
 type RaftDriverOptions = Environment & {
@@ -25,7 +25,7 @@ type RaftDriverOptions = Environment & {
   transport: Transport
   stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
   applier: StateMachine
-  /** Returns the lowest index from which a member that is downloading a full snapshot will resume, or null. */
+  /** Returns the log index of the oldest snapshot being downloaded, or null. Compaction keeps the entries after it. */
   oldestRead: () => LogIndex | null
   /** Called when a database cannot be written. The node must stop serving and exit with an error. */
   fatal: (error: unknown) => void
@@ -58,10 +58,10 @@ export class RaftDriver {
   #lastStatus = ''
   #isFollower = true
   #canLead = true
-  /** True while a diverged node waits for a full snapshot. */
+  /** True while this node waits for a full snapshot, because its state differs from the majority's. */
   #isRepairing: boolean
   readonly #fullDisk: DiskFullGuard
-  /** The commit index of the last step whose writes are durable. */
+  /** The commit index reported by the last Raft step whose writes are durable. */
   #commitIndex: LogIndex
 
   constructor(options: RaftDriverOptions) {
@@ -200,7 +200,7 @@ export class RaftDriver {
     return isDone
   }
 
-  /** Stops applying until a full snapshot is installed, because this node's state differs from the majority's. */
+  /** Stops applying the log until a full snapshot is installed, because this node's state has diverged. */
   haltDiverged(reason: string, options: { repair: boolean }): void {
     ignoreDiskFull(this.#options.logger, 'the divergence will be detected again after a restart', () =>
       this.#options.stores.shop.setDiverged(reason),
@@ -227,8 +227,8 @@ export class RaftDriver {
 
   #wake(isLate: boolean): void {
     if (this.#stopped) return
-    // After a stall, followers discard the missed ticks, because the primary may be healthy. A primary keeps them to send
-    // heartbeats at once.
+    // After this process stalled, a follower discards the missed ticks, so that it does not campaign against a healthy
+    // primary. A primary keeps them, so that it sends heartbeats at once.
     if (isLate && this.#raft.role !== 'primary') this.#ticks.discardElapsed()
     this.#updateCanLead()
     if (this.#needsSnapshot()) this.stateWanted.emit()
@@ -307,7 +307,7 @@ export class RaftDriver {
     metrics.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
     this.#fullDisk.recordSuccess()
     const last = effects.append.at(-1)
-    // A snapshot install may have reset the log during the fsync.
+    // Check that the log still has the appended entries: a snapshot install may have reset it during the fsync.
     return !this.#stopped && (last === undefined || stores.log.covers(last))
   }
 
@@ -325,7 +325,8 @@ export class RaftDriver {
       metrics.add('log_disk_full_total')
       logger.error({ role: former.role, successor }, 'the disk is full; log writes are paused')
     }
-    // Tell the successor to campaign at once. That is safe, because this node has already given up its lease as primary.
+    // If this node was primary, tell the best other voter to campaign at once. That is safe, because rebuilding the Raft
+    // core gave up this node's lease.
     if (successor !== null && former.term === this.#raft.term)
       transport.send(successor, { kind: 'timeout-now', term: former.term })
     this.#waiters.rollBack(effects, error, sentThrough)
@@ -353,7 +354,7 @@ export class RaftDriver {
   }
 
   #apply(): void {
-    // A non-voter gets the catalog by broadcast, so applying its leftover log would apply the same versions twice.
+    // A non-voter gets the catalog by gossip. Also applying its old log entries would apply catalog versions twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
     const { clock, metrics } = this.#options
     const startMs = clock.monotonicMs()
@@ -375,7 +376,7 @@ export class RaftDriver {
     if (through === null) return
     ignoreDiskFull(logger, 'log compaction is postponed', () => {
       stores.shop.flush()
-      // `config` may be newer than the compaction point. That is safe: replaying the remaining entries yields it again.
+      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the same `config`.
       stores.log.compact(through.index, through.term, config)
     })
   }

@@ -68,7 +68,6 @@ export class DiskFullGuard {
     return isFirstFailure
   }
 
-  /** Resets the backoff after a successful write. */
   recordSuccess(): void {
     this.#failures = 0
   }
@@ -92,7 +91,7 @@ export class DiskFullGuard {
     })
   }
 
-  /** Probes the disk by rewriting the term and vote. Only a real write resets the backoff. */
+  /** Tests for free disk space by rewriting the term and vote. Success does not reset the retry backoff. */
   #probe(): void {
     const { log, logger } = this.#ports
     try {

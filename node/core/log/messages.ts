@@ -7,7 +7,7 @@ const index = z.int().min(0)
 
 /** Commits a command. A node that is not the primary responds with `no-primary` and `data.primary`. */
 export const proposeRpc = rpc('propose', {
-  // The rest of the body is validated by the schema of its kind.
+  // Only `kind` is checked here. The other fields of the body are validated later, by that command's schema.
   request: z.object({
     id: commandIdSchema,
     body: z.looseObject({ kind: text() }),

@@ -10,7 +10,7 @@ import type { RaftDriver } from './driver.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
 import type { LogRows } from './rows.ts'
 
-/** The timeout of one attempt at one voter. */
+/** How long a query waits for one voter's response before it is retried. */
 const queryAttemptTimeoutMs = 700
 const queryTimeoutMs = 3_000
 
@@ -32,7 +32,6 @@ export function query<Request extends object, Response>(
 /** A query is linearizable unless `current` is false. */
 export type QueryOptions = { readonly current?: boolean; readonly timeoutMs?: number }
 
-/** A query on the wire: its kind, and the fields of its request. */
 type VoterQuery = { readonly kind: string }
 
 /** The dependencies of `LogClient` and `VoterReads`. */
@@ -106,7 +105,7 @@ export class VoterReads {
         try {
           return await this.#queryAt(voter, message, current, Math.min(remainingMs, queryAttemptTimeoutMs))
         } catch (error) {
-          // Don't retry an invalid query, such as one with another cluster's cursor: it would fail at every voter.
+          // Don't retry a query that is rejected as invalid, because every voter would reject it.
           if (!isSoukError(error) || error.code === 'invalid-request') throw error
           lastError = error
         }
@@ -122,7 +121,7 @@ export class VoterReads {
     const { selfId, failureDetector } = this.#options
     const voters = this.#options.primaryTracker.voters()
     if (attempt === 0 && voters.includes(selfId)) return selfId
-    // Every second attempt goes to the primary: other voters depend on it anyway, and may have failed undetected.
+    // Every second attempt goes to the primary, because another voter may have failed without being detected yet.
     const primary = this.#options.primaryTracker.primary()?.id
     if (attempt % 2 === 1 && primary !== undefined && voters.includes(primary)) return primary
     const live = voters.filter((voter) => failureDetector.alive(voter))
@@ -145,7 +144,7 @@ export class VoterReads {
   async queryLocally(message: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
     const { primaryTracker, raftDriver, selfId, clock } = this.#options
     if (!primaryTracker.voters().includes(selfId)) throw noPrimary('this node is not a voter')
-    // A halted voter's rows are diverged or stale.
+    // A voter that has stopped applying the log must not respond, because its rows may be wrong or stale.
     if (raftDriver.halted !== null) throw noPrimary('this voter has stopped applying the log')
     if (current) {
       const index = await withTimeout(clock, this.#readIndex(timeoutMs), timeoutMs, () =>

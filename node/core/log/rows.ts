@@ -32,7 +32,7 @@ export class LogRows {
     return this.connection.transaction(() => work(this), durability)
   }
 
-  /** Makes the applied rows durable. Call it before compacting the log, or a power failure could lose both copies. */
+  /** Makes the applied rows durable. Call it before log compaction, which deletes the entries that could redo them. */
   flush(): void {
     this.connection.flush()
   }

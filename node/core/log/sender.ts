@@ -34,7 +34,7 @@ export class RaftSender {
     this.#transport = transport
   }
 
-  /** Whether heartbeats are being held back. If so, the driver must soon run again to send them. */
+  /** Whether heartbeats are being held back. If so, the Raft driver must run another cycle soon to send them. */
   get hasDeferred(): boolean {
     return this.#deferred.length > 0
   }
@@ -61,7 +61,7 @@ export class RaftSender {
     return Math.max(0, ...through)
   }
 
-  /** Sends messages and flushes their streams. If the step advanced the commit index, its heartbeats are deferred. */
+  /** Sends and flushes the messages. With `hasCommitted` (the commit index advanced), heartbeats are held back. */
   send(messages: RaftEffects['messages'], hasCommitted: boolean): void {
     const receivers = new Set<MemberId>()
     for (const outgoing of messages) {

@@ -269,8 +269,8 @@ export class LogStore implements LogReader {
     assert(index >= this.#snapshot.index, 'an installed snapshot is never older than the one before')
     this.#connection.transaction(() => {
       this.#writeSnapshotPoint({ index, term, config }, Number.MAX_SAFE_INTEGER)
-      // The snapshot may be from a newer term. The log's last term must never exceed the node's, and the node has not voted
-      // in the new term (Raft, section 5.1).
+      // If the snapshot is from a newer term, adopt that term and clear the vote, because the log's last term must never
+      // exceed the node's current term (Raft, section 5.1).
       if (term > this.#hardState.term) this.#connection.run('UPDATE node SET term = ?, vote = NULL', term)
     })
     this.#setSnapshotPoint({ index, term, config })
@@ -287,7 +287,7 @@ export class LogStore implements LogReader {
     })
   }
 
-  /** Updates the cached state. Call it only after the commit, because a full disk rolls the transaction back. */
+  /** Caches where the log starts. Call it only after the SQLite transaction commits, which fails on a full disk. */
   #setSnapshotPoint(start: SnapshotPoint): void {
     this.#snapshot = start
     this.#measuredBytes = null

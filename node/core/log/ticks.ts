@@ -3,14 +3,14 @@ import type { Environment } from '../../util/environment.ts'
 import type { NodeConfig } from '../../util/node-config.ts'
 import type { RaftInput, RaftOptions } from '../raft/types.ts'
 
-/** Ticks per heartbeat: fine enough for a fast election. Idle ticks cost nothing. */
+/** The number of Raft ticks per heartbeat interval. Election timeouts are counted in ticks of this length. */
 const heartbeatTicks = 4
 /**
- * The ticker sleeps at most this long, because it detects a stalled process by waking up late. Two whole heartbeat
- * intervals cost no extra wake-ups, because a follower wakes up for each heartbeat anyway.
+ * The tick timer sleeps at most this many ticks, because it can detect a stalled process only by waking up late. A follower
+ * wakes up for every heartbeat anyway, so this limit adds no wake-ups.
  */
 const sleepTicksMax = 2 * heartbeatTicks
-/** The lease as a fraction of the minimum election timeout. It tolerates 10% clock drift. */
+/** The primary's lease lasts this fraction of the minimum election timeout, which tolerates 10% clock drift. */
 const leaseFraction = 0.8
 /** If the tick timer fires more than this many ticks late, the process counts as having stalled. */
 const lateTicksMax = 3
@@ -66,7 +66,8 @@ export class Ticker {
   schedule(ticks: number): void {
     const { clock } = this.#options
     this.#expectedMs = this.#countedMs + Math.min(ticks, sleepTicksMax) * this.#tickMs
-    // Every message moves the deadline, and resetting the timer each time would dominate the CPU time of a busy node.
+    // Keep the current timer if it fires less than two ticks early. Every message postpones the wake-up, and resetting the
+    // timer each time would dominate the CPU time of a busy node.
     const earlyTicks = (this.#expectedMs - this.#timerMs) / this.#tickMs
     if (earlyTicks >= 0 && earlyTicks < 2) return
     this.#cancel()
@@ -75,17 +76,17 @@ export class Ticker {
     this.#cancel = clock.timer(this.#timerMs - nowMs, () => this.#wakeUp())
   }
 
-  /** Returns the elapsed ticks, but holds back the scheduled one so that pending messages are processed first. */
+  /** Returns the elapsed ticks, except the one due at the wake-up, so that waiting messages precede a timeout. */
   takeElapsed(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs - this.#tickMs)
   }
 
-  /** Returns the elapsed ticks, including the scheduled one. */
+  /** Returns the elapsed ticks, including the one that is due at the scheduled wake-up. */
   takeDue(): readonly RaftInput[] {
     return this.#countThrough(this.#expectedMs)
   }
 
-  /** Discards the undelivered ticks, in whole heartbeats. */
+  /** Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat intervals. */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
     // Truncate toward zero: the last tick may have been delivered early, and must not be delivered twice.
@@ -110,7 +111,7 @@ export class Ticker {
     clock.defer(() => wake(isLate))
   }
 
-  /** Logs a stall. Short ones are normal on a busy machine, so it warns only if an election was possible. */
+  /** Logs that this process stalled. It warns only if the stall was long enough for an election to take place. */
   #reportStall(lateMs: number): void {
     const { logger, nodeConfig, onStall } = this.#options
     const message = 'this process stalled'

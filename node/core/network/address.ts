@@ -93,7 +93,7 @@ export class DnsResolver {
       const addresses = found
         .toSorted((one, other) => one.family - other.family)
         .map(({ address }) => address)
-      // Link-local addresses are unusable without a zone id. macOS returns one for `localhost`.
+      // Drop link-local IPv6 addresses, which can't be dialed without a zone id. On macOS, `localhost` has one.
       return [...new Set(addresses)].filter((address) => !address.startsWith('fe80:'))
     } catch {
       return []
@@ -112,7 +112,7 @@ export async function resolveAll(p2p: string, resolver: DnsResolver): Promise<re
   const found = await resolver.resolve(host)
   // Use one address family only, so that a dual-stack machine counts as one node.
   const hosts = found.filter((one) => isIP(one) === isIP(found[0] ?? ''))
-  // For a single node keep the name, because its IP address may change.
+  // If the name resolves to one address, return the name itself, because the IP address may change.
   return hosts.length === 1 ? [p2p] : hosts.map((one) => formatAddress(one, port))
 }
 

@@ -117,7 +117,7 @@ export class ConnectionTracker {
       .catch(() => this.#abort(connection, reason))
   }
 
-  /** Aborts on the next tick, because libp2p throws if it is in the middle of closing the connection. */
+  /** Aborts a connection asynchronously, because libp2p throws if it is in the middle of closing that connection. */
   #abort(connection: Connection, reason: string): void {
     this.#options.table.clock.defer(() => {
       try {
@@ -127,7 +127,7 @@ export class ConnectionTracker {
         const data = { peer: connection.remotePeer.toString(), reason: String(error) }
         this.#options.table.logger.debug(data, 'a connection was closed while it was being aborted')
       }
-      // An already closed connection emits no further close event.
+      // If the connection is already closed, clean up now, because it will emit no further close event.
       if (connection.status !== 'open') this.#onClose(connection)
     })
   }

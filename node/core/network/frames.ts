@@ -113,7 +113,7 @@ export function errorToWire(error: unknown): WireError {
   if (!isSoukError(error))
     return { code: 'internal', message: 'internal error in the peer; see its log', data: {} }
   const { code, data, retryAfterSeconds } = error
-  // The message may quote invalid input, and `slice` may split a surrogate pair.
+  // Remove NULs and lone surrogates: the message may quote invalid input, and `slice` may split a surrogate pair.
   const message = error.message.slice(0, errorMessageLengthMax).replaceAll('\0', '').toWellFormed()
   return { code, message, data, ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }) }
 }

@@ -15,8 +15,8 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
  */
 export const peerProtocol = { oldest: 5, newest: 5 } as const
 /**
- * A hello lists at most this many past runs of `souk recover`. Members of a cluster that was replaced before those are not
- * told to stop.
+ * The handshake reports at most this many of the latest `souk recover` runs, each of which replaced a cluster. The report
+ * tells surviving members of those replaced clusters to stop.
  */
 export const recoveryRecordsMax = 4
 
@@ -52,14 +52,14 @@ export type Proof = z.infer<typeof proofSchema>
 export const helloSchema = z.object({
   /** Null if the node has not joined a cluster yet. Such a node may only send join and bootstrap requests. */
   clusterId: clusterIdSchema.nullable(),
-  /** The id of the first cluster, before any restore or recovery. Absent until the node has joined. */
+  /** The id of the original cluster from which restores or recoveries derived this one. Absent before joining. */
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
-  /** The node's start count, and (`life`) the random id of its current run. Both are durable before the first hello. */
+  /** `starts` counts the node's starts, and `life` is the random id of its current run. Both are already durable. */
   starts: z.int().min(1),
   life: incarnationIdSchema,
-  /** The receiver's newest run that the sender has seen. A receiver with no record of it has rolled-back data. */
+  /** The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old copy. */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
   /** Signed records of the clusters that this one replaced by `souk recover`. They make the old members stop. */
   successions: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),

@@ -26,14 +26,14 @@ const inboundConnectionsPerSecondMax = 1_000
  * accepts new connections while the ones that we evicted are closing.
  */
 const pendingConnectionsMax = 10 * unauthenticatedConnectionsMax
-/** The limit of inbound streams per connection: `main`, `bulk` and gossip, plus replacements while they close. */
+/** The limit of inbound streams per connection. It fits the three in use, plus new ones while old ones close. */
 const inboundStreamsMax = 16
 /** The timeout for negotiating encryption and multiplexing, so that a stalled peer frees its pending-connection slot. */
 const upgradeTimeoutMs = 4_000
 /** Timeout of one dial. Short, so that dead hosts don't hold dial slots. */
 export const dialTimeoutMs = 3_000
 
-/** Makes `[::]` accept IPv4 too. The transport passes its options on to `server.listen`, although their type lacks this one. */
+/** Makes a listener on `[::]` accept IPv4 too. libp2p passes `ipv6Only` to `server.listen`, but does not type it. */
 const dualStack: TCPSocketOptions & { ipv6Only: boolean } = { ipv6Only: false }
 
 type Services = { pubsub: GossipSub }
@@ -74,7 +74,7 @@ export function createLibp2pNode(options: Libp2pNodeOptions): Promise<Libp2pNode
       inboundUpgradeTimeout: upgradeTimeoutMs,
       dialTimeout: dialTimeoutMs,
       addressDialTimeout: dialTimeoutMs,
-      // Keep IPv4 first. libp2p prefers public IPv6 to private IPv4, but firewalls often allow only the latter.
+      // Keep our order, IPv4 first. libp2p would try public IPv6 before private IPv4, and firewalls often block IPv6.
       addressSorter: () => 0,
       // `Reconnector` retries forever. libp2p's own retries would give up, and would interfere with it.
       reconnectRetries: 0,

@@ -15,7 +15,7 @@ export interface Pipe {
   send(frame: Frame): PipeResult
   /** Writes queued frames now instead of at the end of the current tick. */
   flush(): void
-  /** Lifts the handshake's frame size limit. */
+  /** Raises the frame size limit, which is low until the handshake has accepted the peer. */
   trusted(): void
   /** Flushes the queue and closes the whole connection, including its other streams. */
   close(reason: string): void
@@ -37,10 +37,10 @@ export class Link {
   readonly requests: PendingRequests
   readonly #pipe: Pipe
   readonly #host: PeerTable
-  /** The peer's latest accepted proof. */
+  /** The peer's latest accepted proof that it knows the cluster secret. */
   #proof: Proof | null = null
   #peerHello: Hello | null = null
-  /** Hellos sent that the peer has not yet acknowledged with `welcome`. */
+  /** The number of `hello` frames sent that the peer has not yet acknowledged with a `welcome` frame. */
   #unackedHellos = 0
   #inProgress = 0
   #closed = false
@@ -60,12 +60,12 @@ export class Link {
     return this.#proof !== null && !this.#refused && !this.#closed
   }
 
-  /** Whether both sides have accepted the other's latest hello. */
+  /** Whether the handshake is complete: each side has accepted the other's latest `hello` frame. */
   get ready(): boolean {
     return !this.#closed && this.#peerHello !== null && this.#unackedHellos === 0
   }
 
-  /** Whether the latest hellos of both sides name the same cluster. */
+  /** Whether this node and the peer belong to the same cluster, according to their latest `hello` frames. */
   get isSameCluster(): boolean {
     return this.#peerHello !== null && this.#host.sameCluster(this.#peerHello)
   }
@@ -74,12 +74,12 @@ export class Link {
     return this.#peerHello
   }
 
-  /** Whether the peer's proof has arrived. */
+  /** Whether the peer has sent a valid proof that it knows the cluster secret. */
   get hasProof(): boolean {
     return this.#proof !== null
   }
 
-  /** Sends this node's proof: as the first frame, and again after key rotation. */
+  /** Sends the proof that this node knows the cluster secret: as the first frame, and again after key rotation. */
   sendProof(): void {
     this.#pipe.send({ kind: 'proof', proof: this.#host.proof(this.peer) })
   }
@@ -101,7 +101,7 @@ export class Link {
     }
   }
 
-  /** Sends this node's hello if the peer is authenticated. */
+  /** Sends the `hello` frame, which describes this node, if the peer has proved that it knows the cluster secret. */
   sendHello(): void {
     if (!this.isAuthenticated) return
     this.#unackedHellos += 1
@@ -146,7 +146,7 @@ export class Link {
     if (this.#proof === null)
       return this.#reject(new SoukError('unauthorized', `a ${frame.kind} before the proof`))
     if (frame.kind === 'hello') return this.#onHello(frame.hello)
-    // A peer sends its hello before it reads ours, so no other frame can legitimately come first.
+    // Reject any other frame that precedes the peer's `hello`. A correct peer always sends its `hello` first.
     if (this.#peerHello === null)
       return this.#reject(new SoukError('unauthorized', `a ${frame.kind} before the hello`))
     switch (frame.kind) {

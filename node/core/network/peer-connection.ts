@@ -10,7 +10,7 @@ export class PeerConnection {
   readonly peer: MemberId
   /** The member that relays this connection; null for a direct one. */
   readonly relay: MemberId | null
-  /** How many periodic liveness checks (`relay/router.ts`) have run since data last arrived. */
+  /** The number of periodic liveness checks (`relay/router.ts`) since data last arrived on this connection. */
   idleTicks = 0
   readonly links = new Map<Lane, Link>()
   /** Whether the peer has proved the cluster secret. */
@@ -24,7 +24,7 @@ export class PeerConnection {
   cancelTimer: CancelTimer = () => undefined
   /** Whether the peer counts as connected: same cluster, not removed, and handshake complete on both streams. */
   open = false
-  /** Messages that arrived on one of the two streams before the other finished its handshake. They are delivered then. */
+  /** Deliveries of messages that arrived on one stream, delayed until the other stream completes its handshake. */
   readonly earlyDeliveries: (() => void)[] = []
   /** The address that this node dialed, or null for an inbound connection. */
   address: string | null = null

@@ -14,12 +14,12 @@ import { PeerConnection } from './peer-connection.ts'
 import type { Lane, PeerInfo, TransportHandlers, RequestOptions } from './port.ts'
 import { notSentError } from './requests.ts'
 
-/** Time allowed for the handshake, and for the acknowledgment of a repeated hello. */
+/** A connection is closed if its handshake, or a later repeat of the `hello` exchange, takes longer than this. */
 const handshakeTimeoutMs = 5_000
 /** Rejections that need an operator: wrong secret, incompatible release, other cluster or stale data directory. */
 const permanentRejectionCodes: ReadonlySet<ErrorCode> = new Set(['forbidden', 'conflict'])
 
-/** How long a rejected handshake is reported. Peers are redialed every few seconds, so a lasting rejection recurs sooner. */
+/** How long `refusals()` lists a peer after a rejected handshake. If the cause persists, each redial renews it. */
 const rejectionTtlMs = 10_000
 /**
  * How many messages are buffered until a connection's handshake completes. A peer sends about four on connecting, and Raft
@@ -102,7 +102,7 @@ export class PeerTable {
     this.#localHello = own
     if (!hasClusterChanged) return
     for (const connection of this.#all()) {
-      // This node's cluster id changed. Repeat the hello, so that members of that cluster connect and others disconnect.
+      // This node's cluster id changed. Resend `hello`, so that peers in that cluster connect and all others disconnect.
       for (const link of connection.links.values()) link.sendHello()
       this.#startHandshakeTimer(connection)
     }
@@ -217,8 +217,8 @@ export class PeerTable {
   }
 
   accept(from: MemberId, hello: Hello): void {
-    // Call `admit` before the cluster check. A peer from a cluster that replaced ours (`souk recover`) fails that check,
-    // but its hello tells this node to stop.
+    // Call `admit` before `checkCluster`. If `souk recover` replaced our cluster with the peer's, `checkCluster` throws,
+    // but `admit` must first learn from the peer's hello that this node has to stop.
     this.#requireHandlers().admit({ id: from, hello })
     checkCluster(hello, this.#localHello?.clusterId ?? null)
   }
@@ -252,7 +252,7 @@ export class PeerTable {
     connection.opened.resolve()
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
-    // Report a peer once per run of its process (`life`), not once per connection.
+    // Call `peerConnected` only for a peer that was disconnected or has restarted (`life` is the id of its run).
     if (known?.hello.life !== hello.life) {
       const info = { id: link.peer, hello }
       this.#connected.set(link.peer, info)
@@ -294,8 +294,8 @@ export class PeerTable {
   }
 
   /**
-   * Delivers a message only after the peer has accepted our hello. Until then the peer may be running on rolled-back data,
-   * which our hello would reveal to it.
+   * Calls `deliver` only once the handshake is complete. Until then the peer may be running on an old copy of its data
+   * directory, because it detects that only from this node's `hello` frame.
    */
   #whenOpen(link: Link, deliver: () => void): void {
     const { connection } = link
@@ -343,7 +343,7 @@ export class PeerTable {
       this.throttled.log('info', { peer: to }, 'a slow peer’s send queue is full; dropping Raft messages')
   }
 
-  /** Writes the peer's queued main-lane frames now instead of at the end of the current tick. */
+  /** Writes the frames queued on the peer's `main` stream now, instead of at the end of this event loop turn. */
   flush(to: MemberId): void {
     this.openLink(to, 'main')?.flush()
   }

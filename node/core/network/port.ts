@@ -36,7 +36,7 @@ export interface TransportHandlers {
   gossip(topic: string, message: unknown, from: MemberId): GossipVerdict
   /** Throws a `SoukError` to reject the peer's hello. The message is logged and sent to the peer. */
   admit(peer: PeerInfo): void
-  /** Returns the peer's newest incarnation (run) known to this node. The hello includes it, so the peer can detect rollback. */
+  /** Returns the peer's latest run known to this node. The handshake sends it, so the peer can detect a rollback. */
   knows(peer: MemberId): Hello['knows']
 }
 
@@ -72,7 +72,7 @@ export interface Transport {
   connected(): readonly PeerInfo[]
   /** Returns the dialed peers whose latest handshake was rejected by either side. */
   refusals(): ReadonlyMap<MemberId, SoukError>
-  /** Sets the content of future hellos. */
+  /** Sets the description of this node that later handshakes send to peers. */
   setHello(hello: Omit<Hello, 'knows'>): void
   /** Sends a Raft message without blocking. It may be lost, and is dropped if the peer's queue is full. */
   send(to: MemberId, message: RaftMessage): void

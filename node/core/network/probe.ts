@@ -5,11 +5,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseAddress, type Address, type DnsResolver } from './address.ts'
 import type { ProbeResult } from './port.ts'
 
-/** The timeout of a probe. A timeout does not prove a crash, so failover then waits for the election timeout. */
+/** How long a TCP probe of a peer's port may take. On a timeout the result is `unknown`, not a detected crash. */
 const probeTimeoutMs = 500
 /** The multistream-select 1.0 header that every dialer sends first. A live node echoes it. */
 const greeting = '\x13/multistream/1.0.0\n'
-/** The delay before a reset probe is retried. A dying process closes its connections slightly before its listening socket. */
+/** The delay before probing again after a connection reset. A dying process resets connections, then refuses them. */
 const retryDelayMs = 5
 
 /** Error codes that mean this machine has no route to the address, typically because it lacks that IP version. */

@@ -3,7 +3,7 @@ import type { MemberId } from '../../util/ids.ts'
 
 /** Jitter for the first dials, so that nodes that start together don't all dial at once. */
 const initialJitterMs = 100
-/** Delay before dialing a newly joined member. It dials first, which avoids duplicate connections. */
+/** How long to wait before dialing a new member. That member dials first, so waiting avoids a second connection. */
 const newcomerWaitMs = 1_000
 /** Initial reconnect backoff. Doubles up to `backoffMaxMs`. */
 const backoffMinMs = 100
@@ -11,7 +11,7 @@ const backoffMinMs = 100
 const backoffMaxMs = 2_000
 /** After a disconnect, the node with the higher peer id waits this long for the other node to dial. */
 const higherIdDelayMs = 3_000
-/** Delay after a rejected handshake, which usually needs an operator. */
+/** The delay before redialing a peer after a rejected handshake. It is long, as the fix usually needs an operator. */
 const rejectedDelayMs = 3_000
 
 type ReconnectorOptions = {
@@ -129,7 +129,7 @@ export class Reconnector {
 
   #dial(target: Target): void {
     const { hasConnection, dial, logger } = this.#options
-    // If connected, `onDisconnected` schedules the next dial when needed.
+    // Skip a peer that is being dialed or is connected. If its connection closes, `onDisconnected` schedules a dial.
     if (target.isDialing || hasConnection(target.peer.id)) return
     target.isDialing = true
     target.attempts += 1
@@ -137,7 +137,7 @@ export class Reconnector {
     dial(target.peer).then(
       () => {
         target.isDialing = false
-        // The connection may already have closed again.
+        // The dial succeeded, but if the connection has already closed again, schedule another dial.
         if (!hasConnection(id)) this.onDisconnected(id, false)
       },
       (error: unknown) => {

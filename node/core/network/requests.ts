@@ -62,7 +62,7 @@ export class PendingRequests {
     const parsed = compiled(pending.responseSchema).safeParse(value)
     if (parsed.success) return pending.resolve(parsed.data)
     const reason = formatIssues(parsed.error)
-    // Logged because every member may respond the same way, in which case the caller's retries never succeed.
+    // Log a warning, because if all members send this malformed response, the caller's retries can never succeed.
     this.#table.logger.warn({ request: pending.kind, reason }, 'a peer sent a malformed response')
     pending.reject(
       new SoukError('outcome-unknown', `the response to ${pending.kind} is malformed: ${reason}`),

@@ -15,7 +15,7 @@ import type { Lane } from './port.ts'
 
 /** A frame of each kind is dropped if the send queue already holds more than this many times the maximum frame size. */
 const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
-  // Raft and gossip frames are resent, so they are dropped first. The limit fits one full batch in flight and the next.
+  // Raft and gossip frames have the lowest limit, because they are resent. It fits two frames of the maximum size.
   raft: 2,
   gossip: 2,
   request: 3,
@@ -31,7 +31,7 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   welcome: Infinity,
   refused: Infinity,
 }
-/** Target size of one write: large enough for a busy tick, small enough for frequent `drain` events. */
+/** Queued frames are joined into writes of about this size. Larger writes would delay the `drain` events. */
 const batchSizeBytes = 256 * 1024
 
 type StreamPipeOptions = {

@@ -276,7 +276,7 @@ class Libp2pTransport implements Transport {
     this.#gossip ??= new Gossip(options, cluster, Object.keys(handlers.protocol.topics))
   }
 
-  /** Gates gossip streams. Members open theirs only after authenticating, so any other peer is rejected immediately. */
+  /** Delays a gossip stream until the handshake completes. Throws if the peer has not proved the cluster secret. */
   async #awaitHandshake(connection: Connection): Promise<void> {
     const entry = this.#connections.findEntry(connection)
     if (entry?.isAuthenticated !== true) throw new Error('the peer is not authenticated')

@@ -7,9 +7,9 @@ import { becomeCandidate, becomeFollower, becomePreCandidate, becomePrimary } fr
 import type { RaftState } from './state.ts'
 import type { MessageOfKind } from './types.ts'
 
-/** The maximum random delay before campaigning once the primary is reported down. `yieldToRival` resolves collisions. */
+/** After the first report that the primary is down, a voter waits a random 0 to this many ticks, then campaigns. */
 const goneSpreadTicks = 1
-/** Two reports that the primary is down count as a flapping link if they are within this many maximum election timeouts. */
+/** Reports that the primary is down count as repeats if they are less than this many election timeouts apart. */
 const goneMemoryTimeouts = 10
 /** The initial backoff between campaigns after the primary was reported down. It doubles with each attempt. */
 const retryTicks = 2
@@ -47,7 +47,7 @@ function isSticky(core: RaftState): boolean {
 export function tickElection(core: RaftState): void {
   core.ticksSincePrimary += 1
   if (!mayCampaign(core)) {
-    // Forget a silent primary after a timeout. Other members do so when they campaign, but this one never campaigns.
+    // Forget a primary that has gone silent. Starting a campaign does that too, but this member may not campaign.
     if (core.ticksSincePrimary >= core.options.electionTicksMax) core.primary = null
     return
   }
@@ -87,7 +87,7 @@ function preCampaign(core: RaftState): void {
   }
 }
 
-/** Starts an election in the next term. With `transfer`, the primary requested it, and voters skip the stickiness check. */
+/** Starts an election. With `transfer` (the primary asked for it), voters vote even though the primary is alive. */
 export function campaign(core: RaftState, transfer: boolean): void {
   becomeCandidate(core)
   setRetryTimer(core)
@@ -101,7 +101,7 @@ export function campaign(core: RaftState, transfer: boolean): void {
   }
 }
 
-/** Sets the election timer. During fast failover it backs off exponentially up to the normal timeout. */
+/** Sets the timer for the next campaign. If the primary was reported down, it starts short and doubles each time. */
 function setRetryTimer(core: RaftState): void {
   if (core.fastRetries !== null) {
     const ticks = retryTicks * 2 ** core.fastRetries
@@ -116,8 +116,8 @@ function setRetryTimer(core: RaftState): void {
 }
 
 /**
- * Handles the driver's report that `member` is down. If it was the primary, this member drops its stickiness and campaigns
- * after a short random delay. The delay grows on repeated reports, so a flapping link causes no election storm.
+ * Handles a report that `member` is down. If it was the primary, this member accepts candidates again and campaigns after a
+ * short random delay. The delay grows on repeated reports, so a flapping link causes no election storm.
  */
 export function peerGone(core: RaftState, member: MemberId): void {
   if (core.role === 'primary') {
@@ -139,7 +139,7 @@ export function peerGone(core: RaftState, member: MemberId): void {
   else core.fireElectionIn(delayTicks)
 }
 
-/** Grants a pre-vote if this member is not sticky and the candidate's log is up to date. The term does not change. */
+/** Grants a pre-vote if no primary was heard from recently and the candidate's log is up to date. */
 export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKind<'pre-vote'>): void {
   const granted =
     message.term > core.term && !isSticky(core) && core.log.isUpToDate(message.lastIndex, message.lastTerm)
@@ -197,13 +197,13 @@ function tallyVote(core: RaftState, from: MemberId, granted: boolean, won: () =>
   if (!core.votes.has(from)) core.votes.set(from, granted)
   const result = voteResult(core.config.voters, core.votes)
   if (result === 'won') won()
-  // Keep the timer that the campaign set, so that losing does not delay the next attempt.
+  // Set only the role. `becomeFollower` would restart the election timer and so delay the next campaign.
   if (result === 'lost') core.role = 'follower'
 }
 
 /**
- * Returns whether to ignore a vote request and its higher term: while sticky, or if it comes from a non-member with a stale
- * log. A non-member with an up-to-date log may be a new voter whose configuration entry has not arrived yet.
+ * Returns whether to ignore a vote request: if a primary was heard from recently, or the sender is a non-member with a
+ * stale log. An up-to-date non-member may be a new voter whose configuration entry has not arrived.
  */
 export function ignoresVote(core: RaftState, from: MemberId, message: MessageOfKind<'vote'>): boolean {
   if (message.transfer) return false

@@ -1,6 +1,6 @@
 /**
- * The limit of unconfirmed heartbeat rounds whose send times are kept. Above it, every second one is dropped, which can
- * only shorten the lease.
+ * The primary keeps the send times of at most this many unacknowledged heartbeat rounds. Beyond that it forgets every
+ * second one, so the lease may be counted from an earlier round, which only shortens it.
  */
 const roundsMax = 1024
 
@@ -11,7 +11,7 @@ const roundsMax = 1024
 export class Lease {
   readonly #leaseMs: number
   #latestRound = 0
-  /** Oldest first. */
+  /** The send times of recent heartbeat rounds, oldest first. */
   #rounds: { round: number; sentAtMs: number }[] = []
   #untilMs = -Infinity
   /** The first heartbeat round that may extend the lease. Earlier ones were sent before the lease was given up. */
@@ -49,7 +49,7 @@ export class Lease {
     this.#untilMs = Math.max(this.#untilMs, confirmed.sentAtMs + this.#leaseMs)
   }
 
-  /** Gives up the lease. Only rounds sent afterward can renew it. */
+  /** Gives up the primary's lease. Only heartbeats sent after this call can renew it. */
   drop(): void {
     this.#untilMs = -Infinity
     this.#firstValidRound = this.#latestRound + 1

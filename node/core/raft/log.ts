@@ -4,11 +4,11 @@ import type { LogEntry, LogReader } from './types.ts'
 
 /** The number of committed entries cached in memory: about 100 ms at the target peak throughput. */
 export const tailEntriesMax = 4096
-/** The cache's size limit, for large entries such as catalog batches. */
+/** The size limit of the in-memory cache of log entries. It applies when entries are large, as in an import. */
 const tailBytesMax = 8 * 1024 * 1024
-/** Added to each entry's size, so that empty entries count too. */
+/** Added to the estimated size of each log entry, so that empty entries also count toward size limits. */
 const entryOverheadBytes = 48
-/** Unused slots at the front of the array are released in steps of this many. */
+/** The array of cached log entries is compacted once this many slots at its front hold evicted entries. */
 const compactionStep = 1024
 /** The batch size for scanning the log at startup. */
 export const scanBytesMax = 1024 * 1024
@@ -21,7 +21,7 @@ export function entrySizeBytes(entry: LogEntry): number {
 /** The Raft core's view of the log: stable entries on disk, plus a tail in memory (like etcd/raft's `log_unstable.go`). */
 export class RaftLog {
   readonly #reader: LogReader
-  /** Entry `#tailFirst` is at `#tail[#head]`. Only earlier entries are read from disk. */
+  /** The newest entries, kept in memory. `#tail[#head]` has log index `#tailFirst`; older ones are read from disk. */
   #tail: LogEntry[] = []
   #head = 0
   #tailBytes = 0
@@ -124,7 +124,7 @@ export class RaftLog {
     this.#stableIndex = Math.min(this.#stableIndex, index - 1)
   }
 
-  /** Marks entries through `index` as durable, unless they were truncated since, in which case the term differs. */
+  /** Marks the log as durable through `index`. Does nothing if that entry has since been replaced (another term). */
   persisted(index: LogIndex, term: Term): void {
     if (index > this.#stableIndex && this.termAt(index) === term) this.#stableIndex = index
   }

@@ -60,7 +60,7 @@ function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage)
       if (ignoresVote(core, from, message)) return false
       break
     case 'pre-vote-reply':
-      // A granted pre-vote carries the proposed term, which no member has entered yet.
+      // Don't adopt the term of a granted pre-vote: it is only the term that the candidate proposes to start.
       if (message.granted) return true
       if (isNonMemberReply(core, from)) return false
       break
@@ -80,7 +80,7 @@ function handleHigherTerm(core: RaftState, from: MemberId, message: RaftMessage)
   return true
 }
 
-/** Late replies from a removed member must not depose the primary (dissertation 4.2.3). */
+/** Returns whether this primary got a reply from a removed member, which must not depose it (dissertation 4.2.3). */
 function isNonMemberReply(core: RaftState, from: MemberId): boolean {
   return core.role === 'primary' && !core.progress.has(from)
 }

@@ -103,8 +103,8 @@ export class Progress {
   }
 
   /**
-   * Returns whether appends sent before `round` were lost. Connections deliver in order, so that is the case if they are
-   * unacknowledged and `matchIndex` has not moved since the previous heartbeat reply.
+   * Returns whether appends sent before heartbeat `round` were lost. Connections deliver in order, so they were lost if
+   * they are still unacknowledged and `matchIndex` has not moved since the previous heartbeat reply.
    */
   lostAppends(round: number): boolean {
     const stalled = this.#matchAtHeartbeat === this.matchIndex

@@ -7,7 +7,7 @@ import type { EntryKind, RaftConfig, RejectionReason } from './types.ts'
 
 /** The limit of uncommitted entries: about half a second at the target peak throughput. */
 export const uncommittedEntriesMax = 16_384
-/** The limit of uncommitted bytes, which all stay in memory. The entry that crosses it is still accepted. */
+/** The primary rejects proposals while its uncommitted entries, which all stay in memory, exceed this size. */
 const uncommittedBytesMax = 32 * 1024 * 1024
 
 function rejectionReason(core: RaftState): RejectionReason | null {

@@ -124,7 +124,7 @@ export class Raft {
   step(inputs: readonly RaftInput[], nowMs: number): RaftEffects {
     const core = this.#core
     core.beginStep(nowMs)
-    // The driver may have installed a snapshot after these inputs were queued. The log on disk takes precedence.
+    // Adopt a snapshot that was installed on disk after these inputs were queued, before processing them.
     const { log } = core.options
     if (log.snapshotIndex() > core.commitIndex) {
       onSnapshotInstalled(core, log.snapshotIndex(), log.snapshotTerm(), log.snapshotConfig())
@@ -184,7 +184,7 @@ function onTick(core: RaftState): void {
 /** Adopts a snapshot that the driver has installed (Raft, section 7). A stale notification has no effect. */
 function onSnapshotInstalled(core: RaftState, index: LogIndex, term: Term, config: RaftConfig): void {
   const onDisk = core.options.log
-  // Entries committed in this step may not be durable yet.
+  // Check only the committed entries that are durable. Those committed in this step may not be on disk yet.
   const durableCommitIndex = Math.min(core.commitIndex, core.log.stableIndex)
   assert(onDisk.lastIndex() >= durableCommitIndex, 'a snapshot never drops committed entries')
   // Bootstrap: the log is empty and gets its first configuration.
@@ -207,7 +207,7 @@ function finishAsPrimary(core: RaftState): void {
   confirm(core)
   if (core.hasCommittedInTerm) {
     if (core.reads.wantsRound) broadcastHeartbeat(core)
-    // Assign the waiting reads to this step's heartbeat round. It is sent after the step, so after all of them arrived.
+    // Let this step's heartbeat round confirm the waiting reads. That is safe, as it is sent after they all arrived.
     if (core.isRoundBroadcast) core.reads.attach(core.round(), core.commitIndex)
   }
   replicate(core)
@@ -219,7 +219,7 @@ function finishAsPrimary(core: RaftState): void {
   becomeFollower(core, core.term, null)
 }
 
-/** Extends the lease and completes reads, using the latest round that a quorum acknowledged. */
+/** Extends the lease and completes waiting reads, using the latest heartbeat round that a quorum acknowledged. */
 function confirm(core: RaftState): void {
   const round = confirmedRound(core)
   core.lease.confirm(round)

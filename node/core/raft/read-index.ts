@@ -9,7 +9,7 @@ type Batch = { round: number; index: LogIndex; refs: number[] }
 export class ReadQueue {
   /** Reads for which no heartbeat round has been sent yet. */
   #fresh: number[] = []
-  /** Reads that wait for a quorum to acknowledge their round, oldest first. */
+  /** Reads that wait for a quorum to acknowledge a heartbeat round, grouped by round, oldest first. */
   #batches: Batch[] = []
   #waiting = 0
 
@@ -26,7 +26,7 @@ export class ReadQueue {
     return this.#fresh.length > 0 && this.#batches.length === 0
   }
 
-  /** Assigns the queued reads to `round`, which this step broadcasts. `index` is the current commit index. */
+  /** Makes the queued reads wait for heartbeat `round`, which is about to be sent. `index` is the commit index. */
   attach(round: number, index: LogIndex): void {
     if (this.#fresh.length === 0) return
     this.#batches.push({ round, index, refs: this.#fresh })
@@ -44,7 +44,7 @@ export class ReadQueue {
     return reads
   }
 
-  /** Removes all pending reads and returns their refs. */
+  /** Removes all pending reads, and returns the `ref` numbers by which their callers identify them. */
   drain(): number[] {
     const refs = [...this.#batches.flatMap((batch) => batch.refs), ...this.#fresh]
     this.#batches = []

@@ -69,7 +69,7 @@ function appendAfter(core: RaftState, previousIndex: LogIndex, previousTerm: Ter
   return { kind: 'append', term, previousIndex, previousTerm, entries, commitIndex, round }
 }
 
-/** Requests a snapshot for a member that is active. For an inactive one, its next heartbeat reply retries. */
+/** Requests a snapshot for a member that replied recently. Otherwise pauses replication until the member replies. */
 function wantSnapshot(core: RaftState, member: MemberId, progress: Progress): void {
   if (!progress.isRecent(core.tick, core.options.electionTicksMin)) {
     progress.becomeProbe(progress.nextIndex)
@@ -109,7 +109,7 @@ export function onAppendReply(core: RaftState, from: MemberId, message: MessageO
   if (progress.state !== 'replicate' && canReplicate) progress.becomeReplicate()
 }
 
-/** Backtracks to where the logs may match, skipping whole terms (end of Raft 5.3). */
+/** Handles a rejected append: moves the member's `nextIndex` back to where the logs may match (Raft 5.3). */
 function onAppendRejected(core: RaftState, progress: Progress, message: MessageOfKind<'append-reply'>): void {
   const rejectedIndex = message.matchIndex
   if (progress.state === 'snapshot' || rejectedIndex <= progress.matchIndex) return
@@ -196,7 +196,7 @@ export function onAppend(core: RaftState, from: MemberId, message: MessageOfKind
   const skipped = Math.max(0, Math.min(core.commitIndex - previousIndex, message.entries.length))
   const anchorIndex = previousIndex + skipped
   const anchorTerm = skipped === 0 ? message.previousTerm : message.entries[skipped - 1]?.term
-  // Below this member's commit index, every primary's log matches (Leader Completeness).
+  // Entries below the commit index need no term check: every primary has them (Raft, Leader Completeness).
   const agrees = anchorIndex < core.commitIndex || log.termAt(anchorIndex) === anchorTerm
   assert(
     agrees || anchorIndex > core.commitIndex,

@@ -51,7 +51,7 @@ function recordPrimaryContact(core: RaftState, primary: MemberId): void {
   core.fastRetries = null
 }
 
-/** Ends a transfer on stepping down: it succeeded once a higher term has a primary, and failed if the term is unchanged. */
+/** On stepping down, ends a primary transfer: as done if a later term has a primary, as failed in the same term. */
 function endTransferByFollowing(core: RaftState): void {
   const transfer = core.transfer
   if (transfer === null) return

@@ -22,7 +22,7 @@ export type Transfer = {
   /** The term in which the transfer began. */
   readonly term: Term
   elapsedTicks: number
-  /** Whether `timeout-now` has been sent. */
+  /** Whether the target was sent `timeout-now`, the message that tells it to start an election at once. */
   timeoutNowSent: boolean
 }
 
@@ -69,7 +69,7 @@ export class RaftState {
   lastGoneTick = 0
   fastRetries: number | null = null
 
-  /** This and the following fields are meaningful only on the primary. */
+  /** Each other member's replication progress. Like the fields below, it is meaningful only on the primary. */
   progress = new Map<MemberId, Progress>()
   heartbeatElapsedTicks = 0
   /** The index of the no-op that began this member's term. */
@@ -80,7 +80,7 @@ export class RaftState {
   transfer: Transfer | null = null
   /** The number of the heartbeat round that this step sends, or 0 if it has sent none yet. */
   #roundOfStep = 0
-  /** Whether this step's round goes to every member, so that a quorum can acknowledge it. */
+  /** Whether this step sends a heartbeat to every member. Only then can a quorum acknowledge its heartbeat round. */
   isRoundBroadcast = false
 
   effects: RaftEffects

@@ -33,7 +33,7 @@ export function beginTransfer(core: RaftState, ref: number, to: MemberId | null)
   core.lease.drop()
 }
 
-/** Sends `timeout-now` once the target has caught up. With `resend`, it sends it again in case it was lost. */
+/** Tells the next primary to campaign (`timeout-now`) once its log has caught up. `resend` repeats the message. */
 export function driveTransfer(core: RaftState, resend: boolean): void {
   const transfer = core.transfer
   if (core.role !== 'primary' || transfer === null || (transfer.timeoutNowSent && !resend)) return
@@ -48,8 +48,8 @@ export function driveTransfer(core: RaftState, resend: boolean): void {
 }
 
 /**
- * Aborts a primary transfer after an election timeout. A target that was sent `timeout-now` could still win an election at
- * any time, even during a lease, so the primary must then win a new term before it holds a lease again.
+ * Aborts a primary transfer after an election timeout. If the target was already told to campaign (`timeout-now`), the
+ * primary starts a new term itself. Otherwise the target could still win an election during the primary's lease.
  */
 export function tickTransfer(core: RaftState): void {
   const transfer = core.transfer
@@ -62,7 +62,7 @@ export function tickTransfer(core: RaftState): void {
     core.transfer = null
     becomeFollower(core, core.term, null)
     campaign(core, true)
-    // Keep the transfer pending until this election decides it, because the target may still win.
+    // Keep the transfer pending during the election just started, because the transfer's target may still win it.
     core.transfer = transfer
   } else if (transfer.elapsedTicks >= electionTicksMin + electionTicksMax) {
     failTransfer(core)

@@ -140,13 +140,13 @@ export type RejectionReason =
 
 /** The output of one step. The driver performs it in this order: persist, send, apply. */
 export type RaftEffects = {
-  /** If set, it must be durable before any message is sent. */
+  /** The new term and vote, or null if unchanged. They must be durable before any message is sent. */
   hardState: HardState | null
   /** If set, the entries at and after this index must be deleted before appending. */
   truncateFrom: LogIndex | null
   /**
-   * Entries that must be durable before any message is sent, except for the appends of an established primary. The driver
-   * then reports `persisted` (dissertation 10.2.1).
+   * New log entries. They must be durable before any message is sent, except that a primary whose term is durable may
+   * replicate them meanwhile (dissertation 10.2.1). The driver then queues a `persisted` input.
    */
   append: LogEntry[]
   messages: { to: MemberId; message: RaftMessage }[]
@@ -173,8 +173,8 @@ export type RaftOptions = {
   readonly electionTicksMin: number
   readonly electionTicksMax: number
   /**
-   * The lease duration, measured from the send time of the confirming round. It must not exceed `electionTicksMin - 1`
-   * ticks minus clock drift, because a follower's first tick may come at once.
+   * How long the primary's lease lasts after it sent a heartbeat that a quorum acknowledged. It must not exceed
+   * `electionTicksMin - 1` ticks minus clock drift, because a follower may count a tick right after the heartbeat.
    */
   readonly leaseMs: number
   /** Returns a uniformly distributed number in [0, 1). */

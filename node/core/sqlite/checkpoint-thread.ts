@@ -12,8 +12,8 @@ import { checkpointStates, type CheckpointJob } from './checkpoints.ts'
 import { translateError } from './connection.ts'
 
 /**
- * The limit of checkpoint passes per job. Each pass copies what was written during the previous one, because SQLite reuses
- * the WAL from its start only when all of it is checkpointed.
+ * A job repeats the checkpoint at most this many times, to copy pages that were written meanwhile. SQLite reuses the WAL
+ * from its start only when all of its pages are checkpointed.
  */
 const roundsMax = 4
 
@@ -31,7 +31,7 @@ function runJob({ file }: CheckpointJob): number {
   return checkpointStates.idle
 }
 
-// Yield the CPU to requests and Raft. Only Linux has per-thread priorities; elsewhere this would affect the process.
+// Lower this worker thread's CPU priority. Only on Linux, because elsewhere it would affect the whole process.
 if (process.platform === 'linux') setPriority(0, constants.priority.PRIORITY_BELOW_NORMAL)
 assert(parentPort !== null, 'this file is started as a thread')
 parentPort.on('message', (job: CheckpointJob) => {

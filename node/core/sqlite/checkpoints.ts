@@ -5,7 +5,7 @@ export type CheckpointJob = { readonly file: string; readonly state: Int32Array 
 /** The values of `CheckpointJob.state`. */
 export const checkpointStates = { idle: 0, running: 1, failed: 2 } as const
 
-/** The longest wait for the checkpoint thread. Checkpointing 64 MiB takes a second or two, so by then it is stuck. */
+/** The longest wait for the checkpoint thread. 64 MiB take a second or two, so a thread this slow is stuck. */
 const waitMsMax = 30_000
 
 /** One thread serves all databases of the process. */

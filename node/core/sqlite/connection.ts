@@ -17,10 +17,10 @@ export type Value = string | number | Uint8Array | null
 const statementsMax = 1_000
 /** The number of WAL pages that triggers a background checkpoint. */
 const checkpointPages = 1_000
-/** The WAL size is checked only this often, because checking costs as much as writing a few rows. */
+/** The WAL size is checked once per this many transactions, because a check costs as much as writing a few rows. */
 const transactionsPerWalCheck = 16
 
-/** After these errors the file cannot be trusted, although SQLite would continue. */
+/** SQLite error codes that Souk treats as fatal, because the database file can't be trusted afterward. */
 const fatalCodes = /^SQLITE_(IOERR|CANTOPEN|READONLY|PERM|AUTH|NOLFS|PROTOCOL)/
 const corruptionCodes = /^SQLITE_(CORRUPT|NOTADB)/
 
@@ -222,7 +222,7 @@ export class Connection {
   async wipe(pause: () => Promise<void>): Promise<void> {
     if (this.#database.memory) return
     const step = (): boolean => {
-      // The wiper opens the file by its path, so first verify that the path still refers to this database.
+      // `Wiper` erases deleted data through the file's path, so first verify that the path still names this database.
       this.#verifyDurable()
       return this.#wiper.step(this.#database)
     }

@@ -67,7 +67,7 @@ type WalIndex = {
   readonly pageSizeBytes: number
   /** Committed frames in the write-ahead log. */
   readonly frames: number
-  /** Changes whenever the write-ahead log restarts. Each frame repeats it. */
+  /** A random value that changes whenever the write-ahead log restarts. Every frame header holds a copy. */
   readonly salt: Buffer
   /** The number of WAL frames that checkpoints have copied into the database file. */
   readonly backfilled: number
@@ -93,8 +93,8 @@ function parseWalIndex(bytes: Buffer): WalIndex | null {
 type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
 
 /**
- * Checks whether the database file changed in a way that no checkpoint explains. A checkpoint raises `backfillAttempted` before
- * it touches the file, and `backfilled` afterwards. The wiper restarts the write-ahead log before it writes, which changes the salt.
+ * Returns whether the database file changed without a legitimate writer. A checkpoint raises `backfillAttempted` before it
+ * writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts the WAL, which changes `salt`.
  */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true
@@ -132,7 +132,7 @@ export class DatabaseFiles {
     for (const file of [this.#database, this.#wal, this.#walIndex]) file.close()
   }
 
-  /** Compares contents, not timestamps: `touch` and the checkpoints of other connections are harmless. */
+  /** Returns the file that another process overwrote, or null. It compares contents, so a `touch` is harmless. */
   #findOverwrite(): OpenFile | null {
     const header = this.#walIndex.read(0, walIndexSizeBytes)
     if (header.length < walIndexSizeBytes) return this.#walIndex
@@ -144,7 +144,7 @@ export class DatabaseFiles {
       sizeBytes: this.#database.sizeBytes(),
     }
     const file = this.#compare(this.#last ?? now, now)
-    // If a checkpoint began during these reads, leave the verdict to the next call.
+    // If the `-shm` header changed, the reads above may be inconsistent. Report nothing until the next call.
     if (!header.equals(this.#walIndex.read(0, walIndexSizeBytes))) return null
     if (file === null) this.#last = now
     return file

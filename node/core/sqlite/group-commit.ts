@@ -3,7 +3,7 @@ import type { Environment } from '../../util/environment.ts'
 import type { Connection } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
-/** How long a deferred write waits: long enough for many to share one fsync, short enough that few are redone after a crash. */
+/** How long a `writeLater` write waits for others to share its fsync. A longer wait means more redo after a crash. */
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000
@@ -43,8 +43,8 @@ export class GroupCommit {
   }
 
   /**
-   * Defers a write that the log can replay after a crash. It joins the next transaction, or starts one after a short delay.
-   * It is retried until it succeeds, and always precedes later writes.
+   * Defers a write that can be redone from the Raft log after a crash. It joins the next transaction, or starts one after a
+   * short delay. It is retried until it succeeds, and always precedes later writes.
    */
   writeLater(work: () => void): Promise<void> {
     return new Promise((resolve) => {
@@ -90,7 +90,7 @@ export class GroupCommit {
         for (const { resolve } of batch) resolve()
         this.#flush()
       },
-      // A failed fsync is fatal to the node.
+      // Reject the batch without retrying: the node treats a failed fsync as fatal.
       (error: unknown) => this.#fail(batch, error),
     )
   }

@@ -18,7 +18,7 @@ export type Schema = {
 /** The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file. */
 export type Migration = string | { readonly additive: string }
 
-/** `readableSince` is the oldest schema version whose releases can still use the file. */
+/** A database's schema `version`. Releases whose schema version is `readableSince` or later can use the file. */
 type Format = { readonly version: number; readonly readableSince: number }
 
 /** `user_version` holds `readableSince * formatBase + version`. Files from before 0.2.0 hold only the version. */
@@ -35,13 +35,13 @@ export function readFormat(database: Database.Database): Format {
 const busyTimeoutMs = 5_000
 /** The largest file whose integrity is checked at startup. Larger ones would take seconds, so a worker checks them later. */
 const checkedSizeBytesMax = 64 * 1024 * 1024
-/** How many rows per table are checked for invalid JSON: enough for the tables that are fully loaded at startup. */
+/** Most rows per table that are checked for invalid JSON on open. It covers the tables that startup loads whole. */
 const parsedRowsMax = 200
 /** The WAL is truncated to this size after a checkpoint, to release the space of a write burst. */
 const journalSizeBytesMax = 64 * 1024 * 1024
 /** Page cache per database. */
 const cacheSizeKibibytes = 32 * 1024
-/** SQLite's own checkpoint threshold, which is reached only if the checkpoint thread falls behind. */
+/** WAL size in pages at which SQLite checkpoints by itself. A background thread normally checkpoints sooner. */
 const checkpointPages = 16_000
 /** The mode of all files that may contain personal data. */
 export const ownerOnly = 0o600
@@ -80,7 +80,7 @@ function findCorruptTable(database: Database.Database, check: IntegrityCheck): s
   return null
 }
 
-/** Throws if an existing file is foreign, corrupt, or too new for this release. It writes nothing. */
+/** Throws if an existing file is another kind of database, corrupt, or too new for this release. Writes nothing. */
 function checkExisting(
   database: Database.Database,
   file: string,
@@ -118,7 +118,7 @@ function migrate(database: Database.Database, schema: Schema): void {
 
 /** Sets the pragmas. `synchronous = FULL` is needed on every open, because a reopened WAL database defaults to NORMAL. */
 function configure(database: Database.Database, file: string): void {
-  // `secure_delete = FAST` is not enough: a freed page would keep its bytes.
+  // Use `secure_delete = ON` to zero deleted data. With `FAST`, a freed page would keep its bytes.
   database.exec(`PRAGMA busy_timeout = ${busyTimeoutMs}; PRAGMA foreign_keys = ON; PRAGMA temp_store = MEMORY;
     PRAGMA cache_size = -${cacheSizeKibibytes}; PRAGMA secure_delete = ON`)
   if (database.memory) return

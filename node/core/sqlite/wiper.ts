@@ -8,7 +8,7 @@ import { WriteAheadLogReader } from './wal-reader.ts'
 
 const fdatasyncAsync = promisify(fdatasync)
 
-/** How many pages one step of a wipe covers: 4 MiB, which takes a few milliseconds. */
+/** Database pages whose unused bytes are zeroed in one step: 4 MiB, which takes a few milliseconds. */
 const pagesPerStep = 1_024
 /**
  * The limit of pages in a file that can be wiped (128 GiB). An overflow page starts with a page number, and the first byte
@@ -34,7 +34,7 @@ export class Wiper {
   readonly #checkpoints: Checkpointer
   /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
   #descriptor: number | null = null
-  /** Tracks which pages are written while a wipe is in progress. Null at other times. */
+  /** Reads the WAL to find the pages that are written while the file is being wiped. Null at other times. */
   #log: WriteAheadLogReader | null = null
   #wipedThrough = 0
   /**
@@ -96,7 +96,7 @@ export class Wiper {
     this.#rewritten.clear()
   }
 
-  /** Resolves once the zeros are on disk. */
+  /** Resolves once the zeros that overwrote the remnants of deleted rows are on disk. */
   async flushed(): Promise<void> {
     if (this.#descriptor !== null) await fdatasyncAsync(this.#descriptor)
   }

@@ -9,9 +9,9 @@ import { applyEntry, applyOrReject, rejectEntry } from './apply.ts'
 import type { CommandTable } from './commands.ts'
 import { isDeterministicError, readEntry, type ReadEntry } from './entries.ts'
 
-/** Maximum entries per transaction, to avoid blocking the event loop. */
+/** Most log entries applied in one transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256
-/** Maximum bytes per transaction: about 12 ms of work. */
+/** Most bytes of log entries applied in one transaction: about 12 ms of work. */
 const applySizeBytesMax = 128 * 1024
 
 /** A log entry and its parsed command. `read` is null for config and no-op entries. */
@@ -77,8 +77,8 @@ export class Applier implements StateMachine {
 
   /**
    * Applies a batch in one transaction. If a command throws, reruns the batch with savepoints and rejects only that
-   * command. Only membership changes are fsynced: the log can replay everything, but a restarting node needs the member
-   * rows to find its peers.
+   * command. Only a batch that changes the members is fsynced, because a restarting node needs them to find its peers.
+   * After a crash, other batches are replayed from the log.
    */
   #applyAll(parsed: readonly ParsedEntry[]): AppliedEntry[] {
     const { shop } = this.#options
@@ -120,7 +120,7 @@ export class Applier implements StateMachine {
     return parsed
   }
 
-  /** Logs why an entry's command failed. It runs after the transaction, so that a rerun batch logs each failure once. */
+  /** Logs why a command failed. Call it after the commit, or a batch that is retried would log a failure twice. */
   #logFailure({ index, command, outcome }: AppliedEntry, read: ParsedEntry['read']): void {
     const failure = read?.kind === 'unreadable' ? read.failure : (outcome?.failure ?? null)
     if (failure === null) return

@@ -33,7 +33,7 @@ export function applyEntry(
   const { id, atMs, body } = command
   const definition = commands.get(body)
   const isForDay = definition.isRepeatableForDay === true && !isRandomCommandId(id)
-  // This rejection is not stored, so that a retry can succeed.
+  // Reject the command if no more results can be kept for 24 hours. Don't store the rejection, so a retry can work.
   if (isForDay && !tables.results.hasDayCapacity(tables.logTimeMs()))
     return failed(
       'overloaded',

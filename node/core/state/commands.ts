@@ -19,7 +19,7 @@ function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string 
 
 /** All commands of an application, by kind. */
 export class CommandTable {
-  /** The command definitions by kind. The row type is erased, because `defineModule` has checked each command's needs. */
+  /** The command definitions by kind. Their table types are erased, because `defineModule` has already checked them. */
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
   /**
    * The highest level among this release's commands. A node announces it, so that newer commands are not proposed before

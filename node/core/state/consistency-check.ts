@@ -15,7 +15,7 @@ import { checkState, digestMismatch } from './state-digest.ts'
 /** Interval at which the primary proposes a consistency check while the state is changing. */
 export const stateCheckIntervalMs = 10_000
 const requestTimeoutMs = 2_000
-/** A voter that diverges again this soon after a repair is not repaired again, since the cause persists. */
+/** A voter whose state diverges again this soon after a repair stays halted, because the cause evidently persists. */
 const repairCooldownMs = 30 * 60_000
 
 type ConsistencyCheckerOptions = Environment & {
@@ -68,7 +68,7 @@ export class ConsistencyChecker {
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
   }
 
-  /** Fetches and compares all voters' digests. It does nothing while a comparison runs; the next check makes up for that. */
+  /** Fetches and compares all voters' state digests. Does nothing if an earlier comparison is still running. */
   #compareDigests(own: StateDigest): void {
     const { raftDriver, selfId, fatal } = this.#options
     const { voters } = raftDriver.config
@@ -122,8 +122,8 @@ export class ConsistencyChecker {
   #handleDigestRequest({ index, digest }: StateDigest): { digest: Digest | null } {
     if (this.#options.raftDriver.halted !== null) return { digest: null }
     const own = this.#options.shop.stateDigests().find((each) => each.index === index)
-    // The caller's digest differs from ours, so compare with all voters. This is how a diverged primary finds out, because
-    // the digest that it proposes for a check always matches its own.
+    // If the requester's digest differs from this node's, compare with all voters. A diverged primary has no other way to
+    // notice, because `state.check` compares each voter's digest with the primary's own.
     if (own !== undefined && own.digest !== digest) this.#compareDigests(own)
     return { digest: own?.digest ?? null }
   }

@@ -3,7 +3,7 @@ import type { Baseline, StorageDefinition } from './layout.ts'
 /** The core's own tables and `meta` keys. */
 export const coreStorage: StorageDefinition = {
   tables: {
-    // `members` is not scrubbed, because the state digest that voters compare already covers it.
+    // The scrubber does not compare `members` between nodes, because the voters' state digest already covers it.
     members: { scope: 'every-node', backup: false, scrub: false },
     removed_members: { scope: 'every-node', backup: false },
     // Not scrubbed (compared between nodes), because nodes retain different numbers of catalog versions.
@@ -33,7 +33,7 @@ const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL
 const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;`
 const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;`
 
-/** Version 1 of both databases, for an application that has no released migrations of its own. */
+/** The first migration of `shop.db` and `local.db`, for an application with no released migrations of its own. */
 export const coreBaseline: Baseline = {
   shop: [
     `${createMeta}

@@ -47,7 +47,7 @@ export type StoresOf<Modules extends readonly Module[]> = Stores<
 export type StoreHandles = {
   /** The raw SQLite connections, through which tests inject disk faults. */
   readonly connections: Connections
-  /** Serializes in-memory databases as a crash would leave them, for `{memory: …}`. Call it only between transactions. */
+  /** Returns the bytes of the in-memory databases, so that a test can reopen them. Call it only between transactions. */
   serialize(): { readonly [N in StoreName]: Buffer }
   /** Closes the databases and releases the directory lock. */
   close(): void
@@ -81,7 +81,7 @@ export function connect<Result>(
     return connection
   }
   try {
-    // Open `shop.db` last. Opening renames it if it is corrupt, and a start that fails on another file must change nothing.
+    // Open `shop.db` last: opening renames a corrupt one, and a start that fails on another file must change nothing.
     return finish({ log: track('log'), local: track('local'), shop: track('shop') })
   } catch (error) {
     for (const connection of opened) connection.close()
@@ -123,7 +123,7 @@ export function readClusterId(connections: Connections, name: StoreName): Cluste
   return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
 }
 
-/** Returns why an earlier run marked the data directory as unusable (rolled back, or its cluster replaced), or null. */
+/** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
 export function readStaleReason({ log }: Connections): string | null {
   return log.one<{ superseded: string | null }>('SELECT superseded FROM node')?.superseded ?? null
 }

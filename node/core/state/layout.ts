@@ -13,7 +13,7 @@ type Scope = 'every-node' | 'voters'
 /** How a table of `shop.db`, or a key of its `meta` table, is replicated. */
 export type Declaration = {
   readonly scope: Scope
-  /** False if the rows belong to one cluster. A restore starts a new cluster, so backups omit them. */
+  /** False if backups omit the rows, because they describe this cluster and a restore starts a new one. */
   readonly backup?: false
   /** False if the scrubber must not compare the rows, because they differ between voters or another check covers them. */
   readonly scrub?: false
@@ -27,7 +27,7 @@ export type Declaration = {
 type Declarations<Value = Declaration> = { readonly [name: string]: Value }
 type PerDatabase<Value> = { readonly shop: Value; readonly local: Value }
 
-/** Describes digests that are updated with every write, so that the integrity check can recompute them from the rows. */
+/** Tells the integrity check how to recompute a running digest (a hash of rows that every write updates). */
 export type RunningDigestSpec = {
   /** The query for the stored digest. */
   readonly stored: string
@@ -107,7 +107,7 @@ function normalize(declarations: Declarations<Scope | Declaration>): Declaration
 function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: Baseline): Schema {
   const title = `${name}.db`
   const migrations = [...baseline[name]]
-  // Integer keys enumerate in ascending order.
+  // Migrations are keyed by version number, so `Object.entries` returns them in ascending order.
   const added = merge<Migration>(owners, `${title} migration`, (owner) => owner.migrations?.[name])
   for (const [version, migration] of Object.entries(added)) {
     const next = migrations.push(migration)

@@ -53,7 +53,7 @@ export class LocalDatabase {
 
   /** Checks that `sizeBytes` can be written. @throws `disk-full` */
   reserve(sizeBytes: number): void {
-    // Two transactions, because SQLite never writes pages that are allocated and freed within one.
+    // Write and delete a filler row in separate transactions. Within one, SQLite would never write its pages to disk.
     const sql = `INSERT OR REPLACE INTO meta (key, value) VALUES ('reserve', zeroblob(?))`
     this.#connection.run(sql, sizeBytes)
     this.#connection.run(`DELETE FROM meta WHERE key = 'reserve'`)

@@ -21,7 +21,7 @@ export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
     /** The format version of `shop.db`. Rows of different formats can't be compared. */
     format: index,
-    /** Whether each node reports its replication progress as a log index or as a catalog version. */
+    /** The unit of `position` in the response, which says how current the rows are: log index or catalog version. */
     scope: z.enum(['log', 'catalog']),
     table: text().max(100),
     after: z
@@ -75,7 +75,7 @@ export const snapshotInstallRpc = rpc('snapshot-take', {
     config: z.object({ voters: z.array(memberIdSchema), learners: z.array(memberIdSchema) }),
     catalogVersion: index,
     sizeBytes: index,
-    /** How long the snapshot took to create, as an estimate for the next one. */
+    /** How long the sender took to create the snapshot. The receiver pauses its catalog updates longer if it was slow. */
     makingMs: index.optional(),
   }),
   response: z.object({ installed: z.boolean() }),

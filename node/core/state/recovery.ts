@@ -46,7 +46,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
       begin: (marker: object) => storage.beginRecovery(marker),
       finish: () => storage.unmark('recovering'),
       readClusterId: (name: StoreName) => readClusterId(connections, name),
-      /** Returns the reason why an earlier run marked this data directory as stale or fenced, or null. */
+      /** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
       superseded: () => readStaleReason(connections),
       /**
        * Rewrites `shop.db` for the new cluster: `member` becomes the only member, and the catalog version and applied index
@@ -108,7 +108,7 @@ function rebindShop(
     // them stop serving.
     connection.run('DELETE FROM removed_members')
     tables.members.put(member)
-    // Clear the history of server set layouts. It locates user data on other members, and that data is now lost.
+    // Clear the history of which members stored which users' data, because the other members' data is now lost.
     tables.members.setPlacements([])
     tables.members.setVersion(logStart.index)
     tables.versions.skipTo(skipAhead(tables.versions.current().version, clusterId))

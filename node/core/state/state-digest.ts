@@ -15,7 +15,7 @@ import type { ShopDatabase } from './shop.ts'
 /** Reports this voter's state digest if it differs from the one that the proposer put in a `state.check` command. */
 export const digestMismatch = effect<StateDigest>()
 
-/** How many recent state digests a voter keeps. A new primary or another voter may ask to compare an older one. */
+/** How many recent state digests a voter keeps, because other voters may ask for its digest at an earlier index. */
 const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */

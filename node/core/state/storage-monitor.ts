@@ -34,7 +34,7 @@ export class StorageMonitor {
     if (this.#hasFailed) return
     this.#hasFailed = true
     for (const name of storeNames) this.#connections[name].refuseWrites(first)
-    // Check all three databases: the cause of an I/O error may be a deleted file, and the others may be deleted too.
+    // Check all three databases, because an I/O error on one may mean that the files of all three were deleted.
     const failures = this.#findFailures(first)
     const marked = [...failures].map(([name, failure]) => this.#mark(name, failure))
     const others = marked.filter((failure) => !(failure instanceof CorruptShopError))

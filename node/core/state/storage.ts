@@ -194,8 +194,8 @@ export class DirectoryStorage implements StorageBackend {
     }
     this.rescued = storeNames.filter((name) => existsSync(this.#path(name) + rescuedSuffix))
     for (const name of this.rescued) {
-      // The last run saved this copy after the database's file was deleted or replaced. It holds the acknowledged writes,
-      // so it wins over any file that took the original's place.
+      // Install the copy that the last run saved after the database's file was deleted or replaced. The copy holds the
+      // acknowledged writes, so any file that took the original's place is set aside.
       this.setAside(name, 'replaced')
       renameSync(this.#path(name) + rescuedSuffix, this.#path(name))
       syncDirectory(directory)
@@ -253,7 +253,7 @@ export class DirectoryStorage implements StorageBackend {
     const part = `${path}-new`
     for (const sidecar of sidecars) rmSync(part + sidecar, { force: true })
     writeFileSync(part, '', { mode: ownerOnly })
-    // The backup works although the file is deleted, because SQLite still has it open. SQLite also fsyncs the copy.
+    // SQLite's backup API copies and fsyncs the database even though its file is deleted, because it is still open.
     await connection.database.backup(part)
     renameSync(part, path)
     syncDirectory(this.directory)

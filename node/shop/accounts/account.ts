@@ -35,7 +35,7 @@ export const revokedTokenSchema = z.object({ id: text().min(1).max(64), expiresA
 export type RevokedToken = z.infer<typeof revokedTokenSchema>
 /** Most revoked tokens in one command or message (about 7 kB). */
 export const revokedTokensMax = 100
-/** How long a revocation outlives its token, because other nodes' cluster time may lag. */
+/** How long a revocation is kept after its token expires, because other nodes' cluster time may lag. */
 export const revokedGraceMs = 7 * 86_400_000
 
 /** Schema of an address book entry. The client chooses the id, which makes saving idempotent. */

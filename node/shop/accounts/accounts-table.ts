@@ -25,7 +25,7 @@ type AccountChange = { index: LogIndex; user: UserId }
 /** The session tokens that one log entry revoked. */
 type RevokedTokens = { readonly index: LogIndex; readonly tokens: readonly RevokedToken[] }
 
-/** Must match the expression of the SQL index, or SQLite will not use that index. */
+/** SQL that reads an account's `sessionsSince`. SQLite uses the index on it only if both expressions match. */
 const sessionsSince = `json_extract(json, '$.sessionsSince')`
 
 /**
@@ -87,7 +87,7 @@ export class AccountTable {
     return JSON.parse(row?.forgotten ?? '[]') as number[]
   }
 
-  /** Stores the times of password reset requests; an SQL trigger then adds the event. No-op for an unknown account. */
+  /** Stores an account's password reset request times, if it exists. An SQL trigger then adds an event to the feed. */
   setResetRequestTimes(id: UserId, timesMs: readonly number[]): void {
     this.#connection.run('UPDATE accounts SET forgotten = ? WHERE id = ?', JSON.stringify(timesMs), id)
   }

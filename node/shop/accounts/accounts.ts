@@ -42,8 +42,8 @@ const guestIdAttemptsMax = 128
 /** Most guest cart merges that wait for a retry. */
 const pendingMergesMax = 1_000
 /**
- * Attempts to merge a guest's cart into the account's after a login, about ten minutes with backoff. After that the cart
- * stays unmerged.
+ * Most attempts to merge a guest's cart into the account's cart after a login. With backoff they take about ten minutes,
+ * after which the guest's cart stays unmerged.
  */
 const mergeAttemptsMax = 120
 /** Timeout of the linearizable read of a profile, after which a stale read is tried. */
@@ -77,7 +77,7 @@ type PasswordReset = Omit<Credentials, 'email'> & { readonly user: UserId; reado
 type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
-/** Returns an e-mail address as accounts store it. Lookups fold it further, with `normalizeEmail`. */
+/** Returns an e-mail address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
 function cleanEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
 }
@@ -175,7 +175,7 @@ export class UserService {
     return account
   }
 
-  /** Returns the account's id, which differs from `account.id` if the command was deduplicated. */
+  /** Creates the account and returns its id. A retry returns the first attempt's id, which may not be `account.id`. */
   async #create(account: AccountRecord, id: CommandId): Promise<UserId> {
     const { user } = await this.#context.log.propose(createAccount, id, { account }, { waitLocal: true })
     return user
@@ -230,7 +230,7 @@ export class UserService {
     }
     try {
       const found = await log.query(accountById, { user }, { current: false, timeoutMs: staleReadTimeoutMs })
-      // A stale read can't prove that the account does not exist.
+      // If the stale read finds no account, return a minimal profile, because the replica may only be lagging.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
       if (!isSoukError(error)) throw error
@@ -269,7 +269,7 @@ export class UserService {
     const { hasher } = this.#context
     const account = await this.#accountById(user)
     if ((account.sessionsSince ?? 0) !== since) {
-      // The link is no longer valid. If the new password is already set, this is a retry after a lost response: log in.
+      // The reset link is used up. If the new password is already set, this is a retry after a lost response: log in.
       if (await hasher.verify(password, account.passwordHash))
         return await this.#completeLogin(account, guest)
       throw new SoukError('forbidden', 'this link has already been used')
@@ -301,7 +301,7 @@ export class UserService {
     return sessionsSince
   }
 
-  /** Verifies the password and returns its hash, which the command uses as a compare-and-set precondition. */
+  /** Verifies the password and returns its hash, so that a later command can check that it has not changed since. */
   async verifyPassword(user: UserId, password: string): Promise<string> {
     if (isGuest(user)) throw new SoukError('forbidden', 'a guest has no account')
     const { passwordHash } = await this.#accountById(user)
@@ -316,7 +316,7 @@ export class UserService {
     return account
   }
 
-  /** Merges a guest's cart and links its orders. Failures are retried in the background, so that the login succeeds. */
+  /** Gives a guest's cart and orders to an account. Retries failures in the background, so that the login succeeds. */
   async #merge(guest: UserId, account: UserId, attempt: number): Promise<void> {
     assert(!isGuest(account), 'a guest cart merges only into an account')
     const { log, logger } = this.#context

@@ -24,7 +24,7 @@ const resetRequestWindowMs = 3_600_000
 /** Validates the result of a command that revokes all sessions of an account. */
 export const revocationResultSchema = z.object({ sessionsSince: z.int().min(1) })
 
-/** Replaces one row in the accounts digest. Null stands for no row. */
+/** Updates the running hash of all account data for a row that changes from `before` to `after` (null: no row). */
 function updateDigest(tables: AccountRows, before: string | null, after: string | null): void {
   const digest = new RunningDigest(tables.accounts.digest())
   if (before !== null) digest.remove(before)

@@ -12,12 +12,12 @@ const index = z.int().min(0)
 const revocationsRpc = rpc('accounts-since', {
   request: z.object({ afterIndex: index }),
   response: z.object({
-    /** These users' sessions that began before `index` are revoked. Includes linked guests. */
+    /** Each user's sessions that began before `index` are revoked. Guests who logged in to an account are listed too. */
     loggedOff: z.array(z.object({ index, user: userIdSchema })),
     erased: z.array(z.object({ index, user: userIdSchema })),
     /**
      * Log entries that erased personal data, with the orders that staff selected for erasure. The guests that these entries
-     * erased are listed in `erased`.
+     * erased are in the response's `erased` field.
      */
     erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })).optional(),
     revoked: z.array(z.object({ index, tokens: z.array(revokedTokenSchema) })),

@@ -8,8 +8,8 @@ import { accountsMemberList, revocationChanges } from './messages.ts'
 /** Most logged-out accounts, and most erased accounts, in one page of revocations: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
 /**
- * Revoking an account's sessions also revokes those of this many of its newest linked guests (guests who logged in to it).
- * Older guests expire anyway.
+ * Most guests whose sessions are revoked along with those of the account that they logged in to. The newest guests are
+ * chosen, because older ones expire anyway.
  */
 const guestsPerAccountMax = 50
 /** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
@@ -48,7 +48,7 @@ export function followRevocations(context: AccountContext, eraser: Eraser): void
 
 async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise<void> {
   const { loggedOff, revoked, erased, erasures = [], throughIndex } = page
-  // Revoke first: erasing may wait for a cart's lock, and a stolen session must end at once.
+  // Revoke sessions before erasing users: erasing may wait for a cart's lock, and a stolen session must end at once.
   if (loggedOff.length > 0 || revoked.length > 0)
     local.transaction(() => {
       for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)

@@ -7,7 +7,7 @@ import { revokeTokens } from './commands.ts'
 import { revocationsTopic } from './messages.ts'
 
 const retryDelayMs = 1_000
-/** Delay before a node proposes revocations that it received by gossip, in case their origin crashed first. */
+/** Delay before a node proposes gossiped revocations to the log, in case their sender crashed before doing so. */
 const fallbackProposeDelayMs = 10_000
 const purgeIntervalMs = 600_000
 /** Expired token revocations deleted per batch. One batch blocks the event loop for about 20 ms. */
@@ -17,8 +17,8 @@ const purgeBatchDelayMs = 1_000
 const lifetimeMaxMs = 400 * 86_400_000
 
 /**
- * Spreads the revocation of single sessions by gossip and through the log. The list needs no limit: a token takes 100 bytes
- * until it expires, and creating a session costs more than that.
+ * Spreads the revocation of single sessions by gossip and through the log. The number of revoked tokens is not limited:
+ * each takes 100 bytes until it expires, and creating a session costs more than that.
  */
 export class Revocations {
   readonly #context: AccountContext
@@ -48,7 +48,7 @@ export class Revocations {
     this.#proposeBatch()
   }
 
-  /** Gossips and proposes the next batch, unless one is in flight. */
+  /** Gossips the next batch of revoked tokens and proposes it to the log, unless a proposal is in flight. */
   #proposeBatch(): void {
     if (this.#isProposing) return
     const tokens = this.#nextBatch()

@@ -25,7 +25,7 @@ const requestTimeoutMs = 30_000
 /** How long a voter may take to apply the log up to the index that a backup requests. */
 const applyWaitMs = 5_000
 
-/** A linearizable read of an index that covers every command applied before the query. */
+/** A linearizable query for the applied log index, which covers every command applied before the query began. */
 const appliedIndexQuery = query('applied-index', { request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
@@ -37,7 +37,7 @@ type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
   readonly imageSync: Pick<ImageSync, 'listAll'>
 }
 
-/** Takes online backups of the whole shop. Carts are exported before the database snapshot; the README explains why. */
+/** Takes online backups of the shop. Carts are read before orders, so that a checked-out item is never lost. */
 export class BackupService {
   readonly #context: BackupContext
   #isTaking = false
@@ -56,7 +56,7 @@ export class BackupService {
    */
   async take(): Promise<AsyncIterable<Uint8Array>> {
     this.#assertIdle()
-    // Fails before the response begins if there is no quorum.
+    // Check for a quorum now, so that the request can fail before the backup starts streaming.
     await this.#context.log.query(appliedIndexQuery, {})
     return this.#stream()
   }

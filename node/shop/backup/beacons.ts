@@ -46,7 +46,7 @@ export class BeaconExchange {
   start(): void {
     const { store, logger } = this.#options
     if (store === null) return
-    // Debug level suffices: scheduled backups already report an unusable directory.
+    // Log a failure only at debug level, because scheduled backups already report an unusable backup directory.
     const poll = (): Promise<void> =>
       this.#poll(store).catch((error: unknown) =>
         logger.debug({ reason: String(error) }, 'no beacon was exchanged in the backup directory'),

@@ -11,12 +11,12 @@ const cartsScannedMax = 200
 /** Size at which a page of exported carts ends. The page's last cart may exceed it. */
 const pageSizeBytesMax = 1024 * 1024
 /**
- * Limits one section of carts in the backup file, which a restore holds in memory. In a large cluster, one page from every
- * member would be too much for a single section.
+ * Limits the size of each section of carts in the backup file, because a restore loads a whole section into memory. Carts
+ * fetched from many members at once are split into several sections.
  */
 const partBounds = { countMax: Number.POSITIVE_INFINITY, sizeBytesMax: 8 * 1024 * 1024 }
 const requestTimeoutMs = 5_000
-/** Requests for a page of carts before the backup skips that member. Its connection may only have dropped briefly. */
+/** Most attempts to fetch a page of carts from one member. After that, the backup skips the member. */
 const attemptsMax = 4
 const retryDelayMs = 500
 

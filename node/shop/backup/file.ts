@@ -18,8 +18,8 @@ const magic = Buffer.from('soukbak1')
 const kinds = ['digest', 'carts', 'shop', 'summary', 'picture'] as const
 const headerSizeBytes = 5
 /**
- * Largest section of a backup file, above any page of carts or snapshot chunk. The limit keeps a corrupt length field from
- * exhausting memory.
+ * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt length field
+ * from exhausting memory.
  */
 const partSizeBytesMax = 64 * 1024 * 1024
 
@@ -33,7 +33,7 @@ const count = z.int().min(0)
 export const summarySchema = shopContentsSchema.extend({
   /** The id of the source cluster. */
   cluster: clusterIdSchema,
-  /** Members of the source cluster, so that a restored shop can detect that they still run. Empty in backups of 0.5. */
+  /** The source cluster's members, so that a restored shop can detect if they still run. Empty in 0.5 backups. */
   members: z.array(formerMemberSchema).default([]),
   /** Cluster time of the database snapshot. The carts were read slightly earlier. */
   atMs: z.number(),

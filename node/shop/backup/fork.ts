@@ -31,7 +31,7 @@ export function forkTimeline(tables: FeedRows, { id, parent, members }: Fork): v
   const forkOrder = orders.numberCount()
   orders.skipTo(skipOrderNumbers(forkOrder, id))
   const forkEvent = events.isStarted() ? events.newest() : 0
-  // A non-voter stores no events, so skip ahead from at least the first event id of the cluster being replaced.
+  // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent` is 0).
   const firstEvent = skipAhead(Math.max(forkEvent, timelines.current<ShopTimeline>()?.firstEvent ?? 0), id)
   // Record the new timeline before skipping the event ids, because the SQL trigger that trims the event feed reads the list
   // of timelines.

@@ -18,7 +18,7 @@ import {
  * backup status.
  */
 const pollIntervalMs = 1_000
-/** After a failure a member leaves backups to the others for this long. Disks are rarely repaired sooner. */
+/** After a failed backup, a member leaves backups to other members for this long, so its disk can be repaired. */
 const failureBackoffMs = 10 * 60_000
 
 /** Stores backup files, keyed by the cluster time at which each was started. */

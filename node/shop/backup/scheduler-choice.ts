@@ -14,7 +14,7 @@ export function newestBackupAtMs(statuses: readonly BackupStatus[]): number {
   return statuses.reduce((newest, { newestAtMs }) => Math.max(newest, newestAtMs), 0)
 }
 
-/** Once a backup is due, each member in line waits this much longer than the one before it, whose clock may differ. */
+/** Members take turns to start a due backup. Each waits this much longer than the previous one, as clocks differ. */
 const staggerMs = 10_000
 
 /**

@@ -82,7 +82,7 @@ export class CartActivation {
   async #pull(user: UserId): Promise<void> {
     const epoch = this.#epoch(user)
     const complete = await this.#fetch(user)
-    // The quorum read may have discovered a newer home server.
+    // Stop if the quorum read revealed that another member has become the cart's home server.
     if (!this.#context.homes.isHome(user)) return
     this.#active.set(user, { complete, epoch })
     if (complete) this.#incomplete.delete(user)
@@ -97,8 +97,8 @@ export class CartActivation {
   async retryIncomplete(): Promise<void> {
     for (const user of this.#incomplete.values().take(retriesPerTickMax).toArray()) {
       this.#incomplete.delete(user)
-      // Forget that the cart was read from a quorum. A membership change can make this node its home server again at the
-      // same epoch, and it must then read the cart again.
+      // If this node is no longer the home server, forget that it read the cart from a quorum. A membership change can make
+      // it the home server again at the same epoch, and it must then read the cart again.
       if (!this.#context.homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
       else {
         this.#incomplete.add(user)

@@ -48,7 +48,7 @@ export const cartViewSchema = z.object({
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
   /** Items that a merge from another replica added and that the shopper has not seen yet. */
   merged: linesSchema,
-  /** The home server that served the cart; `epoch` is that of its assignment. */
+  /** The home server that served the cart. `epoch` is the version number of the user's home assignment. */
   home: z.object({ node: nodeNameSchema, url: text() }),
   epoch: z.int(),
   catalogVersion: z.int(),

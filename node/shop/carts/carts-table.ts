@@ -54,7 +54,7 @@ function withLengthPrefix(edit: Uint8Array): Buffer {
 function splitEdits(edits: Uint8Array): Uint8Array[] {
   const bytes = toBuffer(edits)
   const all: Uint8Array[] = []
-  // A corrupt length may point past the end.
+  // Split the bytes into length-prefixed edits. The loop must tolerate a corrupt length that points past the end.
   for (let at = 0; at + lengthSizeBytes <= bytes.length;) {
     const begin = at + lengthSizeBytes
     const end = begin + bytes.readUInt32BE(at)

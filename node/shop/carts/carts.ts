@@ -54,14 +54,14 @@ export class CartService {
   readonly #redactor: CartRedactor
   /** Emitted when a cart changes on its home server. `view` is lazy, so unwatched carts are not priced. */
   readonly changed = new Emitter<[user: UserId, view: () => CartView]>()
-  /** Emitted for an order intent that has been pending for a while, or that a new home server found in a cart. */
+  /** Emitted for an order without an outcome that has waited a while, or that a new home server found in a cart. */
   readonly intentPending = new Emitter<[intent: OrderIntent]>()
   /** Emitted when a member subscribes to a cart whose home server is this node. */
   readonly subscribed = new Emitter<[user: UserId, subscriber: MemberId]>()
   readonly #callView
   readonly #callChange
   readonly #merged: MergedNotices
-  /** Order → the carts that hold its pending intent. After a login, an account's cart holds its guest's intents too. */
+  /** Pending order → the users whose carts hold its intent. Login copies a guest's intents to the account's cart. */
   readonly #intentCarts = new Map<OrderId, Set<UserId>>()
 
   constructor(context: CartContext) {
@@ -138,10 +138,10 @@ export class CartService {
     repeatingTask(this.#context, retryIntervalMs, () => this.#activation.retryIncomplete(), errorMessage)
   }
 
-  /** Returns the number of stored carts (`held`) and this node's replication backlog. */
+  /** Returns the number of stored carts (`held`), and how many carts this node has yet to replicate. */
   counts(): BacklogCounts & { held: number } {
     const counts = this.#antiEntropy.backlog.counts()
-    // Pending guest merges count as backlog too.
+    // A guest's cart that has yet to be merged into an account's cart counts as undelivered too.
     const undelivered = counts.undelivered + this.#guests.pendingCount
     return { ...counts, undelivered, held: this.#context.stores.local.carts.count() }
   }
@@ -166,7 +166,8 @@ export class CartService {
   }
 
   /**
-   * Returns the priced cart on its home server. `isShown` means that the shopper sees it, which clears the notice of merged items.
+   * Returns the priced cart. Runs on the home server. `isShown` means that the shopper sees the result, which starts the
+   * expiry of the notice about items that a merge added.
    * @throws `no-home`
    */
   async viewAtHome(user: UserId, isShown = true): Promise<CartView> {
@@ -187,7 +188,7 @@ export class CartService {
     return buildCartView(this.#context, user, document, { complete: this.isComplete(user) })
   }
 
-  /** Returns whether the read quorum was reached and no guest merge into this cart is pending. */
+  /** Returns whether this cart was read from a quorum of replicas and is not waiting for a guest's cart to merge. */
   isComplete(user: UserId): boolean {
     return this.#activation.isComplete(user) && !this.#guests.isAwaited(user)
   }
@@ -224,7 +225,7 @@ export class CartService {
 
     // The change is applied, so don't throw `no-home` from here on: a 503 would claim that nothing happened.
     using _readLock = await this.#store.lock(user)
-    // If another node has taken over, perhaps before this change, it may have changes that this replica lacks.
+    // If another node has become the home server, it may have changes that this replica lacks: report it as incomplete.
     const cart = this.#context.homes.isHome(user)
       ? this.#buildHomeView(user, true)
       : buildCartView(this.#context, user, this.peek(user) ?? document, { complete: false })
@@ -274,8 +275,8 @@ export class CartService {
   }
 
   /**
-   * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. A retry (`change` is
-   * null) tops up an under-replicated cart.
+   * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. If `change` is null
+   * (a retried request), sends the cart only if too few replicas have it.
    */
   async replicate(user: UserId, change: Change | null): Promise<number> {
     const wanted = this.#context.nodeConfig.cartAcks
@@ -329,7 +330,7 @@ export class CartService {
     await this.applyOutcomeLocked(user, order, outcome)
   }
 
-  /** Records an outcome in the locked cart. It is not replicated, because every member pulls outcomes itself. */
+  /** Records an order's outcome in the locked cart, without replicating it: every member pulls outcomes itself. */
   async applyOutcomeLocked(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     if (this.#store.get(user) === null) return
     using transaction = this.#store.begin(user)
@@ -345,7 +346,7 @@ export class CartService {
     }
   }
 
-  /** Merges the other replicas and removes sold entries. Returns whether the read quorum was reached. */
+  /** Fetches and merges the cart's other replicas, and removes sold entries. Returns whether a quorum responded. */
   async #fetch(user: UserId): Promise<boolean> {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
@@ -374,7 +375,7 @@ export class CartService {
   #onDeactivated(user: UserId): void {
     this.#activation.deactivate(user)
     this.#merged.delete(user)
-    // Deferred until the new assignment is in effect, which determines this node's role for the cart.
+    // Check the cart on a later tick, when its new home assignment is in effect and determines this node's role.
     this.#context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
   }
 

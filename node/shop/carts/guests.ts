@@ -17,15 +17,15 @@ const mergeTimeoutMs = 3_000
  * rare, and are stored safely until then.
  */
 const lateIntervalMs = 2_000
-/** Most guest carts queued for another merge. The rest are queued at their next change. */
+/** Maximum guest carts queued to merge again after a post-login change. Others are queued at their next change. */
 const lateGuestsMax = 10_000
 /** Most accounts that wait for a guest's cart that was unreachable at login. */
 const awaitingAccountsMax = 10_000
-/** After this long an account's cart is reported as complete, even if the guest's cart has not arrived. */
+/** How long an account's cart is reported as incomplete while it waits for an unreachable guest cart. */
 const awaitTimeoutMs = 600_000
 /** Attempts to fetch a guest's cart while its home server keeps changing. */
 const fetchRoundsMax = 3
-/** Guests deleted per transaction, which blocks for about 10 ms. That is four million a day. */
+/** Expired guests deleted per transaction (about 10 ms). One batch per interval deletes four million a day. */
 const sweepBatchSize = 500
 const sweepIntervalMs = 10_000
 
@@ -45,7 +45,7 @@ export class GuestMerger {
   readonly #late = new Set<UserId>()
   /** Guest → the content hash that was last merged into the account. */
   readonly #mergedHashes = new LruMap<UserId, string>(lateGuestsMax)
-  /** Account whose home server is this node → guest whose cart is still to be fetched → deadline. */
+  /** Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for each. */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
   constructor(context: CartContext, store: CartStore, carts: GuestCarts) {
@@ -65,7 +65,7 @@ export class GuestMerger {
     repeatingTask(this.#context, sweepIntervalMs, () => this.#sweep(), errorMessage)
   }
 
-  /** The number of merges that are still pending. */
+  /** The number of guest carts to merge again, plus the number of accounts that still wait for a guest's cart. */
   get pendingCount(): number {
     return this.#late.size + this.#awaited.size
   }
@@ -107,7 +107,7 @@ export class GuestMerger {
     await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))
   }
 
-  /** Sends this node's replica to the account's home server, since the guest's home server may lack some of it. */
+  /** Sends the local copy of a guest's cart to the account's home server. The guest's home server may be behind. */
   async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
     const { home } = await this.#context.homes.find(account, { mustConfirm: true })
     if (home === this.#context.selfId) return await this.#mergeState(account, copy)
@@ -140,7 +140,6 @@ export class GuestMerger {
     }
   }
 
-  /** Returns whether the merge succeeded. */
   async #attempt(merge: () => Promise<void>): Promise<boolean> {
     try {
       await merge()

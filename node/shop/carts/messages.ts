@@ -42,7 +42,7 @@ const cartItemSchema = z.object({
   bytes: base64.nullable(),
   /** The content hash that a delta applies to; null otherwise. */
   before: hash.nullable(),
-  /** Members known to have this content. The first is the item's origin. */
+  /** Members known to have this content. The first is the member that created this item. */
   holders: z.array(memberIdSchema).max(holdersMax),
 })
 /** One cart in a replication message: a full state, a delta, or only its hash. */
@@ -95,8 +95,8 @@ export const cartPushRpc = rpc('cart-push', {
     records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
     membersVersion: index,
   }),
-  // Accept pushes from removed members, which may hold the only copy of acknowledged changes (guarantee P5). This grants
-  // nothing new, since they could rejoin and push then.
+  // Accept pushes from removed members, which may hold the only copy of acknowledged changes. This is no security risk,
+  // because a removed member could rejoin and push the same data.
   openTo: 'removed-members',
 })
 
@@ -120,13 +120,13 @@ export const guestMergeRpc = rpc('guest-merge', {
   request: z.object({
     guest: userIdSchema,
     account: userIdSchema,
-    /** A replica that may be ahead of the guest's home server. Without it, the receiver fetches the cart. */
+    /** The sender's replica of the guest's cart. Without it, the receiver fetches the cart from its home server. */
     copy: base64.optional(),
   }),
   response: z.object({ bytes: base64.nullable() }),
 })
 
-/** The carts that a member stores, and its backlog (`BacklogCounts`). */
+/** Heartbeat fields: how many carts a member stores, and how many it has yet to replicate (`BacklogCounts`). */
 export const cartsHeartbeat = fields(heartbeatSchema, {
   carts: z.int().min(0),
   undeliveredCarts: z.int().min(0),

@@ -14,8 +14,8 @@ export function applyOrderOutcome(
 ): void {
   const { document, hash: before, delivered } = cart
   applyToDocument(document, order, outcome)
-  // Only the home server, and only if the order was not refused, assumes that up-to-date replicas reach the same content.
-  // After a refusal, it alone learns which other orders bought the cart's entries.
+  // On the home server, mark the up-to-date replicas as having the new content: they apply the same outcome. Skip this
+  // after a refusal, because only the home server learns which entries other orders bought.
   if (!isHome || outcome.status === 'refused') return
   const after = document.contentHash()
   for (const [member, hash] of Object.entries(delivered)) if (hash === before) delivered[member] = after

@@ -7,7 +7,7 @@ import type { CartStore } from './store.ts'
 import { hasPersonalData, type StoredCart } from './stored-cart.ts'
 
 const intervalMs = 2_000
-/** Most carts queued for removal of contact data. Others are found again at their next change or by the next scan. */
+/** Maximum carts queued for removal of contact data. Further carts are queued at their next change or scan. */
 const waitingMax = 10_000
 
 function needsRedaction(document: CartDocument): boolean {
@@ -17,8 +17,8 @@ function needsRedaction(document: CartDocument): boolean {
 }
 
 /**
- * Compacts carts whose completed order intents contain contact data, which removes those intents. The contact may not be
- * the cart's owner, so erasing that person would not delete the cart.
+ * Removes the contact data of completed orders from carts, by compacting the carts. Deleting an erased person's own cart is
+ * not enough, because that person may be the contact of an order in someone else's cart.
  */
 export class CartRedactor {
   readonly #context: CartContext
@@ -34,7 +34,7 @@ export class CartRedactor {
     repeatingTask(this.#context, intervalMs, () => this.#redactWaiting(), 'failed to redact a cart; retrying')
   }
 
-  /** Queues the cart if it needs redaction. */
+  /** Queues the cart for compaction if it still holds the contact data of a completed order. */
   check({ user, document }: Pick<StoredCart, 'user' | 'document'>): void {
     if (this.#waiting.size < waitingMax && needsRedaction(document)) this.#waiting.add(user)
   }

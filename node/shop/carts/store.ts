@@ -33,7 +33,7 @@ type CommitOptions = {
   readonly alsoWrite?: () => void
   /** If true, the commit does not wait for the disk write. Only for changes that can be derived from the log again. */
   readonly isWriteBehind?: boolean
-  /** Set if the change came from a peer: the lines that it made visible. */
+  /** Set if the change came from a peer: the cart lines that the change added. */
   readonly merged?: readonly CartLine[]
 }
 
@@ -57,7 +57,7 @@ export class CartStore {
   }
   /** Per cart, the replica acks that are not on disk yet. If a crash loses them, the members are simply asked again. */
   readonly #dirtyAcks = new Map<UserId, CartHead['delivered']>()
-  /** The write-behind buffer. Reads must prefer it to the database. */
+  /** Cart rows whose writes are queued but not committed yet. Reads must prefer them to the database. */
   readonly #writeBehind = new Map<UserId, CartRow>()
   /** Emitted after a change was stored. `merged` is set if it came from a peer. */
   readonly changed = new Emitter<[user: UserId, merged: readonly CartLine[] | undefined]>()
@@ -206,7 +206,7 @@ export class CartStore {
     return {
       cart,
       commit: async (options = {}) => {
-        // Compact only after an edit, because a compaction must be replicated.
+        // Compact only a cart that was edited: a compaction must be replicated, and an edit is replicated anyway.
         if (mayCompact && cart.document.needsCompaction() && cart.document.contentHash() !== cart.hash)
           this.compact(cart)
         const change = await this.#save(cart, lineage, options)
@@ -231,7 +231,7 @@ export class CartStore {
     const { user, document, hash: before } = cart
     const after = document.contentHash()
     const isSameLineage = document.lineage === lineageBefore
-    // Always drain the deltas, so that the next change does not include them.
+    // Take the document's buffered delta even if it goes unused, so that the next change does not include it.
     const delta = document.takeDelta()
     const change = { before, after, delta: isSameLineage ? delta : null }
     // Don't store a new cart that is still empty.
@@ -289,7 +289,7 @@ export class CartStore {
   #storeLater(row: CartRow): void {
     const { user } = row
     const { carts } = this.#context.stores.local
-    // A newer row can replace this one before or during the write.
+    // A newer row for the same cart can replace `row` in the buffer before or during the write.
     const isNewest = (): boolean => this.#writeBehind.get(user) === row
     this.#writeBehind.set(user, row)
     void this.#commit
@@ -301,7 +301,7 @@ export class CartStore {
       })
   }
 
-  /** Resolves when the cart's pending write-behind, if any, is durable. */
+  /** Resolves when the cart's queued write, if any, is durable. */
   async flush(user: UserId): Promise<void> {
     if (this.#writeBehind.has(user)) await this.#commit.write(() => undefined)
   }
@@ -329,7 +329,7 @@ export class CartStore {
     return true
   }
 
-  /** Records that members have the content `hash`, if it is current. `flushAcks` persists this. */
+  /** Records that `members` have the cart's content `hash`, unless the cart has changed. `flushAcks` persists it. */
   recordAck(user: UserId, members: readonly string[], hash: string): void {
     const cart = this.get(user)
     if (cart?.hash !== hash) return

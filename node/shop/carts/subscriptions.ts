@@ -25,7 +25,7 @@ type Subscription = {
   lastFingerprint: string | null
 }
 
-/** Returns a string that changes whenever the displayed cart does. */
+/** Returns a string that changes whenever the cart that the shopper sees changes. */
 function fingerprint({ hash, complete, ordering }: CartView): string {
   return [hash, complete, ...ordering.map(({ order }) => order)].join(' ')
 }

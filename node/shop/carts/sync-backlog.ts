@@ -10,7 +10,7 @@ export type BacklogEntry = {
   readonly staleSinceMs: number | null
   /** Monotonic time since which fewer than `--cart-acks` replicas are current; null otherwise. */
   readonly underReplicatedSinceMs: number | null
-  /** This node is responsible for the cart, so it counts in this node's metrics. */
+  /** True if this node's metrics count the cart: the node is responsible for it, or may have its only current copy. */
   readonly isOwned: boolean
   attempts: number
   nextAtMs: number
@@ -24,7 +24,7 @@ export type BacklogCounts = {
   readonly oldestUnderReplicatedMs: number
 }
 
-/** Entries visited per event loop tick: well under a millisecond. */
+/** Backlog entries that a scan visits before it yields to the event loop. They take well under a millisecond. */
 const entriesPerTickMax = 5_000
 
 /** Counts the carts that meet a condition, and tracks a lower bound on the earliest time at which one began to. */
@@ -83,7 +83,7 @@ export class SyncBacklog {
     return this.#carts.get(user)
   }
 
-  /** A live iterator: it also visits users that are added meanwhile. */
+  /** Iterates over the users whose carts are in the backlog, including those added during the iteration. */
   users(): Iterable<UserId> {
     return this.#carts.keys()
   }
@@ -98,7 +98,7 @@ export class SyncBacklog {
     this.#carts.delete(user)
   }
 
-  /** Returns exact counts. The ages may be too high until the next `updateAges`. */
+  /** Returns the exact backlog counts. The ages of the oldest carts may be too high until the next `updateAges`. */
   counts(): BacklogCounts {
     const nowMs = this.#clock.monotonicMs()
     return {

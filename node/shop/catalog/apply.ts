@@ -41,7 +41,7 @@ type Batch = {
   readonly version: CatalogVersion
   readonly updatedAt: string
   readonly digest: RunningDigest
-  /** Each product before the batch and now, in the order of first change. */
+  /** Each changed product before the batch and now, in the order in which the products were first changed. */
   readonly touched: Map<
     Handle,
     { readonly before: Product | null; readonly after: Product | null; readonly sizeBytes: number }

@@ -44,7 +44,7 @@ const changeTimeoutMs = 15_000
 const localWaitMs = 2_000
 /** Timeout for reading the catalog history from a voter. Short, because an administrator is waiting. */
 const historyTimeoutMs = 1_500
-/** How often changed products are loaded into the in-memory columns in the background. */
+/** How often changed products are loaded, in the background, into the in-memory index for lists and search. */
 const prepareListsIntervalMs = 400
 
 /** The result of a dry run, with a diff per product. */
@@ -91,7 +91,7 @@ export class CatalogService {
   #loadSynonyms(): void {
     const { shop, settings } = this.#options
     shop.ranking.setSynonyms(settings.read(synonyms).value)
-    // Invalidates cached search results.
+    // Increment the generation to invalidate the cached search results.
     shop.products.generation += 1
   }
 
@@ -226,7 +226,7 @@ export class CatalogService {
       return await log.query(historyQuery, request, { timeoutMs: historyTimeoutMs })
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
-      // Without a quorum, falls back to a stale read from any voter: the history is only informational.
+      // Without a quorum, fall back to a stale read from any voter: the history is only informational.
       return await log.query(historyQuery, request, { current: false, timeoutMs: historyTimeoutMs })
     }
   }

@@ -5,7 +5,7 @@ import { applyCatalogChange } from './apply.ts'
 import { catalogChangeItemsMax, productChangeSchema, type ProductOutcome } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** Run-length encoding of consecutive equal outcomes, which keeps the stored deduplication result small. */
+/** A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries. */
 type Run = [count: number, outcome: Omit<ProductOutcome, 'handle'>]
 
 function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
@@ -27,7 +27,7 @@ export const changeCatalog = command('catalog.change', {
   body: z.object({
     changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax),
     by: text().max(100),
-    /** The node that received the request. Used only in the history, so releases that ignore it do not diverge. */
+    /** The node that received the request. Only the history uses it, so a release may safely ignore this field. */
     node: nodeNameSchema.optional(),
   }),
   isRepeatableForDay: true,

@@ -3,7 +3,7 @@ import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { CatalogHistoryEntry } from './product.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
 
-/** History entries retained (about 40 MB). Every voter retains the same entries. */
+/** Maximum entries kept in the catalog's change history (about 40 MB). Every voter keeps the same entries. */
 export const historyEntriesMax = 200_000
 
 const cursorList = 'catalog-history'

@@ -4,13 +4,13 @@ import { digestSchema, text } from '../../util/id-schemas.ts'
 import { catalogVersionSchema } from './product.ts'
 
 const index = z.int().min(0)
-/** Maximum versions per pull response. Small versions reach this limit before the size limit. */
+/** Maximum catalog versions per pull response. A separate limit bounds the response's size in bytes. */
 export const versionsPerPullMax = 1_000
 
 /** Requests a voter's catalog digest at a version. */
 export const catalogDigestRpc = rpc('catalog-digest', {
   request: z.object({ version: index }),
-  /** `digest` is null if the voter does not have the version. `isSound` means a recent scrub found its rows intact. */
+  /** `digest` is null if the voter lacks the version. `isSound`: a recent check found the voter's catalog intact. */
   response: z.object({ digest: digestSchema.nullable(), isSound: z.boolean() }),
 })
 

@@ -19,7 +19,7 @@ export class ProductTable {
   readonly #connection: Connection
   /** Increases whenever product rows may have changed. Cached lists are valid for one generation. */
   generation = 0
-  /** Ids of rows written since `ProductColumns` last loaded them. Null until tracking starts. */
+  /** Ids of product rows written since `ProductColumns` last loaded them. Null until `trackDirty` is called. */
   #dirtyIds: Set<number> | null = null
   /** Caches SKU lookups, which every cart view makes. Cleared on any product change. */
   readonly #skus = new LruMap<Sku, SkuInfo | null>(skusMax)

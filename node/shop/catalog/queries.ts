@@ -7,7 +7,7 @@ export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest'
 export type ProductQuery = {
   /** The search text. Empty matches all products. */
   q?: string
-  /** Falls back to near matches if no active product contains all words. */
+  /** If true, and no active product contains all words of `q`, returns near matches instead. */
   nearest?: boolean
   category?: string
   tag?: string
@@ -22,8 +22,8 @@ export type ProductQuery = {
   cursor?: string
 }
 /**
- * The query `q` that ran instead of one that matched nothing. `fits` says whether the results match all of its words or
- * only some.
+ * Describes the substitute search that ran because the original matched nothing. `q` is its text, and `fits` says whether
+ * the results match all words of `q` or only some.
  */
 export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' }
 /** A page of products. `items` holds their stored JSON, so the hot path does no parsing. */
@@ -31,7 +31,7 @@ export type ProductPage = {
   items: string[]
   total: number
   next: string | null
-  /** Null if the original query was used. */
+  /** The substitute search that ran because the original matched nothing, or null if the original was used. */
   nearest: SearchFallback | null
 }
 

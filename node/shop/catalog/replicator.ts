@@ -17,7 +17,7 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { CatalogScrubber } from './scrubber.ts'
 
-/** Maximum response size of one pull. */
+/** Maximum size of the response when a node pulls missing catalog versions from a peer. */
 const pullSizeBytesMax = 2 * 1024 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
@@ -31,7 +31,7 @@ const announcedDelayMs = 60
  * one or two seconds.
  */
 const announcementTtlMs = 10_000
-/** Grace period before a lagging node counts as behind. Under steady writes every node lags briefly. */
+/** How long the local catalog may lag before this node reports it as behind. Brief lags are normal under writes. */
 const behindAfterMs = 2_000
 /** Maximum digests of broadcast catalog versions that are kept for comparison until the log delivers those versions. */
 const pendingDigestsMax = 256
@@ -110,7 +110,7 @@ export class CatalogReplicator {
     this.changed.emit()
   }
 
-  /** Checks versions applied from the log against their broadcast digests. The primary also broadcasts them. */
+  /** Compares catalog versions from the log with the digests broadcast for them. On the primary, broadcasts them. */
   #onApplied(batch: readonly AppliedEntry[]): void {
     let changed = false
     for (const { record } of collectEffects(batch, versionCreated)) {
@@ -138,7 +138,7 @@ export class CatalogReplicator {
     this.#options.logger.error({ version, against }, 'catalog digest mismatch')
   }
 
-  /** Handles a broadcast version. Gossipsub penalizes a peer for `reject`, so only removed members get that verdict. */
+  /** Handles a broadcast catalog version. Returns `reject` only for removed senders, as gossipsub penalizes it. */
   #onBroadcast(record: CatalogVersionRecord, from: MemberId): GossipVerdict {
     const { members } = this.#options
     if (members.isRemoved(from)) return 'reject'
@@ -167,7 +167,7 @@ export class CatalogReplicator {
       this.#schedulePull(0)
       return 'ignore'
     }
-    // The log will deliver this version. Retains the digest for comparison, and forwards the broadcast.
+    // The log will deliver this version. Keep its digest to compare then, and let gossip forward the broadcast.
     this.#pendingDigests.set(record.version, record.digest)
     return 'accept'
   }
@@ -246,7 +246,7 @@ export class CatalogReplicator {
       if (clock.isStopped || primaryTracker.followsLog() || snapshots.holdsCatalog()) return
       if (response.tooOld) {
         await snapshots.pullCatalog(source)
-        // Continues with the same source, which has retained the versions that follow its snapshot.
+        // If the snapshot advanced the catalog, pull the later versions from the same peer, which has retained them.
         if (this.#state.version > afterVersion) continue
         return
       }

@@ -9,23 +9,23 @@ import { catalogDigestRpc } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** Delays the first scrub so that it does not compete with startup. */
+/** Minimum delay from startup to the first check of the catalog for corruption, so that the two don't compete. */
 const firstDelayMs = 1_000
 /** Interval between catalog scrubs. Long, because bit rot is rare and hashing 100,000 products takes 0.5 s of CPU. */
 const intervalMs = 10 * 60_000
-/** Rows hashed per event loop tick, which takes a few milliseconds. */
+/** Products that a catalog scrub hashes before it yields to the event loop. They take a few milliseconds. */
 const sliceRows = 500
 /** Minimum interval between scrubs triggered by a digest mismatch with a peer. */
 const suspicionPauseMs = 10_000
 /** A voter tells peers that its catalog is intact only if its last scrub ended less than this long ago. */
 const freshMs = 10_000
-/** Bounds of the exponential backoff between attempts. */
+/** Bounds of the exponential backoff between attempts to verify or repair a catalog that may be corrupt. */
 const retryDelayMinMs = 1_000
 const retryDelayMaxMs = 60_000
 /** If the catalog is corrupt again this soon after a repair, the node raises an alarm instead of repairing it. */
 const repairMemoryMs = 30 * 60_000
 const requestTimeoutMs = 2_000
-/** Voters that must agree on a digest. A single voter could itself be corrupt. */
+/** How many other voters must agree on the catalog digest before a repair. A single voter could be corrupt. */
 const agreeingVotersMin = 2
 
 type CatalogScrubberOptions = Core<CatalogRows> & {
@@ -47,14 +47,14 @@ export class CatalogScrubber {
   #isIntact = false
   /** True if a peer reported a different digest since the last scrub. */
   #isSuspected = false
-  /** True if a snapshot replaced the rows while the current scrub was running. */
+  /** True if a snapshot replaced the catalog's rows while the current scrub was running. */
   #wasReplaced = false
   #endedAtMs = Number.NEGATIVE_INFINITY
   #repairedAtMs = Number.NEGATIVE_INFINITY
   #retryDelayMs = retryDelayMinMs
   #problem: string | null = null
   #hasAlarm = false
-  /** True if a storage check found corruption that the digest does not cover. */
+  /** True if a storage check found corruption in catalog data that the catalog digest does not cover. */
   #isDamaged = false
 
   constructor(options: CatalogScrubberOptions) {
@@ -156,7 +156,7 @@ export class CatalogScrubber {
     const { version, digest } = state()
     const isIntact = rows === digest && !this.#isDamaged
     this.#isIntact = isIntact
-    // Voters skip the comparison with peers: the consistency check compares their digests through the log.
+    // An intact voter need not ask peers for their catalog digests: voters already compare digests through the log.
     if (isIntact && (primaryTracker.followsLog() || (!wasSuspected && this.#problem === null)))
       return this.#markHealthy()
     if (!isIntact && this.#problem === null) {

@@ -24,7 +24,7 @@ export class CurrencyTable {
     return { code, digits: this.#meta.get('currency_digits', legacyCurrency(code).digits) }
   }
 
-  /** Stores the currency. If `digits` (its decimal places) is omitted, reads use the default from before release 0.6.0. */
+  /** Stores the currency. Without `digits` (decimal places), reads assume what releases before 0.6.0 used for it. */
   set(code: string, digits?: number): void {
     this.#meta.set('currency', code)
     if (digits !== undefined) this.#meta.set('currency_digits', digits)

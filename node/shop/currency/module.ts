@@ -83,7 +83,7 @@ export const currencyModule = defineModule({
   digest: (rows) => {
     const currency = rows.currency.get()
     if (currency === null) return null
-    // Omit the decimal places if they equal the pre-0.6.0 default, so that the digests of older shops don't change.
+    // Omit the decimal places if releases before 0.6.0 assumed the same, so that older shops keep their state digest.
     const isLegacy = currency.digits === legacyCurrency(currency.code).digits
     return isLegacy ? currency.code : `${currency.code}/${currency.digits}`
   },

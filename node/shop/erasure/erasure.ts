@@ -4,7 +4,7 @@ import type { UserId } from '../../util/ids.ts'
 
 /** Maximum orders erased by one command. An order can be as large as 100 kB. */
 export const ordersPerCommandMax = 200
-/** Maximum open orders listed in a report. */
+/** Maximum open orders listed in an `ErasureReport`. */
 export const openOrdersListedMax = 100
 
 /** An order that contains personal data of the person being erased. */

@@ -11,10 +11,10 @@ const pollIntervalMs = 2_000
 const delayMs = 10_000
 /** Pause after each 4 MiB step of wiping erased data from a database file. */
 const stepPauseMs = 100
-/** An unfinished purge logs a warning at this interval. */
+/** Interval at which a warning is logged while erased personal data is still in this node's files. */
 const overdueMs = 600_000
 
-/** Removes the bytes of erased personal data from all of this node's files. An interrupted purge restarts. */
+/** Wipes the bytes of erased personal data from all of this node's files. An interrupted wipe starts over. */
 export class Purger {
   readonly #context: AccountContext
   /** Counts the snapshots that replaced `shop.db`. */
@@ -66,7 +66,7 @@ export class Purger {
     if (stores.local.revocations.watermark() < index || snapshots.holdsCatalog()) return false
     if (primaryTracker.followsLog())
       return Math.min(stores.log.snapshotIndex(), stores.shop.applied().index) >= index
-    // A voter that is waiting for a full snapshot must still keep its log.
+    // Don't discard a voter's Raft log, even while the voter applies no entries because it waits for a snapshot.
     if (primaryTracker.voters().includes(selfId)) return false
     if (!this.#compactFormerLog(index)) return false
     if (stores.shop.applied().index === 0) return true

@@ -26,7 +26,7 @@ export type EventType = (typeof eventTypes)[number]
 
 /** An event of the feed, as sent between nodes. */
 export const shopEventSchema = z.object({
-  /** Increasing. A restore or recovery skips ahead, so a number is never reused for a different event. */
+  /** The event's increasing number. A restore or recovery skips ahead, so no number is reused for another event. */
   number: z.int().min(1),
   /** One of `eventTypes`, or a type added by a later release. */
   type: text().max(60),

@@ -29,7 +29,7 @@ export class EventTable {
     return this.#meta.get('feed_begun', false)
   }
 
-  /** Starts the feed. Drops earlier rows, which differ between voters depending on when each was upgraded. */
+  /** Starts the feed. Drops earlier event rows, because each voter began writing them at its own software upgrade. */
   start(number = 1, type: EventType = 'shop.opened'): void {
     this.#connection.run('DELETE FROM shop_events')
     this.#put(number, type)

@@ -13,11 +13,11 @@ import { matchesTypeFilter, shopEventSchema, type FeedPage, type FeedQuery, type
 import type { EventRow } from './events-table.ts'
 import { findFork, type ShopTimeline } from './timeline.ts'
 
-/** Rows scanned per page, including those that the filter skips. Takes a few milliseconds. */
+/** Maximum event rows scanned for one feed page (a few milliseconds), including those that the type filter skips. */
 const rowsMax = 2_000
-/** A page ends at this size, so that it fits in one network frame. */
+/** A feed page ends once its events reach this size, so that it fits in one network frame. */
 const pageSizeBytesMax = 1024 * 1024
-/** Poll interval for subscribers, needed on nodes that do not apply the log. */
+/** How often feed subscribers are woken to check for events, since a non-voter is not notified of new ones. */
 const pollIntervalMs = 1_000
 
 const querySchema = z.object({
@@ -33,8 +33,8 @@ const responseSchema = z.union([
     problem: z.enum(['too-old', 'not-begun']),
     newest: z.int(),
     /**
-     * Present if the cursor names an event that this cluster never had or lost in a restore: the last event that the reader
-     * shares with it, or null if unknown.
+     * Set if the cursor names an event that this cluster lost in a restore or never had. The value is the number of the
+     * last event that the restore kept, or null if unknown.
      */
     fork: z.int().nullable().optional(),
   }),
@@ -101,7 +101,7 @@ export class EventFeed {
     for (const listener of this.#listeners) listener()
   }
 
-  /** On the primary, proposes `feed.begin` in a new cluster. Called after every applied batch, so it retries. */
+  /** On the primary, proposes `feed.begin` unless the feed has started. Runs again whenever log entries are applied. */
   #startOnce(): void {
     const { stores, log, members, logger } = this.#context
     if (this.#isStarting || stores.shop.events.isStarted() || !log.isPrimary()) return

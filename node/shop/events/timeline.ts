@@ -14,7 +14,7 @@ export type ShopTimeline = Timeline & {
 }
 
 /**
- * A feed cursor less than this far past a restore point is taken to name an event that the restore lost. No cluster writes
+ * A feed cursor less than this far past the last event that a restore kept is taken to name a lost event. No cluster writes
  * that many events, and a restored cluster's event numbers jump ahead by 10¹² or more.
  */
 const lostEventsMax = 1e9

@@ -2,14 +2,14 @@
 
 const windowMax = 16
 /**
- * Target for the queueing delay that one round of concurrent image fetches may cause. Low, because Raft uses the same
+ * Target for the queueing delay that one batch of concurrent image fetches may cause. Low, because Raft uses the same
  * connection and disk.
  */
 const queueingMsMax = 200
 /** Maximum bytes requested in one round of image fetches. Well below a peer's limit on queued response bytes. */
 const roundSizeBytesMax = 12 * 1024 * 1024
 
-/** A completed request of a round. */
+/** The size and duration of one completed image fetch. */
 export type Transfer = { readonly sizeBytes: number; readonly durationMs: number }
 
 /**

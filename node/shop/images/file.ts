@@ -1,6 +1,6 @@
 /**
- * The file format that holds all sizes of an image: header length (4 bytes, big-endian), JSON header, then the sizes.
- * The header lists each size's SHA-256, and the image's name is the header's hash, so a partial read can be verified.
+ * An image file holds the header length (4 bytes, big-endian), a JSON header, then every resolution. The header lists each
+ * resolution's SHA-256, and the image's name is the header's hash, so partial reads can be verified.
  */
 
 import { createHash } from 'node:crypto'
@@ -38,7 +38,7 @@ function hashHeader(header: Uint8Array): ImageName {
   return sha256Hex(header).slice(0, 32) as ImageName
 }
 
-/** Encodes an image's sizes, smallest first, as one file. The output is deterministic. */
+/** Encodes an image's resolutions, smallest first, as one file. The output is deterministic. */
 export function encodeImageFile(sizes: readonly ImageSize[]): { name: ImageName; file: Uint8Array } {
   const parts: Header = sizes.map(({ width, height, bytes }) => ({
     width,
@@ -64,7 +64,7 @@ function readHeader(name: ImageName, start: Uint8Array): { head: Header; endsAt:
   return parsed.success ? { head: parsed.data, endsAt } : null
 }
 
-/** Reads the smallest size that is at least `width` wide, or else the largest. Returns null if it is missing or corrupt. */
+/** Reads the smallest resolution at least `width` wide, else the largest. Returns null if missing or corrupt. */
 export async function readSize(name: ImageName, width: number, read: ReadRange): Promise<ImageSize | null> {
   const start = await read(0, lengthSizeBytes + headerSizeBytesMax)
   const found = start === null ? null : readHeader(name, start)

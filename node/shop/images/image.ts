@@ -11,7 +11,7 @@ export const imageWidths = [160, 320, 640, 1280, 2048] as const
 /** Maximum bytes of all resolutions of an image together, so that they fit in one message between nodes. */
 export const imageSizeBytesMax = 4 * 1024 * 1024
 
-/** One size of an image, encoded as WebP. */
+/** One resolution of an image, encoded as WebP. */
 export type ImageSize = { readonly width: number; readonly height: number; readonly bytes: Uint8Array }
 
 /** The parts of an image URL: the image's name and the dimensions of its largest size. */

@@ -8,7 +8,7 @@ import { imageGetRpc, imageStoreRpc } from './messages.ts'
 
 /** RPC options for transferring an image. The timeout allows for 4 MB over a slow link between data centers. */
 const transferOptions = { timeoutMs: 10_000, lane: 'bulk' } as const
-/** Overall deadline of an upload or fetch, for which a client is waiting. */
+/** Total time allowed for copying an uploaded image to peers, or for fetching an image from them. */
 const operationTimeoutMs = 15_000
 /**
  * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does not push its
@@ -74,7 +74,7 @@ export class ImageService {
     const others = this.#rankPeers()
     const failed: MemberId[] = []
     let acks = 1
-    // Sequential, so that no more members than necessary receive the file now. Anti-entropy does the rest.
+    // Send to one member at a time, to stop once there are enough copies. Anti-entropy reaches the others later.
     while (acks < Math.max(replicasMin, wanted) && others.length > 0 && clock.monotonicMs() < endMs) {
       const member = others.shift() as MemberId
       try {
@@ -94,7 +94,7 @@ export class ImageService {
     return { acks, wanted }
   }
 
-  /** Returns the smallest size that is at least `width` wide, or else the largest. Null if no member has the image. */
+  /** Returns the smallest resolution at least `width` wide, or else the largest. Null if no member has the image. */
   async size(name: ImageName, width: number): Promise<ImageSize | null> {
     const { imageStorage } = this.#context
     const own = await readSize(name, width, (start, sizeBytes) => imageStorage.read(name, start, sizeBytes))

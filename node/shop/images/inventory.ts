@@ -13,7 +13,7 @@ export type ImageContext = Core<CatalogRows> & {
   readonly catalogReplicator: CatalogReplicator
 }
 
-/** Images that `checkFiles` compares per event loop tick. */
+/** Images that `checkFiles` looks up in the directory listing before it yields to the event loop. */
 const checksPerTick = 2_000
 
 /** A page of a member's image list. `cursor` selects the next page. */
@@ -38,7 +38,7 @@ export class ImageInventory {
     this.#context = context
   }
 
-  /** Scans the directory once. After a disk error, the next call tries again. */
+  /** Reads the list of images from disk, on the first call only. After a disk error, the next call tries again. */
   async load(): Promise<void> {
     this.#loading ??= this.#read().catch((error: unknown) => {
       this.#loading = null
@@ -127,7 +127,7 @@ export class ImageInventory {
   async #check(): Promise<void> {
     const { clock, logger, imageStorage } = this.#context
     await this.load()
-    // Ignores images that arrive during the directory scan, which may miss them.
+    // Check only the images stored so far, because the directory scan may miss those that arrive during it.
     const arrived = this.#arrivals.length
     const present = new Set<string>()
     for await (const name of imageStorage.names()) present.add(name)

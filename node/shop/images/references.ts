@@ -2,7 +2,7 @@ import { yieldToEventLoop } from '../../util/timing.ts'
 import { findImageNames, type ImageName } from './image.ts'
 import type { ImageContext } from './inventory.ts'
 
-/** Products read per event loop tick. */
+/** Products searched for image references before yielding to the event loop. */
 const productsPerTick = 200
 
 /** A reference to an image. `readOwner` returns the product's handle or the setting's name. */

@@ -11,14 +11,14 @@ import { imageListRpc, imagesHeartbeat } from './messages.ts'
 import { findReferences } from './references.ts'
 import type { StoredImage } from './storage.ts'
 
-/** Retry interval after a failed request or write. Other work is triggered by events. */
+/** Interval at which image replication retries failed requests and disk writes. */
 const retryIntervalMs = 2_000
 /** How often to ask again for images that no live member had, because an operator may have restored the file. */
 const retryAbsentIntervalMs = 600_000
 const listOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /**
- * How long to wait for missing images to be fetched after comparing image lists with a member. Shorter than the timeout of
- * the member removal that asks for the comparison.
+ * How long to wait for missing images to be fetched after comparing image lists with a member that is being removed. Must
+ * be shorter than the timeout of the request for that comparison.
  */
 const catchUpTimeoutMs = 1_000
 const checkFilesIntervalMs = 30_000
@@ -29,7 +29,7 @@ const checkFilesIntervalMs = 30_000
 const reviewIntervalMs = 5_000
 const productsLoggedMax = 20
 
-/** The cursor reached in a peer's image list, and the cursor that its heartbeat announced when the listing started. */
+/** How far a peer's image list has been read (`cursor`), and the list's end in its heartbeat when reading began. */
 type Listing = { readonly cursor: string | null; readonly announced: string | undefined }
 
 /** Anti-entropy for images: fetches every image that a peer lists or the shop references, and reports the backlog. */
@@ -39,13 +39,13 @@ export class ImageSync {
   readonly #images: ImageService
   readonly #rounds: CoalescedTask
   readonly #listings = new Map<MemberId, Listing>()
-  /** The images to fetch. Queuing one again replaces its object, which tells a fetch in flight not to give it up as missing. */
+  /** The images to fetch. If one is queued again during its fetch, a "not found" result does not remove it. */
   readonly #wanted = new Map<ImageName, StoredImage>()
   /** Images that every live member has reported missing. */
   readonly #absent = new Map<ImageName, StoredImage>()
-  /** The catalog version up to which references were collected. Null if a full scan is needed. */
+  /** The last catalog version that was searched for image references. Null if the whole catalog must be searched. */
   #scanned: CatalogVersion | null = null
-  /** Counts snapshot installations, to detect one that invalidates a running scan. */
+  /** Counts installed snapshots, so that a running catalog scan can detect that the catalog was replaced. */
   #replacements = 0
   /**
    * The catalog version at which the missing images (`#absent`) were last checked for references. Null if more have gone
@@ -53,7 +53,7 @@ export class ImageSync {
    */
   #reviewed: CatalogVersion | null = null
   #reviewedAtMs = Number.NEGATIVE_INFINITY
-  /** Counts the rounds that ended with an empty backlog. */
+  /** Counts the image sync rounds that ended with nothing left to fetch. */
   #completeRounds = 0
   readonly #caughtUp: Watermark
   #loggedCount = 0
@@ -208,7 +208,7 @@ export class ImageSync {
       const before = this.#listings.get(member)
       const request = { after: before?.cursor ?? null }
       const page = await rpc.request(member, imageListRpc, request, listOptions)
-      // Skips expired images, so that a member that has not collected its garbage yet can't resurrect them.
+      // Skip images unreferenced for longer than the retention, so that a peer that still has them can't restore them.
       const expiredBeforeMs = clusterTime.persistedMs() - unreferencedRetentionMs
       for (const image of page.images)
         if (image.neededAtMs >= expiredBeforeMs || this.#absent.has(image.name)) this.#want(image)
@@ -257,7 +257,7 @@ export class ImageSync {
     return transfers.length > 0
   }
 
-  /** Returns the number of bytes transferred. On failure, moves the image to the back of the queue and returns null. */
+  /** Fetches a queued image and returns the bytes transferred. On failure, queues it again and returns null. */
   async #fetch(image: StoredImage): Promise<number | null> {
     const { name, neededAtMs } = image
     if (!this.#inventory.has(name) && (await this.#images.readLocal(name)) !== null)

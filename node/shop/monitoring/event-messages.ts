@@ -32,8 +32,8 @@ export type EventMessage = {
 }
 
 /**
- * Returns the events between two member lists. Matches members by name, not id, because a node that rejoins with an empty
- * disk is the same node to an operator.
+ * Returns the events that describe how the member list changed. Matches members by name, not id, because a node that
+ * rejoins with an empty disk is the same node to an operator.
  */
 export function describeMemberChanges(
   before: readonly MemberRecord[],
@@ -89,7 +89,7 @@ const issueTexts: { readonly [trouble: string]: (node: string) => readonly [stri
   'no-route': (node) => [`${node} has no route to the primary.`, `${node} is in service again.`],
 }
 
-/** Returns the events between two consecutive self-reports of a member. */
+/** Returns the events that describe what changed between two of a member's heartbeat reports about itself. */
 export function describeReportChanges(node: string, before: SelfReport, after: SelfReport): EventMessage[] {
   const events: EventMessage[] = []
   const add = (kind: EventKind, sentence: string): void => void events.push({ kind, node, sentence })
@@ -114,9 +114,9 @@ export type FormerPrimary = {
   readonly node: string
   readonly term: number
   readonly absence: Absence | null
-  /** Null if it is no longer a member. */
+  /** What the former primary reported about itself in its last heartbeat. Null if it is no longer a member. */
   readonly report: SelfReport | null
-  /** True if its process stalled recently. */
+  /** True if the former primary's process paused recently. */
   readonly hasStalled: boolean
   readonly isDraining: boolean
   readonly isEligible: boolean
@@ -129,7 +129,7 @@ const transferReasons: { readonly [trouble: string]: string } = {
   behind: 'its catalog is behind',
 }
 
-/** Returns why the primary changed. Returns null if the reason may still arrive, unless `isFinal` demands a best guess. */
+/** Returns why the primary changed, or null if that is not known yet. With `isFinal`, guesses instead of null. */
 export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): string | null {
   const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']

@@ -20,7 +20,7 @@ const count = z.int().min(0)
 
 /** What a member reports about itself in its heartbeat. */
 export const selfReportSchema = z.object({
-  /** The drain reason, `damaged`, or null if healthy. A later release may send unknown values. */
+  /** Why the member is out of service, `damaged` for corrupt data, or null. Later releases may add values. */
   trouble: text().max(40).nullable(),
   /** The number of process stalls longer than an election timeout, and the duration of the last. */
   standstills: count,

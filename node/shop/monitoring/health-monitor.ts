@@ -6,9 +6,9 @@ import type { Health } from './health.ts'
 import type { StatusReporter } from './status.ts'
 
 const pollIntervalMs = 500
-/** A gap this long between health polls means that the process was paused. The timer for logging an incident then restarts. */
+/** A gap this long between health checks means that the process was paused, so `incidentAfterMs` starts over. */
 const stallThresholdMs = 4 * pollIntervalMs
-/** An incident is logged only after this long, which exceeds any election, restart or failure detection. */
+/** How long a health problem must last to be logged. Longer than an election, restart or failure detection takes. */
 const incidentAfterMs = 10_000
 
 type HealthMonitorOptions = Environment & { clusterEvents: ClusterEvents; status: StatusReporter }
@@ -35,7 +35,7 @@ export class HealthMonitor {
     every(this.#options.clock, pollIntervalMs, () => this.#poll())
   }
 
-  /** Logs each incident once after it has lasted, and its end immediately. */
+  /** Checks the cluster's health. Logs a problem once it has lasted `incidentAfterMs`, and its end immediately. */
   #poll(): void {
     const health = this.#options.status.health()
     const nowMs = this.#options.clock.monotonicMs()

@@ -47,22 +47,22 @@ export type Health = {
   readonly troubles: readonly HealthIssue[]
 }
 
-/** A voter and its liveness. `node` is null for a replaced voter, which can't be started again. */
+/** A voter and its liveness. `node` is its name, or null if it is no longer a member and so can't be restarted. */
 export type Voter = { readonly node: string | null; readonly alive: boolean }
 
 /** What the health check knows about one member. */
 export type MemberState = {
   readonly node: string
-  /** Null if the member is alive, or if this node has not been up long enough to tell. */
+  /** Why the member is down. Null if it is alive, or if this node has not been up long enough to tell. */
   readonly absence: Absence | null
-  /** As reported by the member. A later release may send unknown values. */
+  /** The problem that the member reports about itself, such as `disk-full`. Later releases may add values. */
   readonly trouble: string | null
   /** The number of the member's under-replicated carts, and the age of the oldest. */
   readonly underReplicatedCarts: number
   readonly oldestUnderReplicatedMs: number
   /** True while the member is assigned fewer shoppers because it is overloaded. */
   readonly isOverloaded: boolean
-  /** Null until the member has compared its data with its peers. */
+  /** What the member has yet to replicate, per kind of data. Null until it has compared its data with its peers. */
   readonly backlogs: BacklogReport['backlogs']
 }
 
@@ -228,7 +228,7 @@ function hasIssue(
   return kind === 'overloaded' ? isOverloaded : trouble === kind
 }
 
-/** Returns the issues of one member, without their effect on orders. */
+/** Returns the health issues of one member. Their messages don't say whether orders are affected. */
 export function findMemberIssues(member: MemberState): HealthIssue[] {
   const issues = groupMemberIssues({ members: [member], primary: null, voters: [] })
   return [...issues, ...findLagIssues(collectReports([member]))]

@@ -5,7 +5,7 @@ import { rpc } from '../../core/network/messages.ts'
 import { clusterEventSchema, eventsMax, selfReportSchema } from './event.ts'
 import { historySchema, memberStatsSchema } from './stats.ts'
 
-/** The member's self-report. Absent when there is nothing to report. */
+/** Heartbeat field with the problems that a member reports about itself. Absent if there are none. */
 export const reportHeartbeat = fields(heartbeatSchema, { report: selfReportSchema.optional() })
 /** The member's stats. Null until it has started. */
 export const statsHeartbeat = fields(heartbeatSchema, { vitals: memberStatsSchema.nullable().optional() })

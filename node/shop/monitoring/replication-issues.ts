@@ -27,7 +27,7 @@ export function findLagIssues(reports: readonly BacklogReport[]): ReplicationIss
 /** Returns the replication issues of the whole cluster, most severe first. */
 export function findReplicationIssues(reports: readonly BacklogReport[]): ReplicationIssue[] {
   const everywhere = countUnavailable(reports)
-  // Count an item that a member can't get as pending, not lost, unless every member reports it as unavailable.
+  // Data that one member can't fetch counts as lost only if no member can. Otherwise, count it as pending.
   const adjust = (backlog: Backlog & DataKind): Backlog & DataKind => {
     const excess = (backlog.unavailable ?? 0) - (everywhere.get(backlog.label) ?? 0)
     return excess > 0 ? { ...backlog, pending: backlog.pending + excess, isBehind: true } : backlog

@@ -92,7 +92,7 @@ function insert(tables: OrderRows, order: OrderRecord, index: LogIndex, tags: re
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
 
-/** Adds the intent's personal data to a new order. For an erased account, it is retained only while the order is open. */
+/** Adds an intent's personal data to a new order. An erased account's data is kept only while the order is open. */
 function withPersonal(
   tables: OrderRows,
   order: OrderRecord,
@@ -124,7 +124,7 @@ function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): strin
   return info === null ? (line.title ?? line.sku) : fullTitle(info)
 }
 
-/** Returns whether the user was erased, or, for a guest, the account that the guest later logged in to. */
+/** Returns whether the user's account was erased. A guest counts as the account that they later logged in to. */
 function isErased(tables: OrderRows, user: UserId): boolean {
   return tables.accounts.isErased(tables.addresses.findOwner(user))
 }
@@ -269,8 +269,8 @@ export function applyOrderStatus(tables: OrderRows, change: StatusBody, position
 }
 
 /**
- * Legacy command of release 0.3: ships a placed order, or replaces the shipment of a shipped one. The status must equal
- * `seen`, so that no shipment is overwritten by accident.
+ * Legacy command of release 0.3: ships a placed order, or replaces the shipment of a shipped one. The order's status must
+ * equal `seen`, the status that the caller last read, so that no shipment is overwritten by accident.
  */
 export function applyOrderShip(tables: OrderRows, change: ShipBody, position: EntryPosition): Changed {
   const { seen, shipment } = change
@@ -316,7 +316,7 @@ export function applyOrderChange(tables: OrderRows, change: ChangeBody, position
   return update(tables, before, after, position.index)
 }
 
-/** Replaces the shipment if the transition is `shipped`. Orders of erased accounts get none. */
+/** Sets the order's shipment if the transition is `shipped`. No shipment is stored for an erased account. */
 function withShipment(
   tables: OrderRows,
   before: OrderRecord,

@@ -36,7 +36,7 @@ export function computeOrderId(user: UserId, key: string): OrderId {
   return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
 }
 
-/** Hashes a checkout request, to detect a reused key. Orders store the hash, so its input must never change. */
+/** Hashes a checkout request to detect a reused idempotency key. The hash is stored, so never change its input. */
 function requestHash({ hash, contact = {}, note }: OrderRequest): string {
   const { name, email, address, postalCode, city, region, country, phone } = contact
   const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
@@ -46,7 +46,7 @@ function requestHash({ hash, contact = {}, note }: OrderRequest): string {
   return hashParts(['order-request', hash, recipient, note ?? null])
 }
 
-/** Returns whether the request matches `bodyHash`. An order cancelled before placement has none and matches any. */
+/** Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches all. */
 export function isSameRequest(bodyHash: string, request: OrderRequest): boolean {
   return bodyHash === '' || bodyHash === requestHash(request)
 }
@@ -94,7 +94,7 @@ function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }
   const current = priceLines(lines, catalog)
   const shown = decodeCartToken(request.hash)
   const atShown = atShownPrices(current, shown.prices)
-  // Stale prices pass here; the state machine refuses them and reports the old and new price.
+  // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as repriced.
   const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
   const seenHash = cartHash(priced, currency)
   return { cartHash: seenHash, lines: priced, matchesShown: priced.length > 0 && seenHash === shown.hash }
@@ -108,7 +108,7 @@ function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapsho
   return { ...seen, tags: [], dots: [], verdict: lines.length === 0 ? 'empty-cart' : 'cart-changed' }
 }
 
-/** Finds an earlier order of exactly the cart that the shopper saw, so that this one can be refused as `already-sold`. */
+/** Finds an earlier order of the exact cart that the shopper saw, so the new order is refused as `already-sold`. */
 function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapshot | null {
   for (const { lines, tags, dots } of document.ordered()) {
     const { matchesShown, ...seen } = priceAsShown(lines, input)
@@ -118,9 +118,9 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 /**
- * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw and this replica may
- * still lack entries, so that the difference proves nothing.
- * @throws `too-large` if it exceeds an order's limits
+ * Creates the order intent for a cart. Returns null if the cart differs from what the shopper saw, but this replica may
+ * still be missing cart entries that explain the difference.
+ * @throws `too-large` if the cart exceeds an order's limits
  */
 export function createIntent(document: CartDocument, input: CheckoutInput): Proposal | null {
   const { user, id, request, catalog, currency, nowMs } = input
@@ -184,7 +184,7 @@ export function pendingOrder(intent: OrderIntent): OrderRecord {
   }
 }
 
-/** Adds personal data that the caller knows to a command result, which omits it. */
+/** Returns the order with the personal data in `known` added. Orders returned by log commands lack that data. */
 export function withContact(order: OrderRecord, known: PersonalData): OrderRecord {
   return { ...pickPersonalData(known), ...order }
 }

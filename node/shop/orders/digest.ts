@@ -17,7 +17,7 @@ export function orderText(order: OrderRecord): string {
   ])
 }
 
-/** How the integrity check recomputes the orders digest. */
+/** Tells the database integrity check where the digest of all orders is stored, and how to recompute it. */
 export const runningDigest: RunningDigestSpec = {
   stored: "SELECT value ->> 'digest' FROM meta WHERE key = 'orders_digest'",
   tables: { orders: ({ json }: { json: string }) => orderText(JSON.parse(json) as OrderRecord) },

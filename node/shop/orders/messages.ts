@@ -28,7 +28,7 @@ export const pendingOrdersRpc = rpc('pending-orders', {
   response: z.object({ orders: z.array(z.unknown()) }),
 })
 
-/** Returns order outcomes after a watermark, in log order. */
+/** Returns the latest status of the orders that changed after log index `afterIndex`, in log order. */
 export const orderOutcomesRpc = rpc('sold-since', {
   request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
   response: z.object({ items: z.array(orderUpdateSchema), throughIndex: index }),

@@ -10,11 +10,11 @@ import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import type { CommittedPage, OrderPageQuery, OrderRecord } from './order.ts'
 
-/** The most orders that one call examines: some 10 ms, or 30 ms with a text search. */
+/** The most orders examined to read one page. That takes about 10 ms, or 30 ms with a text search. */
 export const ordersExaminedMax = 2_500
-/** The most JSON that one call examines. An order of 500 lines has about 100 kB. */
+/** The most bytes of order JSON examined to read one page. An order of 500 lines has about 100 kB. */
 const examinedSizeBytesMax = 8_000_000
-/** Size at which a page ends, so that it fits one RPC response even with one more order. */
+/** A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the limit. */
 export const pageSizeBytesMax = 2_000_000
 
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
@@ -100,7 +100,7 @@ function scanByLogIndex(connection: Connection, filter: Filter | undefined, scan
 /** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */
 function scanByTime(connection: Connection, filters: readonly Filter[], query: Query): LogIndex[] {
   const { limit, cursor, oldest = false } = query
-  // Sorting the few orders of a selective filter is faster than walking the whole period.
+  // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time range.
   const few = filters
     .values()
     .map((filter) => scanByLogIndex(connection, filter, { limit }))
@@ -138,13 +138,13 @@ function isByTime({ from, to }: Query): boolean {
   return from !== undefined || to !== undefined
 }
 
-/** Returns the list name that a cursor is bound to, so that it is rejected under another sort order or after a restore. */
+/** Returns the name stored in a page cursor. A cursor from another sort order or timeline has a different name. */
 function listName(query: Query): string {
   const name = `orders${isByTime(query) ? '-by-time' : ''}${query.oldest === true ? '-oldest' : ''}`
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
-/** Returns the orders to examine, in the order of the list, and one more if there is one. */
+/** Returns the next `ordersExaminedMax` orders in list order, plus one that shows whether more follow. */
 function findCandidates(connection: Connection, filters: readonly Filter[], query: Query): LogIndex[] {
   const limit = ordersExaminedMax + 1
   if (isByTime(query)) return scanByTime(connection, filters, { ...query, limit })

@@ -114,7 +114,7 @@ export const orderRecordSchema = z.object({
     }),
   ),
   ...orderDetailsSchema.shape,
-  // Overrides the length-limited `note` field, because earlier releases accept a stored note of any length.
+  // Allow a `note` of any length, unlike at checkout, because earlier releases accept any length in stored orders.
   note: text().optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
@@ -131,7 +131,7 @@ export const changeBody = z.object({
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
   by: text().max(staffNameLengthMax).optional(),
-  /** The payment or refund reference, required for those transitions. It also makes them idempotent. */
+  /** The provider's payment or refund id, required for `paid` and `refunded`. Repeating an id has no effect. */
   reference: text().max(referenceLengthMax).optional(),
   /** Precondition: the order's current revision (optimistic concurrency). */
   revision: z.int().min(0).optional(),
@@ -162,7 +162,7 @@ export const shipBody = z.object({
 /** The body of `order.ship`, which only old log entries hold. */
 export type ShipBody = z.infer<typeof shipBody>
 
-/** Returns whether payment is outstanding, which includes orders that were shipped first but not free ones. */
+/** Returns whether a placed or shipped order still awaits payment. An order with a total of 0 never does. */
 export function isUnpaid(order: Pick<OrderRecord, 'status' | 'payment' | 'total'>): boolean {
   const { status, payment, total } = order
   return payment === undefined && total > 0 && (status === 'placed' || status === 'shipped')
@@ -221,7 +221,7 @@ export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** Open orders that await payment, up to `countedMax`. The name dates from release 0.3, which had no payments. */
+  /** The number of open orders that await payment, up to `countedMax`. The name predates payments. */
   toShip: z.int(),
   /** Open orders with nothing left to pay; `refundDue` counts those that await a refund. */
   paid: z.int().default(0),

@@ -42,7 +42,7 @@ import { OrderReads } from './reads.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { OrderSubscriptions } from './subscriptions.ts'
 
-/** How many orders this node remembers the last notified revision of, so that it sends no event twice. */
+/** Size of the cache of the last revision that listeners were told about per order. It prevents duplicate events. */
 const notifiedOrdersMax = 10_000
 
 /**
@@ -53,7 +53,7 @@ const lockedProposeTimeoutMs = 500
 /** Timeout for committing an order that is expected to be refused. It can be long, because no cart lock is held. */
 const refusalTimeoutMs = 2_000
 
-/** Places, reads and changes orders. Any error but `outcome-unknown` means that nothing was or will be ordered. */
+/** Places, reads and changes orders. If placing fails, only `outcome-unknown` means that an order may still result. */
 export class OrderService {
   readonly #context: OrderContext
   readonly #carts: CartService
@@ -140,7 +140,7 @@ export class OrderService {
   async #placeAtHome(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
-    // Flush, or a crash could bring the sold entries back. A full disk does not fail the order.
+    // Flush the cart to disk, or a crash could bring its sold entries back. A full disk does not fail the order.
     await this.#carts.flush(user).catch((error: unknown) => {
       if (!isDiskFull(error)) rethrowAfterSideEffect('the order was sent to the log', error)
     })
@@ -184,7 +184,7 @@ export class OrderService {
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
 
-    // 3. Propose the order under the lock. If it does not commit in time, reserve its entries and leave it to the outbox.
+    // 3. Propose the order under the cart's lock. If it does not commit in time, store it in the outbox for retries.
     const { intent, evidence } = proposal
     const timeoutMs = Math.min(lockedProposeTimeoutMs, nodeConfig.orderWaitMs)
     let result: OrderResult
@@ -212,7 +212,7 @@ export class OrderService {
     const outcome = toOrderOutcome(order, tags)
     try {
       if (outcome.status === 'refused') {
-        // Store the refused order's changed lines in the cart, so that it can show the shopper their previous prices.
+        // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous prices.
         using transaction = this.#carts.begin(intent.user)
         transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
         transaction.cart.document.recordOutcome(order.id, outcome)
@@ -248,7 +248,7 @@ export class OrderService {
     }
   }
 
-  /** Hands the intents of one order to the outbox and waits for the result. Returns it as `pending` at the deadline. */
+  /** Passes one order's intents to the outbox and waits for the result. Returns a `pending` order at the deadline. */
   async #awaitOutbox(
     candidates: readonly OrderIntent[],
     request: OrderRequest,

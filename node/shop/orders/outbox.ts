@@ -14,12 +14,12 @@ const attemptTimeoutMs = 5_000
 /** The most pending orders that the outbox tracks in memory. Further ones wait in their carts until there is room. */
 const trackedOrdersMax = 10_000
 
-/** The cluster status reports the outbox as behind once an order has been pending this long. An election takes less. */
+/** The cluster status reports the outbox as behind once an order is pending this long. It outlasts an election. */
 const overdueAfterMs = 5_000
 
 type Task = OutboxEntry & {
   readonly user: UserId
-  /** All known intents for this order id, by request hash. The first one that the log applies wins. */
+  /** This order's intents, by request hash; a reused idempotency key yields several. The first one applied wins. */
   readonly intents: Map<string, OrderIntent>
   failures: number
   result: OrderResult | null
@@ -85,7 +85,7 @@ export class Outbox {
     throw new SoukError('overloaded', 'too many orders are pending', {}, { retryAfterSeconds: 2 })
   }
 
-  /** Tracks an intent found in a cart, unless the outbox is full; anti-entropy will report it again. */
+  /** Tracks an intent found in a cart. If the outbox is full, skips it until anti-entropy reports it again. */
   trackIfRoom(intent: OrderIntent): void {
     if (this.#context.clock.isStopped) return
     if (this.#tasks.has(intent.id) || this.#tasks.size < trackedOrdersMax) this.track(intent)
@@ -124,7 +124,7 @@ export class Outbox {
     this.#setResult(task, { order, tags: this.#context.stores.shop.orders.getSoldTags(order.id) })
   }
 
-  /** Skips the backoff of an order whose result should now be available. */
+  /** Makes an order that is waiting for a retry due immediately, such as after its cancellation was committed. */
   retryNow(order: OrderId): void {
     const task = this.#tasks.get(order)
     if (task?.stage !== 'open') return

@@ -12,11 +12,11 @@ import type { OrderUpdate } from './order.ts'
 import type { OrderTable, OrderContext } from './orders-table.ts'
 
 const outcomesPerPageMax = 500
-/** The size limit of one page of order outcomes. It counts the ids of sold cart entries, up to 5,000 per order. */
+/** The size limit of one page of order outcomes. Only the ids of sold cart entries (up to 5,000 per order) count. */
 const pageSizeBytesMax = frameSizeBytesMax / 4
 /**
- * The most orders returned by the query for who bought given cart entries. Omitted ones still reach the asking node later,
- * because it pulls all order outcomes.
+ * The most orders returned when a node asks which orders bought certain cart entries. The node still learns of the omitted
+ * orders later, because it pulls all order outcomes.
  */
 const salesMax = 10
 
@@ -53,7 +53,7 @@ export function followOrderOutcomes(
       await Promise.all(items.map(applyOutcome))
       if (clock.isStopped) return
       onApplied(items)
-      // Save the log index pulled so far no earlier than this page's cart writes, so that a crash can't skip an outcome.
+      // Save the pull position only with or after this page's cart writes, so that a crash can't skip an outcome.
       await homes.commit.writeLater(() => stores.local.carts.setSoldWatermark(throughIndex))
     },
   })

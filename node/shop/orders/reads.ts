@@ -28,7 +28,7 @@ const staleTimeoutMs = 1_000
 /** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
 const pendingTimeoutMs = 700
 const pendingOrdersMax = 100
-/** The most orders examined for one page: with a text search, and with other filters. */
+/** The most orders examined to fill one page when the query has a text search, and when it has none. */
 const searchedOrdersMax = 5_000
 const filteredOrdersMax = 1_000_000
 
@@ -77,7 +77,7 @@ export class OrderReads {
     if (committed.value !== null) return { order: committed.value, stale: committed.stale }
     const pending = user === undefined ? [] : await this.#pending(user)
     const found = pending.find((order) => order.id === id)
-    // The pending order is stale if the read above lacked a quorum, because it may have committed meanwhile.
+    // Mark a pending order as stale if no quorum confirmed that it is absent from the committed orders.
     if (found !== undefined) return { order: found, stale: committed.stale }
     if ('error' in committed) throw committed.error
     return null
@@ -101,8 +101,8 @@ export class OrderReads {
     const page = committed.value
     const isOnPage = new Set(page.items.map(({ id }) => id))
     const others = pending.filter(({ id }) => !isOnPage.has(id))
-    // If there are more pages, check again that these orders are still pending. One that has just committed could otherwise
-    // be listed twice: here and on a later page.
+    // If more pages follow, drop the pending orders that have committed in the meantime. They could otherwise be listed
+    // twice: here as pending, and on a later page as committed.
     const first = page.next === null ? others : (await this.#stillPending(others)).orders
     return { items: [...first, ...page.items], next: page.next, stale: committed.stale }
   }
@@ -146,7 +146,7 @@ export class OrderReads {
     return order === null ? null : this.#asOwned(order, user)
   }
 
-  /** Returns the order with `user` as its owner if it was placed as a guest who later logged in to that account. */
+  /** Returns the order with `user` as its owner if a guest placed it and later logged in to `user`'s account. */
   #asOwned(order: OrderRecord, user: UserId | undefined): OrderRecord {
     if (user === undefined || order.user === user) return order
     return this.#context.stores.shop.addresses.findOwner(order.user) === user ? { ...order, user } : order
@@ -172,7 +172,7 @@ export class OrderReads {
           if (stores.shop.replicationMode() !== 'log') throw error
           return readLocal()
         })
-      // A stale read can't prove that the order does not exist.
+      // Throw instead of returning null, because a stale read can't prove that the order does not exist.
       if (value === null) throw error
       return { value, stale: true }
     }

@@ -7,7 +7,7 @@ import type { OrderIntent } from '../../../crdt/cart.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
-/** The most order lines proposed as proof that an order must be refused. A refusal reports no more price changes. */
+/** The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go unreported. */
 export const evidenceLinesMax = 10
 
 /** Returns the intent without lines, cart entries and personal data. */
@@ -37,7 +37,7 @@ export function findEvidence(
   return lines.length === 0 ? null : { ...stripIntent(intent), lines }
 }
 
-/** Returns what a cart stores of a refused intent: the lines whose old prices the cart then shows. */
+/** Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices. */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
   const changed = new Set(changes.map(({ sku }) => sku))
   return { ...stripIntent(intent), lines: intent.lines.filter(({ sku }) => changed.has(sku)) }

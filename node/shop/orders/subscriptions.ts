@@ -8,8 +8,8 @@ import type { OrderReads } from './reads.ts'
 /** The most changed orders read from voters at once. It is low, so that these reads don't delay client requests. */
 const concurrentReadsMax = 8
 /**
- * The most changed orders queued for reading; further ones are dropped. It allows one for each event stream that a node can
- * have open, plus one page of pulled order outcomes.
+ * The most changed orders that wait to be read from a voter; further ones are dropped. The limit allows one order for each
+ * event stream that a node can have open, plus one page of pulled order outcomes.
  */
 const waitingMax = 2_500
 const retryDelayMs = 1_000

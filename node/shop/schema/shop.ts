@@ -229,7 +229,7 @@ export const shopMigrations: readonly Migration[] = [
       `,
   },
   {
-    // The event feed for integrations. Triggers also capture the writes of an older release.
+    // The event feed for integrations. SQL triggers fill it, so that writes by an older release also create events.
     additive: `
       CREATE TABLE shop_events (
         number INTEGER PRIMARY KEY,
@@ -284,8 +284,8 @@ export const shopMigrations: readonly Migration[] = [
       `,
   },
   {
-    // `forgotten` holds the cluster times of the last hour's password reset requests. Their events reuse the `statuses`
-    // column for the log index of the account's last session revocation, so that a later revocation voids the reset link.
+    // `forgotten` holds the times of the last hour's password reset requests. Each request adds an event whose `statuses`
+    // is the log index of the account's last session revocation, so that a later revocation voids the reset link.
     additive: `
       ALTER TABLE accounts ADD COLUMN forgotten TEXT;
       CREATE TRIGGER forgotten_passwords_told AFTER UPDATE OF forgotten ON accounts BEGIN

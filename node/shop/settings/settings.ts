@@ -11,11 +11,11 @@ import type { SettingRows } from './settings-table.ts'
 
 /** How long to wait for a committed change to reach the local replica. */
 const localWaitMs = 2_000
-/** Attempts of an optimistic update. Each retry means that a concurrent writer succeeded. */
+/** The most attempts at a read-modify-write of a setting. An attempt is retried if another writer came first. */
 const updateAttemptsMax = 8
 /**
- * How long this node's settings count as current after they last matched the primary's. Then API keys are rejected. It is
- * longer than an election, or than rerouting around a failed link.
+ * How long this node trusts its settings after they last matched the primary's. After that, it rejects all API keys. The
+ * period outlasts an election, and rerouting around a failed link.
  */
 const confirmationTtlMs = 10_000
 
@@ -26,9 +26,9 @@ export class SettingsService {
   readonly #cache = new Map<string, SettingValue<unknown>>()
   readonly #newest: Watermark
   readonly #puller: ChangePuller
-  /** The latest revision announced by the primary, and when the announcement arrived (monotonic time). */
+  /** The newest settings revision that the primary has announced, and when that arrived (monotonic time). */
   #announced: { readonly index: LogIndex; readonly atMs: number }
-  /** Arrival time of the last announcement that the local replica has caught up with. Initially the node's start time. */
+  /** When the primary last announced a settings revision that this node now has. Initially the node's start time. */
   #confirmedAtMs: number
 
   constructor(context: Core<SettingRows>) {

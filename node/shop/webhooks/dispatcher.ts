@@ -20,9 +20,9 @@ import {
   type WebhookState,
 } from './webhook.ts'
 
-/** How often deliveries are retried and checkpointed. A new primary resends what was sent since the last checkpoint. */
+/** How often webhook deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 const tickIntervalMs = 1_000
-/** The most delivery attempts per dispatch interval, across all webhooks: about 10% of the primary's time. */
+/** The most delivery attempts per `tickIntervalMs` for all webhooks. They take about 10% of the primary's time. */
 const attemptsPerTick = 400
 /** Feed rows read at once for one webhook, which takes about 1 ms. */
 const rowsPerRead = 500
@@ -36,7 +36,7 @@ type DispatcherContext = WebhookContext & {
   readonly disable: (name: string, why: string) => Promise<void>
 }
 
-/** The dispatch state of one webhook. `attemptsLeft` is its remaining budget in this interval. */
+/** The dispatch state of one webhook. `attemptsLeft` is how many more deliveries it may try in the current tick. */
 type Subscription = { readonly run: string; readonly queue: DeliveryQueue; attemptsLeft: number }
 
 /** Runs on the primary: delivers feed events to each webhook at least once, and checkpoints its progress in the log. */
@@ -45,7 +45,7 @@ export class WebhookDispatcher {
   /** Empty unless this node is the primary. */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
-  /** The term in which this node took over dispatching. Null until it has the latest checkpoint. */
+  /** The Raft term in which this node began sending webhooks. Null until it has the latest saved delivery progress. */
   #term: number | null = null
   #isTakingOver = false
   #isCheckpointing = false
@@ -126,7 +126,7 @@ export class WebhookDispatcher {
     }
   }
 
-  /** Starts dispatching after a linearizable read, which ensures that earlier primaries' checkpoints are applied. */
+  /** Starts sending webhooks as the new primary, after a linearizable read brings the saved progress up to date. */
   #takeOver(term: number): void {
     if (this.#isTakingOver) return
     this.#isTakingOver = true
@@ -164,8 +164,8 @@ export class WebhookDispatcher {
   #loadProgress(name: string, { id, after }: Webhook['run']): WebhookProgress {
     const { events, webhooks } = this.#context.stores.shop
     const checkpoints = webhooks.all()
-    // Start from the beginning if the cursor is past the newest event. That happens after release 0.5 recovered a shop
-    // without its orders, which reset the event numbers but kept the webhooks.
+    // Start from the first event if `after` is past the newest event. That can happen in a shop that release 0.5 recovered
+    // without its orders, because such a recovery reset the event numbers but kept the webhooks.
     const place = after > events.newest() ? 0 : after
     const initial = { name, run: id, place, open: [], failingSinceMs: 0, givenUp: [] }
     return checkpoints.find((checkpoint) => checkpoint.name === name && checkpoint.run === id) ?? initial

@@ -3,7 +3,7 @@ import { droppedEventsMax, pendingEventsMax, type WebhookProgress } from './webh
 
 /** Maximum concurrent deliveries per webhook. */
 export const connectionsMax = 8
-/** Bounds of the retry delay for a rejected event. Most receiver bugs are fixed within hours. */
+/** The shortest and longest delay before resending an event that the webhook's receiver rejected. */
 const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
 /** Backoff for an unavailable receiver. The low cap lets deliveries resume soon after it recovers. */
 const receiverBackoff = { minMs: 1_000, maxMs: 300_000 }
@@ -17,7 +17,7 @@ type PendingEvent = {
   sinceMs: number
   dueMs: number
   isSending: boolean
-  /** True if the attempt probes whether an unavailable receiver has recovered. */
+  /** True if this event was sent while the receiver was unavailable, to test whether the receiver has recovered. */
   isProbe: boolean
 }
 
@@ -45,7 +45,7 @@ export class DeliveryQueue {
   readonly #pending = new Map<number, PendingEvent>()
   #givenUp: WebhookProgress['givenUp']
   #failingSinceMs: number
-  /** Consecutive attempts that found the receiver unavailable, and the end of the resulting backoff. */
+  /** How many attempts in a row found the receiver unavailable. Sending then pauses until `#backoffUntilMs`. */
   #unavailableCount = 0
   #backoffUntilMs = 0
 
@@ -89,7 +89,7 @@ export class DeliveryQueue {
     return Math.max(0, Math.min(connectionsMax * 2 - untried, pendingEventsMax - this.#pending.size))
   }
 
-  /** Enqueues feed events, and advances the cursor past all scanned rows. */
+  /** Enqueues feed events, and records `cursor` as the position up to which the event feed has been read. */
   enqueue(events: readonly { readonly number: number; readonly subject: string }[], cursor: number): void {
     for (const event of events) this.#add(event, 0)
     this.#cursor = cursor
@@ -138,15 +138,15 @@ export class DeliveryQueue {
     // While the whole receiver is unavailable, the event gets no retry delay of its own, because it is not at fault.
     event.dueMs =
       nowMs + (this.#unavailableCount > 0 ? 0 : computeRetryDelayMs(nowMs - event.sinceMs, jitter))
-    // Raise the backoff only for the first failure of an outage and for later retries. Deliveries that were in flight
-    // together fail together, and must count once.
+    // Lengthen the backoff only for the first failure of an outage, or for a delivery started during the outage. Other
+    // deliveries that were in flight when the outage began must not count as further failures.
     if (outcome === 'unavailable' && (event.isProbe || this.#unavailableCount === 0)) {
       this.#unavailableCount += 1
       this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
     const failed = [...this.#pending.values()].filter(({ sinceMs }) => sinceMs > 0)
-    // The receiver counts as broken if it is unavailable or several events are failing. One rejected event is no proof,
-    // because a quiet shop may have sent nothing else.
+    // The receiver counts as broken if it is unavailable or several events are failing. A single rejected event is not
+    // enough, because the fault may lie with that event, and the shop may have sent no other.
     const isBroken = outcome === 'unavailable' || failed.length > 1
     if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'disable'
     if (nowMs - event.sinceMs < retryWindowMs) return 'retry'

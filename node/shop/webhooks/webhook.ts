@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 
-/** Maximum webhooks per shop. Each uses the primary's time and enlarges every checkpoint. */
+/** Maximum webhooks per shop. Each costs the primary time, and enlarges the delivery progress saved in the log. */
 export const webhooksMax = 20
 /** The valid names of a webhook. */
 export const webhookNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
@@ -30,7 +30,7 @@ const webhookSchema = z.object({
     )
     .min(1)
     .max(webhookSecretsMax),
-  /** Where delivery started: after event number `after`. A replay sets a new `id`, which invalidates old checkpoints. */
+  /** Delivery starts after event number `after`. Each replay of events sets a new `id`, which voids saved progress. */
   run: z.object({ id: text().max(40), after: z.int().min(0) }),
   /** When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled it. */
   off: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
@@ -45,9 +45,9 @@ export const webhookSetting: Setting<{ [name: string]: Webhook }> = {
   initial: {},
 }
 
-/** Maximum pending events per webhook, so that a checkpoint fits in a log entry. A full queue stops reading the feed. */
+/** The most undelivered events queued per webhook, so that the queues fit in a log entry. Others wait in the feed. */
 export const pendingEventsMax = 500
-/** How many dropped events are retained per webhook, for display. */
+/** How many of the events that a webhook gave up delivering are remembered, for display to administrators. */
 export const droppedEventsMax = 10
 
 const time = z.int().min(0)
@@ -55,7 +55,7 @@ const time = z.int().min(0)
 /** A webhook's delivery checkpoint. */
 export const progressSchema = z.object({
   name: text().regex(webhookNamePattern),
-  /** The webhook's `run.id`, which changes with each replay of events. A checkpoint with another id is ignored. */
+  /** The `run.id` in the webhook's configuration when this progress was saved. Progress with another id is ignored. */
   run: text().max(40),
   /** The feed cursor. All events up to it were delivered or dropped, except those in `open`. */
   place: z.int().min(0),

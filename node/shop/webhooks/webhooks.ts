@@ -18,7 +18,7 @@ import {
 
 /** How long a rotated secret keeps signing, so that the receiver can switch over. */
 const secretGracePeriodMs = 86_400_000
-/** Timeout for fetching a member's webhook report. It is short, because an administrator is waiting. */
+/** Timeout for fetching a member's webhook states and deliveries. It is short, because an administrator waits. */
 const requestTimeoutMs = 2_000
 
 type Report = ResponseOf<typeof webhookReportRpc>
@@ -116,7 +116,7 @@ export class WebhookService {
       const old = webhook.secrets
         .map((previous) => ({ ...previous, endsAtMs: previous.endsAtMs ?? nowMs + secretGracePeriodMs }))
         .filter(({ endsAtMs }) => endsAtMs > nowMs)
-      // Retains the oldest secrets: after repeated rotations, the receiver probably still uses the oldest.
+      // If there are too many previous secrets, keep the oldest, which the receiver most likely still uses.
       const retained = old.slice(1 - webhookSecretsMax)
       return { ...webhook, secrets: [{ secret, endsAtMs: null }, ...retained] }
     })
@@ -166,7 +166,7 @@ export class WebhookService {
     })
   }
 
-  /** Updates one webhook, where null means absent. `edit` is called again after a concurrent change to any webhook. */
+  /** Stores the result of `edit` as the named webhook (null means none). Calls `edit` again after a write conflict. */
   async #update(name: string, edit: (webhook: Webhook | null) => Webhook | null): Promise<void> {
     await this.#context.settings.update(webhookSetting, (all) => {
       const { [name]: _before, ...others } = all
@@ -182,7 +182,7 @@ export class WebhookService {
     }
   }
 
-  /** Collects reports from all responding members. The primary has the state, and former primaries have past deliveries. */
+  /** Asks all members about webhooks. The primary reports delivery state; former primaries report past deliveries. */
   async #collectReports(name: string | null): Promise<Report[]> {
     const { failureDetector, rpc } = this.#context
     const reports = await Promise.all(

@@ -8,9 +8,9 @@ const overloadedPercent = 85
  * users to them would not help.
  */
 const othersLessPercent = 30
-/** At or below this load a member's weight may rise again. */
+/** At or below this CPU load, a member that was overloaded may gradually get its share of users back. */
 const calmPercent = 50
-/** How long a member must be continuously overloaded before its weight drops. */
+/** How long a member must be continuously overloaded before its share of users is reduced. */
 const overloadedAfterMs = 120_000
 /**
  * How long a member's load must stay low before its weight rises again. Longer than `overloadedAfterMs` (hysteresis), so

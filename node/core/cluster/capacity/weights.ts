@@ -55,7 +55,7 @@ export class WeightController {
       )
       .finally(() => {
         this.#isChanging = false
-        // Earlier samples don't reflect the new weight.
+        // Discard the load samples, because they were taken before the member's weight changed.
         this.#detector.reset()
       })
   }

@@ -42,7 +42,7 @@ export class IncarnationTracker {
     this.#writtenRows = this.#countRows()
   }
 
-  /** Starts the wait during which peers can report this node's data directory as stale. Call it once listening. */
+  /** Starts the period in which peers can report this node's data directory as stale. Call it once the port is open. */
   start(): void {
     const { clock, nodeConfig } = this.#options
     this.#checkAllConnected()
@@ -112,7 +112,7 @@ export class IncarnationTracker {
     const current = this.#connected.get(peer)
     // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this node.
     if (known !== null && known.id !== life && current?.life !== life) return
-    // The peer ran from an outdated copy of its data directory. Forget that run, or the real directory would be rejected.
+    // The peer ran from an outdated copy of its data directory. Forget that run, so that its real directory is accepted.
     if (isCopy === true) return this.#remember(peer, current?.before ?? null)
     const isNew = known?.id !== life
     if (isNew || known.age < age)
@@ -134,8 +134,8 @@ export class IncarnationTracker {
   }
 
   /**
-   * Increments this run's age, a counter that exposes older copies of the data directory, if the node has written since the
-   * last heartbeat. An idle node thus writes nothing.
+   * Increments the counter `age` if this node has written to disk since its last heartbeat. Peers remember the counter, so
+   * a lower value later reveals an old copy of the data directory. An idle node writes nothing.
    */
   advanceAge(): void {
     if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
@@ -173,7 +173,7 @@ export class IncarnationTracker {
       return
     }
     this.#unsaved.clear()
-    // This bookkeeping does not count as a write, or two idle nodes would forever record each other's growing age.
+    // Don't count saving the age counters as a write, or two idle nodes would keep raising each other's counter forever.
     this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
   }
 

@@ -3,7 +3,7 @@
 import type { RecoveryRecord } from '../../log/incarnations.ts'
 import { recoveryRecordsMax } from '../../network/handshake.ts'
 
-/** The maximum total length of the addresses in a recovery record, so that a handshake fits in its first frame. */
+/** The maximum total length of the addresses in the proof of a recovery, which must fit in a handshake frame. */
 const addressesLengthMax = 2_000
 
 /** Returns the text that the surviving member signs to prove that cluster `to` was recovered from cluster `from`. */

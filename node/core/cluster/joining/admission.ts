@@ -40,7 +40,7 @@ export class Admission {
 
   /** Starts proposing updates whenever this node's addresses, zone or feature level differ from its member record. */
   start(): void {
-    // Correct this node's record at once: server sets depend on its zone, so a late correction moves more users.
+    // Correct this node's member record at once: its zone affects server sets, so a late correction moves more users.
     this.#options.members.changed.on(() => this.#reconcile())
     every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
   }

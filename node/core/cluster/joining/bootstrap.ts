@@ -25,16 +25,16 @@ export type DialResult =
 
 type BootstrapOptions = {
   readonly self: MemberId
-  /** The value of `--expect`. Null: this node only joins. */
+  /** The number of empty nodes needed to create a cluster (`--expect`). If null, this node only joins one. */
   readonly expect: number | null
-  /** An ineligible node never bootstraps: its cluster would have no voter. */
+  /** Whether this node may be a voter. If not, it never creates a cluster, which would have no voter. */
   readonly eligible: boolean
 }
 
 /** What an empty node should do next. */
 export type BootstrapStep =
   | { readonly kind: 'join'; readonly through: readonly MemberId[] }
-  /** All expected nodes are present. Ask `others`, and create the cluster if all consent. */
+  /** All expected nodes are connected. This node asks `others` for consent, and creates the cluster if all give it. */
   | { readonly kind: 'ask'; readonly others: readonly MemberId[]; readonly nodes: readonly MemberId[] }
   /** `reason` is shown to operators. */
   | { readonly kind: 'wait'; readonly reason: string }
@@ -85,7 +85,7 @@ export class Bootstrap {
     return eligible ? null : 'waiting for an eligible node to bootstrap the cluster'
   }
 
-  /** Returns the sorted ids of all empty nodes, including this node. */
+  /** Returns the sorted ids of the known nodes that are in no cluster yet, including this node. */
   #emptyNodes(): MemberId[] {
     return [...new Set([this.#options.self, ...this.#findPeers('empty')])].sort()
   }

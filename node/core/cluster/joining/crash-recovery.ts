@@ -13,7 +13,7 @@ export function prepareStores(stores: ClusterStores): void {
   ensureConfig(stores)
   const applied = shop.applied()
   if (!log.covers(applied)) {
-    // The process died after installing a snapshot and before resetting the log. A full disk widens that window.
+    // The log does not match shop.db: the process died after it installed a snapshot and before it reset the log.
     shop.flush()
     log.resetTo(applied.index, applied.term, applied.config)
   } else if (isBehindItsLog(stores)) {
@@ -30,7 +30,7 @@ function isBehindItsLog({ log, shop }: ClusterStores): boolean {
   return shop.replicationMode() === 'broadcast' && isEmpty && hasLog
 }
 
-/** Copies the log's initial configuration, which no entry carries, into shop.db, so that announcements name voters. */
+/** Copies the initial voter list, which is in no log entry, into shop.db, from which the primary announces it. */
 function ensureConfig({ log, shop }: ClusterStores): void {
   const applied = shop.applied()
   const config = log.snapshotConfig()

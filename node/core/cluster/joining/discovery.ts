@@ -13,7 +13,7 @@ import { prepareStores } from './crash-recovery.ts'
 /** Mean time between rounds of dialing `--join` while this node has no cluster. Short, because an operator is waiting. */
 const searchIntervalMs = 400
 const reconnectIntervalMs = 2_000
-/** The delay between a peer's handshake and the dial round that it triggers, so that the connection is accepted first. */
+/** The delay between a peer's handshake and dialing the `--join` addresses, so that the peer is connected first. */
 const wakeDelayMs = 10
 const dialTimeoutMs = 3_000
 const joinTimeoutMs = 6_000
@@ -22,7 +22,7 @@ const proposalTimeoutMs = 1_500
 const firstWarningAfterMs = 5_000
 const warningIntervalMs = 30_000
 const diskFullRetryDelayMs = 500
-/** A node that reaches no member this long after its start becomes ready with the data it has (guarantee P8). */
+/** A node that reaches no member within this time after its start serves requests from its local data anyway. */
 const cutOffAfterMs = 3_000
 const clusterIdSizeBytes = 16
 const silent: DialResult = { kind: 'silent' }
@@ -75,7 +75,7 @@ export class Discovery {
 
   start(): void {
     this.#warningDueMs = this.#options.clock.monotonicMs() + firstWarningAfterMs
-    // A restarted member dials its member list first. The `--join` addresses are the fallback.
+    // A restarted member first dials the members that it knows, and only later the `--join` addresses.
     if (this.#hasData) {
       this.#bootstrap.end()
       this.#scheduleRound(reconnectIntervalMs)

@@ -3,8 +3,8 @@ import { every } from '../../../util/timing.ts'
 import type { Dependencies } from '../dependencies.ts'
 
 /**
- * How long after its last connection to a member this node ignores rejections by other members. During a secret rotation
- * some members reject it, and the only one that accepts it may be restarting.
+ * A node that other members reject keeps serving users for this long after its last connection to a member. While the
+ * cluster secret is rotated, the only member that accepts the node may be restarting.
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000

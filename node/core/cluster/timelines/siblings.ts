@@ -7,14 +7,14 @@ import { siblingNodesMax } from '../messages.ts'
 /** How often a node searches for other live clusters that were restored or recovered from the same data. */
 export const siblingPollIntervalMs = 5_000
 const dialTimeoutMs = 2_000
-/** Addresses dialed per poll. A longer list is dialed round-robin. */
+/** The maximum number of former members' addresses dialed in one search for a duplicate cluster. They take turns. */
 const dialsMax = 8
 /**
- * A node of a duplicate cluster is reported only when seen twice, this far apart. That excludes a former member that shuts
- * down as soon as it learns of the recovery.
+ * A node of another cluster that was restored from the same data is reported only when seen twice, this far apart. The
+ * delay excludes a former member that shuts down as soon as it learns that its cluster was replaced.
  */
 const confirmationMs = 2_000
-/** A node of a duplicate cluster counts as stopped when not seen for this long. Dialing all addresses takes less time. */
+/** A node of another cluster restored from the same data counts as stopped when it is not seen for this long. */
 const sightingLifetimeMs = 30_000
 const sightingsMax = 100
 
@@ -55,7 +55,7 @@ export class SiblingDetector {
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
     if (clusterId === null || clusterId === log.identity().clusterId) return
-    // Also match the ids of the clusters that this one was restored from: release 0.5 does not send `origin`.
+    // Also check whether this cluster was restored from the peer's cluster, because release 0.5 does not send `origin`.
     const isAncestor = shop.timelines.all().some(({ parent }) => parent === clusterId)
     if (isAncestor || origin === shop.timelines.origin())
       this.observe(id, url === undefined ? node : `${node} at ${url}`)

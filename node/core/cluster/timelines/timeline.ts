@@ -7,7 +7,7 @@ export type Timeline = {
   readonly parent: ClusterId
 }
 
-/** After a restore or recovery, a counter skips at most this fraction of its remaining range, so it never runs out. */
+/** After a restore, counters such as order numbers jump ahead by at most this fraction of their remaining range. */
 const skippedShareMax = 0.01
 
 /**

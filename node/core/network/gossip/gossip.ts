@@ -23,7 +23,7 @@ import type { GossipTrafficCounter } from './traffic.ts'
  * (IWANT) can carry many catalog versions during an import.
  */
 const gossipBufferBytesMax = 32 * 1024 * 1024
-/** Score penalty per rejected message. Gossipsub graylists a peer at -80. */
+/** A peer's gossipsub score drops by this much per invalid message. At -80, gossipsub ignores the peer. */
 const rejectionWeight = 10
 /** A peer's rejection count resets this long after its last rejected message. */
 const rejectionTtlMs = 60_000
@@ -86,14 +86,14 @@ export function gossipService(
     // Let a member that was dropped from the gossip mesh while it was paused rejoin soon (the default is one minute).
     pruneBackoff: pruneBackoffMs,
     scoreParams: {
-      // With the colocation penalty, 15 nodes on one host would receive no messages.
+      // Don't penalize peers that share an IP address. Otherwise 15 nodes on one host would receive no messages.
       IPColocationFactorWeight: 0,
       appSpecificScore: (id) => rejections.score(id),
       appSpecificWeight: 1,
       // Disable the penalty for missed gossip deadlines: it would mute a paused or overloaded member for 30 s after it
       // recovers. The handshake already excludes untrusted peers.
       behaviourPenaltyWeight: 0,
-      // No score component in use decays, so avoid the default timer that fires every second.
+      // Run gossipsub's score decay timer rarely (the default is every second). Souk's scoring does not rely on it.
       decayInterval: rejectionTtlMs,
     },
     ...(topics === null ? {} : { allowedTopics: [...topics] }),
@@ -110,7 +110,7 @@ export function gossipService(
     maxInboundDataLength: gossipBufferBytesMax,
     maxOutboundBufferSize: gossipBufferBytesMax,
     metricsRegister: traffic.register(),
-    // Required together with `metricsRegister`, but unused.
+    // Gossipsub requires this map whenever `metricsRegister` is set. Souk does not use it.
     metricsTopicStrToLabel: new Map(),
   })
   return (components) => peers.attach(create, components)
@@ -160,8 +160,8 @@ export class Gossip {
     }
     const publisher = pubsub as unknown as Publisher
     const published = publisher
-      // Send directly to all subscribers, because the gossip mesh may not have formed yet. Only heartbeats (`presence`)
-      // rely on the mesh, since they repeat.
+      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet. Heartbeats (`presence`)
+      // use only the mesh, because a lost heartbeat is soon followed by the next.
       .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'presence' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),

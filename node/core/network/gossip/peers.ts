@@ -45,7 +45,7 @@ export class GossipPeerFilter {
 
   #registrar(registrar: Registrar): Registrar {
     const own: Partial<Registrar> = {
-      // libp2p's stream middleware would fit here, but up to 3.3.11 it registers the handler again for every stream.
+      // Wrap each handler by hand. libp2p's stream middleware (up to 3.3.11) re-registers it for every stream.
       handle: (protocol, handler, options) => registrar.handle(protocol, this.#gated(handler), options),
       register: (_protocol, topology) => {
         this.#topology = topology

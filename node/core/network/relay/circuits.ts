@@ -44,7 +44,7 @@ export class Circuits {
     return [...this.#circuits.values()]
   }
 
-  /** Starts the handshake with `peer` through `relay`. The circuit closes if the relay does not reach the peer. */
+  /** Opens a connection to `peer` that is relayed by member `relay`. It closes if `relay` can't reach `peer`. */
   open(peer: MemberId, relay: MemberId): void {
     const { selfId, table } = this.#options
     this.#openedCount += 1
@@ -75,7 +75,7 @@ export class Circuits {
     return true
   }
 
-  /** Delivers a frame to its circuit. Returns false if there is no such circuit. */
+  /** Delivers a frame to the relayed connection that it names. Returns false if there is no such connection. */
   #deliver(link: Link, { from, circuit: id, payload }: RelayFrame): boolean {
     const parsed = payload === null ? null : parseFrameValue(payload)
     const isProof = parsed?.ok === true && parsed.frame.kind === 'proof'
@@ -83,8 +83,8 @@ export class Circuits {
     const circuit = this.#circuits.get(id) ?? (isOpening ? this.#accept(from, id, link.peer) : undefined)
     if (circuit?.connection.peer !== from || circuit.relay !== link.peer) return false
     if (parsed === null) this.#remove(id)
-    // The direct link has recovered, so abandon this relayed connection. Once open, it would take over the traffic, and
-    // closing it then would fail requests in flight.
+    // The direct link has recovered, so close this relayed connection during its handshake. If it opened, requests would be
+    // sent over it, and closing it later would fail them.
     else if (circuit.isOutbound && isProof && this.#options.isLinkUp(from)) this.#close(id)
     else {
       circuit.connection.markActive()
@@ -93,12 +93,12 @@ export class Circuits {
     return true
   }
 
-  /** Notifies the sender that its circuit is closed. */
+  /** Tells a frame's sender that the relayed connection is closed, unless the frame itself says so (null payload). */
   #reset(link: Link, { from, to, circuit, payload }: RelayFrame): void {
     if (payload !== null) link.send({ kind: 'relay', from: to, to: from, circuit, payload: null })
   }
 
-  /** Accepts an inbound circuit, replacing any earlier one from that peer. */
+  /** Accepts a relayed connection that `peer` opened, and closes any that `peer` opened earlier. */
   #accept(peer: MemberId, id: string, relay: MemberId): Circuit {
     for (const { connection, isOutbound } of this.list())
       if (connection.peer === peer && !isOutbound) connection.close('the peer opened another circuit')
@@ -118,7 +118,7 @@ export class Circuits {
     return {
       send: (frame) => this.#send(circuit, lane, frame),
       flush: () => this.#options.table.relayLink(circuit.relay, lane)?.flush(),
-      // There is no frame size limit to lift here: the direct connection to the relay enforces it.
+      // Does nothing: a relayed connection has no frame size limit of its own. The connection to the relay has one.
       trusted: () => undefined,
       close: () => this.#close(circuit.id),
     }
@@ -141,7 +141,7 @@ export class Circuits {
     const circuit = this.#circuits.get(id)
     if (circuit === undefined) return
     this.#circuits.delete(id)
-    // Deferred, because the caller may be iterating over the table's connections.
+    // Remove the connection later, because the caller may be iterating over the table's connections.
     table.clock.defer(() => table.removeConnection(circuit.connection))
   }
 }

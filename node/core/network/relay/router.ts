@@ -18,13 +18,13 @@ import { Circuits, type Circuit } from './circuits.ts'
  */
 const tickMs = 500
 /**
- * Above this cluster size, the tick interval grows in proportion. Heartbeats slow down too, so links that carry only
- * heartbeats would otherwise be pinged needlessly.
+ * With more members than this, the interval between link checks grows in proportion to the cluster size. The heartbeat
+ * interval grows too, so an unchanged check would mistake healthy links for idle ones and ping them.
  */
 const membersAtFullRate = 10
-/** A connection is pinged after this many idle ticks. That exceeds the heartbeat interval, so healthy ones need no ping. */
+/** A connection is pinged after this many checks without data. On a healthy one, a heartbeat arrives sooner. */
 const pingAfterTicks = 3
-/** A link counts as failed after this many idle ticks: soon enough to relay a write before its client times out. */
+/** A link counts as failed after this many checks without data, so a write can be relayed before it times out. */
 const failAfterTicks = 5
 /** How long a relayed connection stays open after the direct link recovers, so that in-flight requests can finish. */
 const lingerTicks = 4
@@ -106,7 +106,7 @@ export class Router {
   #checkLink(peer: MemberId, route: Route): void {
     const direct = this.#table.directConnections(peer).filter(({ open }) => open)
     const isUp = direct.map((connection) => pollLiveness(connection)).includes(true)
-    // A link that was up and is now down counts as failed at once. One that was never up gets `failAfterTicks` to connect.
+    // A link that just went down counts as failed at once. A new link has `failAfterTicks` checks to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
   }
@@ -115,7 +115,7 @@ export class Router {
     const { peer } = connection
     if (!pollLiveness(connection) || !this.#canRelay(relay)) return connection.close('the route has failed')
     const upTicks = this.#routes.get(peer)?.upTicks ?? 0
-    // Only the node that opened the relayed connection closes it, because the direct link may still fail in its direction.
+    // Only the opener closes a relayed connection, because the direct link may have recovered in one direction only.
     if (isOutbound && upTicks >= lingerTicks) return connection.close('the direct link is back')
     if (!connection.open || upTicks > 0) return
     // The peer responds via the relay, so the direct connections are dead. Closing them triggers a reconnect.
@@ -132,14 +132,14 @@ export class Router {
       ([id, { unreachable }]) => this.#canRelay(id) && !unreachable.includes(peer),
     )
     const [relay] = relays[route.attempts % Math.max(1, relays.length)] ?? []
-    // A rejected handshake would be rejected through a relay too.
+    // Don't open a relayed connection to a peer whose handshake was rejected, because it would be rejected again.
     if (relay === undefined || this.#table.refusals().has(peer)) return
     route.attempts += 1
     this.#circuits.open(peer, relay)
   }
 }
 
-/** Counts one idle tick, pings the peer if due, and returns whether the connection still counts as alive. */
+/** Runs one liveness check: increments `idleTicks`, pings if due, and returns whether the connection is alive. */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
   // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout covers that.

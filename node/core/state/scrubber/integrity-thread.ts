@@ -16,7 +16,7 @@ function matchesDigest(database: Database.Database, { stored, tables }: RunningD
       try {
         digest.add(toText(row))
       } catch {
-        // The row's JSON is corrupt or lacks a field.
+        // `toText` throws if the row's JSON is corrupt or lacks a field. That counts as a digest mismatch.
         return false
       }
     }
@@ -30,7 +30,7 @@ async function check(
   const sql = "SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'"
   // Checking `sqlite_schema` also checks the freelist.
   const tables = ['sqlite_schema', ...(database.prepare(sql).pluck().all() as string[])]
-  // One table at a time, because a long read transaction keeps the WAL from being reset.
+  // Check one table at a time, because a long read transaction keeps the WAL from being reset.
   const table = tables.find(
     (name) => database.pragma(`integrity_check("${name}")`, { simple: true }) !== 'ok',
   )
@@ -49,7 +49,7 @@ async function findDamage(job: IntegrityJob): Promise<string | null> {
     return await check(database, job)
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException
-    // An index on `json_extract` throws on a row with corrupt JSON.
+    // "malformed JSON" also means corruption: SQLite throws it when an index on `json_extract` reads a damaged row.
     if (/^SQLITE_(CORRUPT|NOTADB)/.test(code) || message === 'malformed JSON') return `damaged (${message})`
     throw new Error(`${job.file}: ${message}`, { cause: error })
   }

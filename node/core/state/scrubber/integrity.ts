@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads'
 import { CorruptDatabaseError } from '../../../util/errors.ts'
 import type { Layout } from '../layout.ts'
 
-/** A database file to check. The `runningDigests` of the layout, if given, are recomputed from its rows. */
+/** A database file to check. `runningDigests` names the stored digests to recompute from its rows and compare. */
 export type IntegrityJob = { readonly file: string; readonly runningDigests?: Layout['runningDigests'] }
 /** The worker thread's result: one entry per corrupt file. */
 export type IntegrityReport = readonly { readonly file: string; readonly reason: string }[]

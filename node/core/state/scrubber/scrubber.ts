@@ -20,15 +20,15 @@ import type { RowKey } from './ranges.ts'
 import { evaluateRange, type Round, type Sample, type Verdict } from './verdict.ts'
 
 const pollIntervalMs = 1_000
-/** Delay before the first pass and after an incomplete one. */
+/** Delay before the scrubber's first pass over all rows, and after a pass that it could not complete. */
 const retryDelayMs = 5_000
 /** Minimum pause between two passes. */
 export const scrubIntervalMs = 60_000
-/** The pause is also at least this multiple of the pass's duration, to bound the load on a large shop. */
+/** The pause between scrubber passes is at least this multiple of the last one's duration, to bound the load. */
 const pauseFactor = 4
 /**
- * Minimum time between two repairs. Corruption that returns sooner came with the snapshot or from a failing disk, so
- * another repair would not help.
+ * Minimum time between two replacements of corrupt rows by a snapshot. Corruption that returns sooner came with the
+ * snapshot or from a failing disk, so another replacement would not help.
  */
 const repairCooldownMs = 30 * 60_000
 /** Pause before each range of rows is compared, which limits the scrubber to about 5,000 rows a second. */
@@ -46,7 +46,7 @@ type ScrubberOptions = Environment & {
   draining: { acceptsUsers(member: MemberId): boolean }
   primaryTracker: Pick<PrimaryTracker, 'followsLog' | 'primary' | 'voters'>
   raftDriver: Pick<RaftDriver, 'appliedIndex' | 'haltDiverged' | 'halted' | 'isPrimary' | 'transfer'>
-  /** Gets corruption reports if this node is a non-voter, whose rows the catalog module repairs. */
+  /** Callbacks that report corrupt rows to the catalog module, which repairs them if this node is a non-voter. */
   catalogHooks: CatalogHooks
   fatal: (error: unknown) => void
 }
@@ -61,7 +61,7 @@ export class Scrubber {
   #isRunning = false
   /** Start time of the latest pass over all rows that found no corruption. */
   #verifiedAtMs = Number.NEGATIVE_INFINITY
-  /** A voter with corrupt rows waits to copy this node's, until a pass that starts after this time has verified them. */
+  /** Another voter will copy this node's rows once a scrubber pass that starts after this time finds them intact. */
   #wantedAfterMs = Number.NEGATIVE_INFINITY
   #fileReplacedAtMs = Number.NEGATIVE_INFINITY
   /** The checks whose last run found corruption that could not be repaired. */

@@ -38,8 +38,8 @@ export function evaluateRange(rounds: readonly Round[]): Verdict {
 }
 
 /**
- * Returns whether a voter's `digest` contradicts this node's, which is constant across `rounds`: it was read at the same
- * log index or catalog version as one of this node's samples, or repeatedly between two of them.
+ * Returns whether a voter's `digest` differs from this node's for a reason other than lag: the voter read it at the same
+ * log index or catalog version as one of this node's samples, or repeatedly between two samples.
  */
 function differs(rounds: readonly Round[], digest: Digest): boolean {
   const positions = rounds.map(({ own }) => own.position)

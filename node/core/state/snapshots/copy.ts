@@ -96,7 +96,7 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
 }
 
 /**
- * Validates a received snapshot, including its catalog digest, and sets the replication mode in it.
+ * Validates a received snapshot and its catalog digest, and marks it as fed by the log or by catalog broadcasts.
  * @throws `conflict` if the snapshot is rejected.
  */
 export function validateSnapshot(

@@ -127,12 +127,12 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
 }
 
 function copyDatabase(job: MakeJob, file: string): void {
-  // Read-only, so that this connection never checkpoints, even if the node closes its own meanwhile.
+  // Open `shop.db` read-only, so that this connection never checkpoints, even if it is the last one to close.
   using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
   // Skip fsync for the temporary file, because it would delay the log's fsyncs.
   shop.pragma('synchronous = OFF')
-  // The copy inherits this setting. Without it, the copy's free pages could keep personal data that a later erasure would
-  // miss.
+  // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep personal data
+  // that a later erasure would miss.
   shop.pragma('secure_delete = ON')
   if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
   else shop.prepare('VACUUM INTO ?').run(file)
@@ -170,12 +170,12 @@ function validateFile(file: string, job: PrepareJob): ShopState {
     return validateSnapshot(copy, job.layout, job.own, job.snapshot)
   } catch (error) {
     const translated = translateError(file, error)
-    // A corrupt snapshot is not a failure of this node's storage.
+    // Reject a corrupt snapshot without a `StorageError`, which would mean that this node's own storage has failed.
     throw translated instanceof StorageError ? snapshotRejected(translated.message) : translated
   }
 }
 
-/** Checkpoints most of the old file's WAL in this thread, so that the swap blocks the event loop only briefly. */
+/** Checkpoints `shop.db` in the worker thread, so that replacing it with a snapshot blocks the main thread less. */
 function checkpoint(shopFile: string): void {
   using shop = closing(new Database(shopFile, { timeout: busyTimeoutMs, fileMustExist: true }))
   shop.pragma('wal_checkpoint(PASSIVE)')

@@ -44,7 +44,7 @@ function fill(copy: Database.Database, shop: Database.Database, layout: Layout):
       for (const name of shadows.length > 0 ? shadows : [table]) copyRows(copy, shop, name)
     }
     copyRows(copy, shop, 'meta', `key IN ('${select(layout.meta, isPublic).join("', '")}')`)
-    // Triggers come last, so that they don't fire.
+    // Create indexes and triggers after the rows are copied, so that the copying fires no trigger.
     for (const { type, sql } of objects) if (type !== 'table') copy.exec(sql)
   })()
 }

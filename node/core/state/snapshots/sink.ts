@@ -41,7 +41,7 @@ export type SinkOptions = {
   readonly own: () => ShopState
 }
 
-/** Converts an error before the swap into a rejection. The node is unchanged, so the error is not fatal. */
+/** Converts an error from before the snapshot replaced `shop.db` into a nonfatal "snapshot rejected" error. */
 function toRejection(error: unknown): SoukError {
   if (isSoukError(error)) return error
   return snapshotRejected(error instanceof Error ? error.message : String(error))
@@ -108,9 +108,9 @@ export class FileSink implements SnapshotSink {
     try {
       const files = { shopFile: connection.file, path: this.#path, layout: rows.layout }
       const copy = await this.#threads.prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
-      // Wait for threads that still have the old file open.
+      // Wait for worker threads that are still reading `shop.db`, which the snapshot is about to replace.
       await this.#threads.waitForReaders()
-      // The node's state may have advanced during validation.
+      // Check the snapshot's age again, because this node's state may have advanced during validation.
       checkNotOlder(copy, own(), kind)
       this.#addNewerMembers(copy)
       this.#truncateWal()
@@ -138,7 +138,7 @@ export class FileSink implements SnapshotSink {
     copyNewerMembers(database, rows)
   }
 
-  /** Checkpoints and truncates the old file's WAL. @throws `overloaded` if another process is reading it. */
+  /** Empties the WAL of the `shop.db` being replaced. @throws `overloaded` if another process is reading it. */
   #truncateWal(): void {
     const { connection } = this.#options
     connection.endCheckpoint()
@@ -159,7 +159,7 @@ export class FileSink implements SnapshotSink {
       rmSync(`${file}-wal`, { force: true })
       rmSync(`${file}-shm`, { force: true })
       syncDirectory(dirname(file))
-      // The hard link keeps the rename from freeing the old file synchronously. It is deleted later.
+      // Keep a hard link to the replaced database, so that the rename does not block on freeing its disk space.
       linkSync(file, old)
       renameSync(toDatabasePath(this.#path), file)
       syncDirectory(dirname(file))

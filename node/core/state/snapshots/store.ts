@@ -8,7 +8,7 @@ import type { SnapshotSource } from './source.ts'
 
 /** Maximum snapshots held at once. Each is a file of about a fifth of the database's size. */
 const snapshotsMax = 4
-/** Maximum readers across all snapshots. */
+/** Most snapshot downloads open at once, across all snapshots. */
 const readersMax = 64
 /** A snapshot younger than this is reused for further requests. Its receivers pull the later changes afterward. */
 const shareableMs = 10_000
@@ -21,7 +21,7 @@ type StoredSnapshot = {
   readonly startedAtMs: number
   /** Infinity while the snapshot is being created. */
   createdAtMs: number
-  /** The database's state when creation started, a lower bound for the snapshot's. */
+  /** The log position and catalog version when creation started. The finished snapshot is at least this new. */
   readonly base: Pick<SnapshotSource, 'applied' | 'catalog'>
   source: SnapshotSource | null
   readers: number
@@ -95,7 +95,7 @@ export class SnapshotStore {
     this.#readers.set(id, reader)
     try {
       const source = await snapshot.creation
-      // Start the idle timer only now, because creating a large snapshot can take longer than `readerIdleMs`.
+      // Start the download's idle timer only after the snapshot exists, since creating it can exceed `readerIdleMs`.
       if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
       return { id, source, makingMs: snapshot.createdAtMs - snapshot.startedAtMs }
     } catch (error) {

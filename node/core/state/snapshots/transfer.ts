@@ -15,7 +15,7 @@ import type { SnapshotKind } from './copy.ts'
 import type { SnapshotStore } from './store.ts'
 
 const chunkOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
-/** Initial chunk size. It doubles after a fast response and halves after a slow one, to avoid timeouts on slow links. */
+/** First chunk size of a snapshot download. It doubles after a fast response and halves after a slow one. */
 const chunkSizeBytesMin = 32 * 1024
 const quickChunkMs = 1_000
 /**
@@ -26,9 +26,9 @@ const openTimeoutMs = 30_000
 /** The receiver aborts a download after this long without progress, shortly before the sender would expire it. */
 const stallTimeoutMs = 20_000
 const retryDelayMs = 250
-/** Timeout after which the primary resends `snapshot-take`. The resent request joins the running transfer. */
+/** Timeout after which the primary repeats its request to install a snapshot. A running download is not restarted. */
 const installTimeoutMs = 10_000
-/** How long a request to a live member is retried in total. */
+/** Total time for which a snapshot request that keeps timing out is resent to a live member. */
 const retryDeadlineMs = 15 * 60_000
 /**
  * How long a node ignores catalog broadcasts after it is told to install a full snapshot, so that the snapshot is not
@@ -103,12 +103,12 @@ export class SnapshotTransfer {
     }
     try {
       await this.#retryOnTimeout(to, installTimeoutMs, (options) => {
-        // Keep the log pinned until the snapshot is installed.
+        // Keep the snapshot open until it is installed, so that the log entries after it are not compacted.
         this.snapshotStore.keepAlive(id)
         return this.#options.rpc.request(to, snapshotInstallRpc, request, options)
       })
     } catch (error) {
-      // After other errors the member may still be reading, so the snapshot stays open until its reader expires.
+      // Discard a snapshot that the member rejected. After any other error it stays open: the download may continue.
       if (isSoukError(error) && error.code === 'conflict') this.snapshotStore.reject(id)
       throw error
     }

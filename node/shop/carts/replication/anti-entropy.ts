@@ -14,20 +14,20 @@ import { planSync, countReplicas, findStaleMembers, computeSyncRank, type Replic
 const cartsPerRoundMax = 1_000
 /** Timeout for one batch to one member. */
 const sendTimeoutMs = 2_000
-/** Longer than `sendTimeoutMs`, because the primary responds only after relaying the batch. */
+/** Timeout for sending a batch of carts through the primary. Exceeds `sendTimeoutMs`, which relaying may take. */
 const syncTimeoutMs = 5_000
 /** Longest delay between attempts to sync a cart. Retries never stop, because a member that seems dead may be alive. */
 const retryDelayMaxMs = 60_000
-/** Page size and pause of a scan, chosen to use at most a quarter of one core. */
+/** Carts checked per page of a background scan. With the pause below, a scan uses at most a quarter of one core. */
 const scanPageMax = 100
 const scanDelayMs = 10
-/** Sync intervals after which any replica proposes a pending order intent to the log. */
+/** After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it. */
 const pendingIntentIntervals = 2
-/** Sync intervals within which a change reaches the whole server set if all members are up. */
+/** Cart replication counts as lagging once a replica has been stale for this many `--cart-sync-interval`s. */
 const deliveredWithinIntervals = 5
 
 type AntiEntropyHooks = {
-  /** Called whenever a loaded cart that this node is responsible for is checked. */
+  /** Called when anti-entropy checks a cart that is in memory and that this node is responsible for. */
   checked(cart: StoredCart): void
   /** Reports the pending order intents in the user's cart to the orders module. */
   reportPendingIntents(user: UserId): void
@@ -40,13 +40,13 @@ export class CartAntiEntropy {
   readonly #replicator: CartReplicator
   readonly #hooks: AntiEntropyHooks
   readonly backlog: SyncBacklog
-  /** Carts with pending order intents → monotonic time at which that was first seen. */
+  /** User whose cart has a pending order intent → monotonic time at which this node first saw one there. */
   readonly #pendingIntents = new Map<UserId, number>()
   readonly #isDead = (member: MemberId): boolean => this.#context.homes.lookup.isKnownDead(member)
   #scans = 0
   /** When the last full scan ended; null while one is running. */
   #scannedAtMs: number | null = null
-  /** Members whose carts the next retry pass covers; null stands for all carts. */
+  /** The next retry pass resets the backoff of carts whose server sets include these members (null: of all carts). */
   readonly #retryMembers = new Set<MemberId | null>()
   #isRetrying = false
 
@@ -140,7 +140,7 @@ export class CartAntiEntropy {
     return planSync(this.#toReplicaState(cart), this.#context.nodeConfig.cartAcks, this.#isDead)
   }
 
-  /** Resets the backoff of the backlogged carts that involve a member (null: of all). Concurrent calls are coalesced. */
+  /** Resets the backoff of unsynced carts whose server set includes `member` (null: of all). Coalesces calls. */
   #retrySoon(member: MemberId | null): void {
     this.#retryMembers.add(member)
     if (!this.#isRetrying) this.#inBackground(this.#runRetryPasses())
@@ -173,7 +173,7 @@ export class CartAntiEntropy {
     }
   }
 
-  /** Checks all stored carts, or only the unfinished ones, page by page in the background. */
+  /** Checks stored carts in the background. `unfinished`: only merged guest carts and those with orders to process. */
   #scan(which: 'all' | 'unfinished'): void {
     this.#scans += which === 'all' ? 1 : 0
     if (which === 'all') this.#scannedAtMs = null
@@ -269,7 +269,7 @@ export class CartAntiEntropy {
     for (const batch of cartBatches(items)) await this.#send(batch)
   }
 
-  /** Sends through the primary, then directly to the members that it did not reach, or to all if there is no primary. */
+  /** Sends carts through the primary, then directly to the members it did not reach (to all, if there is no primary). */
   async #send(items: CartItem[]): Promise<void> {
     const { log, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId

@@ -10,7 +10,7 @@ import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartItem } from '../messages.ts'
 import type { CartStore, Change } from '../store.ts'
 
-/** How long a change waits for acks. After that the response reports how many it got. */
+/** How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived. */
 const pushTimeoutMs = 1_000
 
 /** Replicates carts to the other members of their server sets, and merges the replicas that they send. */
@@ -19,7 +19,7 @@ export class CartReplicator {
   readonly #store: CartStore
   /** Emitted after this node has updated its record of which members have a user's cart. */
   readonly acknowledged = new Emitter<[user: UserId]>()
-  /** Per member, the deltas of this event loop tick, which are sent as one batch. */
+  /** Per member, the cart deltas queued during the current event loop tick, which are sent as one batch. */
   readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
 
   constructor(context: CartContext, store: CartStore) {
@@ -200,7 +200,7 @@ export class CartReplicator {
     if (stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
   }
 
-  /** Returns true if the item was not enough and the sender must send the full state. */
+  /** Merges a peer's cart item into the local replica. Returns true if the peer must still send the full state. */
   async #mergeItem({ user, hash, bytes, before }: CartItem): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')

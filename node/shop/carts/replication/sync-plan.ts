@@ -22,8 +22,8 @@ export function countReplicas(replica: Omit<ReplicaState, 'home'>): number {
 }
 
 /**
- * Returns how many sync intervals this node waits before sending: the home server goes first, then the server set in order,
- * then other nodes. The stagger avoids duplicate sends.
+ * Returns how many sync intervals this node waits before it sends a cart to stale replicas. The home server goes first,
+ * then the server set in order, then other nodes, which avoids duplicate sends.
  */
 export function computeSyncRank({ self, set, home }: Pick<ReplicaState, 'self' | 'set' | 'home'>): number {
   const order = [...new Set(home === null ? set : [home, ...set])]

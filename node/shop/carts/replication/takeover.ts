@@ -36,7 +36,7 @@ export class Takeover {
     const { homes, selfId, nodeConfig, members } = this.#context
     const isMember = (member: MemberId): boolean => members.get(member) !== null
     const responded = new Set<MemberId>([selfId])
-    // Recomputed after each response, because membership may change meanwhile.
+    // The cart's current and earlier server sets. A function, because membership may change between responses.
     const groups = (): (readonly MemberId[])[] => [homes.serverSet(user), ...homes.earlierSets(user)]
     const others = (): MemberId[] =>
       [...new Set(groups().flat())].filter((member) => member !== selfId && isMember(member))

@@ -5,7 +5,7 @@ import type { ProductTable } from '../products-table.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 import { TermDictionary } from './term-dictionary.ts'
 
-/** Rows loaded per step, which takes about 10 ms. */
+/** Product rows loaded into memory per step. A step blocks the event loop for about 10 ms. */
 const stepRows = 2_500
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
@@ -71,11 +71,11 @@ export class ProductColumns {
   readonly #products: ProductTable
   /** The database that the columns were loaded from. Installing a snapshot replaces it. */
   #database: Connection['database'] | null = null
-  /** The last id loaded during a full load, otherwise null. */
+  /** While all products are being loaded into memory, the last row id loaded so far. Otherwise null. */
   #readTo: number | null = null
-  /** The `ProductTable` generation that the columns reflect. Ids and codes are valid for one generation. */
+  /** The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it does. */
   generation = -1
-  /** Exclusive upper bound of the ids. */
+  /** One more than the highest product row id in the columns. */
   end = 0
   status = new Uint8Array(0)
   category = new Int32Array(0)
@@ -127,7 +127,7 @@ export class ProductColumns {
   /** Performs one step of a refresh, or of a rebuild that drops unused words. Returns false when up to date. */
   prepare(): boolean {
     if (this.#readTo === null && this.dictionary.words.length > this.#wordsMax) {
-      // Invalidates cached results, which hold term ids.
+      // Increment the generation to invalidate cached results, whose word ids the rebuild changes.
       this.#products.generation += 1
       this.#startFullLoad()
     }
@@ -190,7 +190,7 @@ export class ProductColumns {
     for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
-  /** Writes rows into the columns, replacing the stale entries in `dirtyIds` (null during a full load). */
+  /** Loads product rows into the columns. `dirtyIds` are the changed or deleted rows, or null when loading all. */
   #load(dirtyIds: ReadonlySet<number> | null, rows: readonly Row[]): void {
     const ids = rows.map(({ id }) => id)
     this.#grow(ids.reduce((end, id) => Math.max(end, id + 1), this.end))

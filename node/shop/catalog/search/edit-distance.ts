@@ -3,7 +3,7 @@ export function editDistanceMax(length: number): number {
   return length < 3 ? 0 : length < 6 ? 1 : 2
 }
 
-/** Returns a 32-bit mask of the letters in a word. One edit changes at most two bits. */
+/** Returns a 32-bit mask of the letters in a word. A single typo changes at most two bits of the mask. */
 export function toLetterMask(word: string): number {
   let letters = 0
   for (let at = 0; at < word.length; at += 1) letters |= 1 << (word.charCodeAt(at) & 31)

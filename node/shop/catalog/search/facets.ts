@@ -81,7 +81,7 @@ function add(counts: Int32Array, code: number): void {
   counts[code] = (counts[code] ?? 0) + 1
 }
 
-/** Returns the top facet values by count, then name, plus the selected value. Empty values are skipped. */
+/** Returns a facet's most frequent values (ties by name), plus the value that the query selects. Skips empty ones. */
 function listFacetValues(
   { texts }: StringPool,
   counts: Int32Array,

@@ -6,7 +6,7 @@ type Filters = Pick<ProductQuery, 'category' | 'tag' | 'vendor' | 'status' | 'mi
 /** One bit per filter that a product can fail. A row id that has no product fails `status`. */
 export const filterBits = { status: 1, category: 2, vendor: 4, tag: 8, price: 16 } as const
 
-/** Returns each id's bit mask of failed filters (0 if it passes all). Scans column by column, which is fastest. */
+/** Returns, per product row id, the bit mask of the filters that it fails. Scans column by column, for speed. */
 export function computeFilterMisses(columns: ProductColumns, filters: Filters): Uint8Array {
   const { end, status, category, vendor, tags, price } = columns
   const misses = new Uint8Array(end)

@@ -28,7 +28,7 @@ type List = {
 export class ProductLists {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
-  /** Caches results for later pages, until the catalog changes. */
+  /** Caches each query's full result for requests of its later pages, until the catalog changes. */
   readonly #lists = new Map<string, List>()
   #cacheSizeBytes = 0
   #generation = -1
@@ -38,7 +38,7 @@ export class ProductLists {
     this.#ranking = ranking
   }
 
-  /** Performs one step of loading the columns. Returns false when they are up to date. */
+  /** Loads the next batch of products into memory. Returns false when none are left to load. */
   prepare(): boolean {
     return this.#columns.prepare()
   }

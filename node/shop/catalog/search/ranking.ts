@@ -9,7 +9,7 @@ import { Thesaurus, toMatchExpression, parseQueryWords, type Term, type QueryWor
 
 /** The matches of a search, best first. */
 type Ranking = {
-  /** For each id, the product's score plus 1, or 0 if it does not match. */
+  /** For each product row id, the product's score plus 1, or 0 if it does not match. */
   readonly scores: Uint8Array
   readonly order: SortedIndex<number>
   readonly nearest: SearchFallback | null
@@ -18,11 +18,11 @@ type Ranking = {
 /** Maximum search results cached until the catalog changes. Each takes at most five bytes per product. */
 const rankingsMax = 48
 /**
- * The factor for the score in a search result's sort key, to which the title length is added so that shorter titles win
- * ties. Must exceed the largest such length, 80.
+ * Search results are sorted by a key of (255 - score) × `titleSpan` + title length, so that shorter titles win ties. Must
+ * exceed 80, the cap on the title length in that key.
  */
 const titleSpan = 128
-/** Maximum matches of a SKU prefix. */
+/** Maximum products that a search returns for SKUs that start with the query. */
 const skusMax = 200
 /** Only a query with a digit, such as `LMP-0815`, is matched as a SKU prefix. Other queries must equal the SKU. */
 const skuPrefixPattern = /^[!-~]*\d[!-~]*$/
@@ -89,7 +89,7 @@ export class ProductRanking {
     return { scores, order: this.#sortByScore(scores), nearest }
   }
 
-  /** Uses a counting sort, because a common word matches nearly all products. */
+  /** Sorts the matching products, best first. Uses a counting sort, because a common word matches nearly all. */
   #sortByScore(scores: Uint8Array): SortedIndex<number> {
     const { titleLength, orders } = this.#columns
     const getKey = (id: number): number => (exactMatchScore - scores[id]!) * titleSpan + titleLength[id]!
@@ -191,7 +191,7 @@ export class ProductRanking {
     return ids.some(this.#isActive)
   }
 
-  /** Counts the products per term. Only active products count, so corrections never leak words from drafts. */
+  /** Counts the active products that contain each word, so that spelling corrections never leak words from drafts. */
   #countProductsByTerm(): Int32Array {
     if (this.#productCounts !== null) return this.#productCounts
     const { titleWords, end, vendors, vendor, categories, category, tagNames, tags } = this.#columns

@@ -6,7 +6,7 @@ import type { Term, QueryWord } from './terms.ts'
 
 /** Score per matching field. A title match outranks any other match, and a description match scores 0. */
 const fieldScores = { titleExact: 40, titlePrefix: 32, vendor: 12, category: 8, tag: 4 } as const
-/** The score of a title word that matches not at all, as a prefix, or exactly (indexed by `matchKinds`). */
+/** The score of a title word, by how it matches a query word: not at all, as a prefix, or exactly (`matchKinds`). */
 const titleScores = [0, fieldScores.titlePrefix, fieldScores.titleExact] as const
 /**
  * Maximum query terms that add to a product's score, which keeps it below `exactMatchScore` (255). Further terms must still

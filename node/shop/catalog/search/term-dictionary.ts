@@ -14,7 +14,7 @@ const correctable = /^\p{L}{3,40}$/u
 export class TermDictionary {
   readonly #codes = new Map<string, number>()
   readonly words: string[] = []
-  /** Each word's letter mask, or 0 if the word is never offered as a correction. */
+  /** For each word, a bit mask of its letters, or 0 if the word is never offered as a spelling correction. */
   readonly #letterMasks: number[] = []
 
   /** Returns the term ids of a normalized text, adding new words to the dictionary. */

@@ -19,7 +19,7 @@ const lastPrefixLengthMin = 2
 /** The token characters of SQLite's unicode61 tokenizer: letters, digits, marks and private use. */
 const wordPattern = /[\p{L}\p{N}\p{M}\p{Co}]+/gu
 
-/** Shorter words are not stemmed. */
+/** Minimum length of a query word for its inflections, such as the plural, to match too. */
 const inflectedLengthMin = 3
 const stemmers = [english, german]
 /** Inflectional suffixes of English and German nouns, adjectives and verbs. */
@@ -63,7 +63,7 @@ function expandInflections(word: string): string[] {
   if (word.length < inflectedLengthMin || !/^[a-z]+$/.test(word)) return [...forms]
   for (const stemmer of stemmers) {
     const stem = stemmer(word)
-    // Adds the stem itself: "lenses" stems to "lens", but "lens" has a different stem.
+    // Add the stem directly. The loop below would miss "lens" for "lenses", because "lens" has a different stem.
     forms.add(stem)
     // A stem may end in an "i" that is not in every form: "berries" stems to "berri".
     for (const root of new Set([stem, stem.replace(/i$/, '')]))
@@ -91,7 +91,7 @@ type SynonymEntry = { readonly words: readonly string[]; readonly group: readonl
 
 /** Expands query words with synonyms. The longest matching phrase wins. */
 export class Thesaurus {
-  /** Keyed by first word, longest phrase first. */
+  /** The phrases that have synonyms, keyed by their first word, longest phrase first. */
   readonly #entries = new Map<string, SynonymEntry[]>()
 
   constructor(synonyms: Synonyms) {
@@ -138,7 +138,7 @@ export class Thesaurus {
 export function toMatchExpression(terms: readonly Term[]): string {
   const quoted = (word: string): string => `"${word}"`
   const toWordExpression = ({ typed, normalized: own, forms, isPrefix }: QueryWord): string => {
-    // Omits forms that the prefix already covers, because each form adds query time.
+    // Omit inflected forms that the prefix match already finds, because each form adds query time.
     const others = forms.filter((form) => (isPrefix ? !form.startsWith(own) : form !== own))
     return `(${[quoted(typed) + (isPrefix ? '*' : ''), ...others.map(quoted)].join(' OR ')})`
   }

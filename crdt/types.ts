@@ -67,8 +67,8 @@ export type Checkout = {
 }
 
 /**
- * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, it was rebased on the peer's
- * document and must be persisted in full. `additions` are the newly visible lines. `need-full` means that the peer's delta
+ * The result of a merge. If `changed`, the document must be persisted. If `lineageChanged`, the peer's compacted document
+ * replaced it, so it must be persisted in full. `additions` are the newly visible lines. `need-full` means that the peer's delta
  * does not apply to this document, so the peer must send its full state.
  */
 export type MergeResult =

@@ -18,7 +18,7 @@ export function serve(shop: AppContext, method: string, path: string, handler: H
   const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
   const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
-  // Whether the route may list products. Assume so for all admin routes, and for routes with the `search` limit.
+  // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in memory.
   const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
   const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
   app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {

@@ -42,7 +42,7 @@ const legacyDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
-/** Returns the currency with the digits of ISO 4217, or null if the code is unknown, withdrawn or has no minor unit. */
+/** Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no minor unit. */
 export function findIsoCurrency(code: string): Currency | null {
   const digits = isoDigits.get(code)
   return digits === undefined ? null : { code, digits }

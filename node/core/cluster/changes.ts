@@ -19,9 +19,9 @@ type PageRequest = { readonly afterIndex: LogIndex }
 type Row = { readonly revision: LogIndex }
 
 type Names = {
-  /** The name in backlogs and metrics. */
+  /** Identifies the stream in reports of replication lag, and in metric labels. */
   readonly kind: string
-  /** The name in messages to operators. */
+  /** Names the stream in messages to operators. */
   readonly label: string
   /** The announcement field that carries the log index of the newest change. */
   readonly field: string

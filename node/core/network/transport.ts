@@ -57,7 +57,7 @@ type TransportOptions = {
   listen: string
   /** The `host:port` at which peers reach this node, if different from `listen`. */
   announce?: string
-  /** The cluster secret. */
+  /** Signs and verifies the handshake with the keys of the cluster secret. */
   keyring: ProofSigner
   logger: Logger
   clock: Clock

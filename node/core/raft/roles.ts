@@ -51,7 +51,7 @@ function recordPrimaryContact(core: RaftState, primary: MemberId): void {
   core.fastRetries = null
 }
 
-/** On stepping down, ends a primary transfer: as done if a later term has a primary, as failed in the same term. */
+/** Ends a leadership transfer on stepping down. It succeeded if a later term has a primary, and failed if the term is the same. */
 function endTransferByFollowing(core: RaftState): void {
   const transfer = core.transfer
   if (transfer === null) return

@@ -33,7 +33,7 @@ const viewPurposeSchema = z.enum(['visit', 'look', 'follow'])
 /** Why a cart is read. */
 export type ViewPurpose = z.infer<typeof viewPurposeSchema>
 
-const cartItemSchema = z.object({
+const cartTransferSchema = z.object({
   user: userIdSchema,
   record: homeAssignmentSchema.nullable(),
   /** Content hash of the sender's whole document. */
@@ -46,10 +46,10 @@ const cartItemSchema = z.object({
   holders: z.array(memberIdSchema).max(holdersMax),
 })
 /** One cart in a replication message: a full state, a delta, or only its hash. */
-export type CartItem = z.infer<typeof cartItemSchema>
+export type CartTransfer = z.infer<typeof cartTransferSchema>
 
 /** Splits items into batches that each fit one message. */
-export function cartBatches(items: Iterable<CartItem>): Iterable<CartItem[]> {
+export function cartBatches(items: Iterable<CartTransfer>): Iterable<CartTransfer[]> {
   const limits = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
   return batches(items, limits, ({ bytes }) => bytes?.length ?? 0)
 }
@@ -60,11 +60,11 @@ const cartAckSchema = z.object({
   /** True if the receiver needs the full state. */
   needFull: z.boolean(),
 })
-/** A member's acknowledgment of a `CartItem`. */
+/** A member's acknowledgment that it has stored a cart that a peer replicated to it. */
 export type CartAck = z.infer<typeof cartAckSchema>
 
 const itemsSchema = z.object({
-  items: z.array(cartItemSchema).max(cartsPerMessageMax),
+  items: z.array(cartTransferSchema).max(cartsPerMessageMax),
   membersVersion: index,
 })
 const acksSchema = z.object({ acks: z.array(cartAckSchema) })

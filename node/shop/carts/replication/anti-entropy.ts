@@ -4,7 +4,7 @@ import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
 import { backoffMs, repeatingTask, pause } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
-import { cartBatches, cartSyncRpc, type CartAck, type CartItem } from '../messages.ts'
+import { cartBatches, cartSyncRpc, type CartAck, type CartTransfer } from '../messages.ts'
 import type { CartStore } from '../store.ts'
 import type { StoredCart } from '../stored-cart.ts'
 import { SyncBacklog, type BacklogCounts } from '../sync-backlog.ts'
@@ -263,14 +263,14 @@ export class CartAntiEntropy {
     waiting.nextAtMs = clock.monotonicMs() + backoffMs(waiting.attempts, random.next(), limits)
   }
 
-  async #sendAll(users: readonly UserId[], createItem: (user: UserId) => CartItem | null): Promise<void> {
+  async #sendAll(users: readonly UserId[], createItem: (user: UserId) => CartTransfer | null): Promise<void> {
     // A lazy iterator, so that only one batch is in memory.
     const items = users.values().flatMap((user) => [createItem(user)].filter((item) => item !== null))
     for (const batch of cartBatches(items)) await this.#send(batch)
   }
 
   /** Sends carts through the primary, then directly to the members it did not reach (to all, if there is no primary). */
-  async #send(items: CartItem[]): Promise<void> {
+  async #send(items: CartTransfer[]): Promise<void> {
     const { log, selfId } = this.#context
     const primary = log.primary()?.id ?? selfId
     const acks = primary === selfId ? [] : await this.#sendViaPrimary(primary, items)
@@ -278,7 +278,7 @@ export class CartAntiEntropy {
     await this.#distribute(items, (user, member) => member !== selfId && !acked.has(`${user} ${member}`))
   }
 
-  async #sendViaPrimary(primary: MemberId, items: CartItem[]): Promise<readonly CartAck[]> {
+  async #sendViaPrimary(primary: MemberId, items: CartTransfer[]): Promise<readonly CartAck[]> {
     const { members, metrics, rpc } = this.#context
     metrics.add('cart_syncs_total')
     const request = { items, membersVersion: members.version() }
@@ -309,10 +309,10 @@ export class CartAntiEntropy {
   }
 
   async #distribute(
-    items: readonly CartItem[],
+    items: readonly CartTransfer[],
     isDue: (user: UserId, member: MemberId) => boolean,
   ): Promise<CartAck[]> {
-    const byMember = new Map<MemberId, CartItem[]>()
+    const byMember = new Map<MemberId, CartTransfer[]>()
     for (const item of items) {
       for (const member of this.#context.homes.serverSet(item.user)) {
         const hasIt = item.bytes !== null && item.holders.includes(member)

@@ -7,7 +7,7 @@ import type { MemberId, UserId } from '../../../util/ids.ts'
 import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartItem } from '../messages.ts'
+import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
 import type { CartStore, Change } from '../store.ts'
 
 /** How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived. */
@@ -20,7 +20,10 @@ export class CartReplicator {
   /** Emitted after this node has updated its record of which members have a user's cart. */
   readonly acknowledged = new Emitter<[user: UserId]>()
   /** Per member, the cart deltas queued during the current event loop tick, which are sent as one batch. */
-  readonly #outgoing = new Map<MemberId, { readonly items: CartItem[]; readonly acks: Promise<CartAck[]> }>()
+  readonly #outgoing = new Map<
+    MemberId,
+    { readonly items: CartTransfer[]; readonly acks: Promise<CartAck[]> }
+  >()
 
   constructor(context: CartContext, store: CartStore) {
     this.#context = context
@@ -30,13 +33,13 @@ export class CartReplicator {
   }
 
   /** Returns a hash-only item that asks whether a member has this content, or null if there is no local replica. */
-  createProbe(user: UserId): CartItem | null {
+  createProbe(user: UserId): CartTransfer | null {
     const cart = this.#store.get(user)
     return cart === null ? null : this.#createItem(user, { hash: cart.hash, bytes: null, before: null })
   }
 
   /** Returns an item with the full stored state, or null if there is no local replica. */
-  createFullItem(user: UserId): CartItem | null {
+  createFullItem(user: UserId): CartTransfer | null {
     const stored = this.#store.readFullState(user)
     return stored === null ? null : this.#createItem(user, { ...stored, before: null })
   }
@@ -44,7 +47,7 @@ export class CartReplicator {
   #createItem(
     user: UserId,
     { hash, bytes, before }: { hash: string; bytes: Uint8Array | null; before: string | null },
-  ): CartItem {
+  ): CartTransfer {
     const delivered = Object.entries(this.#store.get(user)?.delivered ?? {})
     const holders = delivered.filter(([, content]) => content === hash).map(([member]) => member as MemberId)
     return {
@@ -102,9 +105,9 @@ export class CartReplicator {
     return ack?.needFull === false
   }
 
-  async #sendEdit(member: MemberId, item: CartItem): Promise<CartAck | undefined> {
+  async #sendEdit(member: MemberId, item: CartTransfer): Promise<CartAck | undefined> {
     const outgoing = this.#outgoing.getOrInsertComputed(member, () => {
-      const items: CartItem[] = []
+      const items: CartTransfer[] = []
       const acks = yieldToEventLoop(this.#context.clock).then(async () => {
         this.#outgoing.delete(member)
         const sent = Array.from(cartBatches(items), (batch) => this.send(member, batch))
@@ -119,7 +122,7 @@ export class CartReplicator {
   /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
   async send(
     member: MemberId,
-    items: readonly CartItem[],
+    items: readonly CartTransfer[],
     { timeoutMs = pushTimeoutMs, lane = 'main' }: { timeoutMs?: number; lane?: Lane } = {},
   ): Promise<CartAck[]> {
     const { selfId, members, rpc } = this.#context
@@ -142,7 +145,7 @@ export class CartReplicator {
    * Records which members acknowledged the content sent in `items`, and withdraws the ack of a member that needs the full
    * state.
    */
-  recordAcks(items: readonly CartItem[], acks: readonly CartAck[]): void {
+  recordAcks(items: readonly CartTransfer[], acks: readonly CartAck[]): void {
     const hashes = new Map(items.map(({ user, hash }) => [user, hash]))
     for (const { user, member, needFull } of acks) {
       const hash = hashes.get(user)
@@ -157,7 +160,7 @@ export class CartReplicator {
     from: MemberId,
     { items, membersVersion }: RequestOf<typeof cartPushRpc>,
   ): Promise<ResponseOf<typeof cartPushRpc>> {
-    const isMine = ({ user }: CartItem): boolean => this.#context.homes.isInSet(user)
+    const isMine = ({ user }: CartTransfer): boolean => this.#context.homes.isInSet(user)
     if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
     const acks = await Promise.all(items.filter(isMine).map((item) => this.#receive(from, item)))
     const records = items.flatMap(({ user, record }) => {
@@ -169,7 +172,7 @@ export class CartReplicator {
   }
 
   /** Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch proceeds. */
-  async #receive(from: MemberId, item: CartItem): Promise<CartAck | null> {
+  async #receive(from: MemberId, item: CartTransfer): Promise<CartAck | null> {
     const { metrics, logger, selfId } = this.#context
     const { user, hash, record, holders } = item
     try {
@@ -201,7 +204,7 @@ export class CartReplicator {
   }
 
   /** Merges a peer's cart item into the local replica. Returns true if the peer must still send the full state. */
-  async #mergeItem({ user, hash, bytes, before }: CartItem): Promise<boolean> {
+  async #mergeItem({ user, hash, bytes, before }: CartTransfer): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
     // The home server merges into the loaded document, because it must report the added items. Other members try to append

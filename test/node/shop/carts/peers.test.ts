@@ -7,7 +7,7 @@ import {
   cartPushRpc,
   cartSyncRpc,
   type CartAck,
-  type CartItem,
+  type CartTransfer,
 } from '../../../../node/shop/carts/messages.ts'
 import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import { decodeFrames, generator, mutate, sampleCart } from '../../../crdt/malformed.ts'
@@ -21,7 +21,12 @@ const rpcs = [cartPushRpc, cartSyncRpc]
 
 let cluster: SimulatedCluster
 
-function createItem(user: UserId, bytes: Uint8Array, hash: string, before: string | null = null): CartItem {
+function createItem(
+  user: UserId,
+  bytes: Uint8Array,
+  hash: string,
+  before: string | null = null,
+): CartTransfer {
   return { user, record: null, bytes: Buffer.from(bytes).toString('base64'), hash, before, holders: [] }
 }
 
@@ -95,7 +100,7 @@ test('a redelivered batch, in any order, changes nothing and is acknowledged aga
     const { doc } = sampleCart(user)
     return createItem(user, doc.encode(), doc.contentHash())
   })
-  const send = async (batch: CartItem[]): Promise<CartAck[]> => {
+  const send = async (batch: CartTransfer[]): Promise<CartAck[]> => {
     const request = { items: batch, membersVersion: 1 }
     return (await cluster.run(cluster.request(peer, node, cartPushRpc, request))).acks
   }

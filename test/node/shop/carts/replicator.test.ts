@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
-import type { CartItem } from '../../../../node/shop/carts/messages.ts'
+import type { CartTransfer } from '../../../../node/shop/carts/messages.ts'
 import { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
@@ -9,11 +9,11 @@ import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 test('many large concurrent edits are split into messages that fit a frame', async () => {
   const scheduler = new Scheduler()
-  const messages: (readonly CartItem[])[] = []
+  const messages: (readonly CartTransfer[])[] = []
   const request = async (
     member: string,
     _rpc: unknown,
-    { items }: { items: readonly CartItem[] },
+    { items }: { items: readonly CartTransfer[] },
   ): Promise<unknown> => {
     messages.push(items)
     const acks = items.map(({ user }) => ({ user, member, needFull: false }))

@@ -83,10 +83,16 @@ type Files = ReadonlyMap<string, Asset>
 
 let builtIn: Files | null = null
 
+/** Reads a source file. Souk's own scripts and styles lose their whole-line comments, which every visitor would download. */
+function readSource(url: string): Buffer {
+  const bytes = readFileSync(fileURLToPath(url))
+  if (!url.startsWith(own('')) || !/\.(js|css)$/.test(url)) return bytes
+  return Buffer.from(bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, ''))
+}
+
 /** Returns the built-in assets, which are read on first use. */
 function loadBuiltInFiles(): Files {
-  const read = (urls: readonly string[]): Buffer =>
-    Buffer.concat(urls.map((url) => readFileSync(fileURLToPath(url))))
+  const read = (urls: readonly string[]): Buffer => Buffer.concat(urls.map(readSource))
   builtIn ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
   return builtIn
 }

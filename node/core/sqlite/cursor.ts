@@ -4,7 +4,7 @@ import { tryParseJson } from '../../util/json.ts'
 /** A keyset pagination position: the sort key and id of a page's last row. */
 export type CursorPosition = { readonly key: string | number; readonly id: string }
 
-/** The maximum length of a cursor. It fits the longest sort key and product handle, as JSON in base64url. */
+/** The maximum length of a cursor. It fits the longest sort key and id, as JSON in base64url. */
 const cursorLengthMax = 2_000
 
 function invalidCursor(): SoukError {

@@ -5,12 +5,18 @@
 export class LruMap<Key, Value> {
   readonly #entries = new Map<Key, { readonly value: Value; readonly sequence: number }>()
   readonly #sizeMax: number
+  /**
+   * How many extra entries an eviction removes. Finding the oldest entry takes microseconds, because V8 first skips the
+   * slots of all entries that were deleted since it last rebuilt the map.
+   */
+  readonly #slack: number
   readonly #isPinned: (key: Key, value: Value) => boolean
   /** Incremented whenever an entry moves to the most recently used end of the map. */
   #sequence = 0
 
   constructor(sizeMax: number, isPinned: (key: Key, value: Value) => boolean = () => false) {
     this.#sizeMax = sizeMax
+    this.#slack = Math.floor(sizeMax / 64)
     this.#isPinned = isPinned
   }
 
@@ -26,8 +32,8 @@ export class LruMap<Key, Value> {
   get(key: Key): Value | undefined {
     const entry = this.#entries.get(key)
     if (entry === undefined) return undefined
-    // Don't move an entry that is already among the newest eighth, because a move costs ten times as much as a read.
-    if (this.#sequence - entry.sequence > this.#sizeMax / 8) this.#moveToEnd(key, entry.value)
+    // Don't move an entry that is already among the newest, because a move costs ten times as much as a read.
+    if (this.#sequence - entry.sequence > this.#sizeMax / 8 - this.#slack) this.#moveToEnd(key, entry.value)
     return entry.value
   }
 
@@ -37,7 +43,7 @@ export class LruMap<Key, Value> {
     for (const [old, entry] of this.#entries) {
       if (old === key || this.#isPinned(old, entry.value)) continue
       this.#entries.delete(old)
-      if (this.#entries.size <= this.#sizeMax) return
+      if (this.#entries.size <= this.#sizeMax - this.#slack) return
     }
   }
 

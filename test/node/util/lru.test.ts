@@ -20,6 +20,19 @@ test('keeps the most recently used entries and never exceeds its size', () => {
   )
 })
 
+test('a large map evicts in batches, and still keeps the most recently used seven eighths', () => {
+  const sizeMax = 640
+  for (let reused = 0; reused < sizeMax; reused += 1) {
+    const map = new LruMap<number, string>(sizeMax)
+    for (let key = 0; key < sizeMax; key += 1) map.set(key, 'old')
+    map.get(reused)
+    map.set(-1, 'new')
+    expect(map.size).toBe(sizeMax - 10)
+    for (let count = 2; count < (sizeMax * 7) / 8; count += 1) map.set(-count, 'new')
+    expect(map.peek(reused)).toBe('old')
+  }
+})
+
 test('never evicts pinned entries', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 24 }), keys, (sizeMax, used) => {

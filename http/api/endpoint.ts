@@ -3,6 +3,7 @@
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ErrorCode } from '../../node/util/errors.ts'
+import { compiled } from '../../node/util/id-schemas.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { toErrorResponse } from '../common/error-responses.ts'
 import {
@@ -15,12 +16,19 @@ import {
   requireNoBody,
 } from '../common/input.ts'
 import { jsonSizeBytesMax } from '../common/limits.ts'
+import type { HeaderList } from '../common/responses.ts'
 import type { AppContext } from '../context.ts'
 import { requireRole } from '../security/auth.ts'
-import { withHomeHeader } from '../security/home-header.ts'
+import { homeHeader, withHomeHeader } from '../security/home-header.ts'
 import { rolesByPermission, type Permission, type Role } from '../security/roles.ts'
 
-type HandlerResult = Response | Promise<Response>
+/**
+ * The parts of a JSON response. A shopper's handler may return them instead of a Response, which is cheaper: adding
+ * Souk-Home to a finished Response converts all its headers to a Headers object and back.
+ */
+export type JsonResult = { readonly value: object; readonly status: number; readonly headers: HeaderList }
+
+type HandlerResult<Result = Response> = Result | Promise<Result>
 /** Response schemas by media type. */
 export type Media = { readonly [type: string]: z.ZodType }
 
@@ -62,19 +70,21 @@ type Request<Identity, Query extends z.ZodType, Body extends z.ZodType> = Identi
   readonly body: z.output<Body>
 }
 
-async function readBody(context: Context, endpoint: Omit<Endpoint, 'respond'>): Promise<unknown> {
+function createBodyReader(endpoint: Omit<Endpoint, 'respond'>): (context: Context) => Promise<unknown> {
   const { body, isUpload = false, isBodyOptional = false } = endpoint
-  if (isUpload) return undefined
-  if (body === undefined) return await requireNoBody(context)
+  if (isUpload) return () => Promise.resolve()
+  if (body === undefined) return requireNoBody
   const { bodyTypes: types = ['application/json'], bodySizeBytesMax: sizeBytesMax = jsonSizeBytesMax } =
     endpoint
-  return await readJson(context, body, { types, sizeBytesMax, isOptional: isBodyOptional })
+  return (context) => readJson(context, compiled(body), { types, sizeBytesMax, isOptional: isBodyOptional })
 }
 
 type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
   readonly query?: Query
   readonly body?: Body
-  readonly handler: (request: Request<Identity, Query, Body>) => HandlerResult
+  readonly handler: (
+    request: Request<Identity, Query, Body>,
+  ) => HandlerResult<Identity extends { user: UserId } ? Response | JsonResult : Response>
 }
 
 function createEndpointBuilder<Identity extends Caller>(
@@ -93,20 +103,23 @@ function createEndpointBuilder<Identity extends Caller>(
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
       const isQueryStrict = path.startsWith('/api/') || parameters.length > 0
+      const readBody = createBodyReader(endpoint)
       const respond = (shop: AppContext, context: Context): HandlerResult => {
         const identity = authenticate(shop, context)
-        const run = (): HandlerResult => {
+        const run = (): HandlerResult<Response | JsonResult> => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
           if (name !== 'get') requireKnownPreconditions(context, headers)
           else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
-          const handle = (body: unknown): HandlerResult =>
+          const handle = (body: unknown): HandlerResult<Response | JsonResult> =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
           // GET has no body to await, so its handler runs synchronously. That saves a promise on every catalog read.
-          return name === 'get' ? handle(undefined) : readBody(context, endpoint).then(handle)
+          return name === 'get' ? handle(undefined) : readBody(context).then(handle)
         }
-        return identity.user === null ? run() : runForShopper(shop, context, identity.user, run)
+        return identity.user === null
+          ? (run() as HandlerResult)
+          : runForShopper(shop, context, identity.user, run)
       }
       return { ...endpoint, respond }
     }
@@ -124,10 +137,13 @@ async function runForShopper(
   shop: AppContext,
   context: Context,
   user: UserId,
-  run: () => HandlerResult,
+  run: () => HandlerResult<Response | JsonResult>,
 ): Promise<Response> {
   try {
-    return withHomeHeader(shop, user, await run())
+    const result = await run()
+    if (!('value' in result)) return withHomeHeader(shop, user, result)
+    const { value, status, headers } = result
+    return shop.responses.json(value, status, Object.assign(headers, homeHeader(shop, user)))
   } catch (error) {
     return withHomeHeader(shop, user, toErrorResponse(shop, context, error))
   }

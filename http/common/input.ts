@@ -1,7 +1,7 @@
 /** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
 
 import { createHash } from 'node:crypto'
-import type { IncomingHttpHeaders } from 'node:http'
+import { IncomingMessage, type IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError } from '../../node/util/errors.ts'
@@ -93,7 +93,7 @@ export function requireKnownParameters(context: Context, known: readonly string[
  */
 export function requireKnownPreconditions(context: Context, known: readonly string[]): void {
   for (const name of ['If-Match', 'If-None-Match'])
-    if (!known.includes(name) && context.req.header(name) !== undefined)
+    if (readHeader(context, name.toLowerCase()) !== undefined && !known.includes(name))
       throw invalidField(name, 'this endpoint does not evaluate this header')
 }
 
@@ -115,7 +115,9 @@ export function checkQuery<S extends z.ZodType>(
 
 /** Returns the request's media type in lower case and without parameters, or an empty string. */
 export function contentType(context: Context): string {
-  return (context.req.header('content-type') ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? ''
+  const header = context.req.header('content-type') ?? ''
+  const end = header.indexOf(';')
+  return (end < 0 ? header : header.slice(0, end)).trim().toLowerCase()
 }
 
 /** Returns the request's media type. @throws `unsupported-type` if it is not in `accepted`. */
@@ -131,7 +133,7 @@ export function requireType<T extends string>(context: Context, accepted: readon
 
 /** Rejects compressed request bodies, which no endpoint supports (RFC 9110, section 15.5.16). */
 function rejectEncoded(context: Context): void {
-  const encoding = context.req.header('content-encoding')?.trim().toLowerCase()
+  const encoding = readHeader(context, 'content-encoding')?.trim().toLowerCase()
   if (encoding === undefined || encoding === '' || encoding === 'identity') return
   throw new SoukError('unsupported-type', `this endpoint accepts only uncompressed bodies, not ${encoding}`, {
     acceptsEncodings: ['identity'],
@@ -149,7 +151,7 @@ function mapConnectionReset(error: unknown): unknown {
 }
 
 function checkContentLength(context: Context, sizeBytesMax: number): void {
-  if (Number(context.req.header('content-length') ?? 0) > sizeBytesMax) throw tooLarge(sizeBytesMax)
+  if (Number(readHeader(context, 'content-length') ?? 0) > sizeBytesMax) throw tooLarge(sizeBytesMax)
 }
 
 /** Streams the request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
@@ -171,8 +173,12 @@ export async function* bodyChunks(context: Context, sizeBytesMax: number): Async
 }
 
 /** Reads the whole request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
-export async function readBytes(context: Context, sizeBytesMax: number): Promise<Buffer> {
-  if (context.req.header('transfer-encoding') === undefined) return await readWhole(context, sizeBytesMax)
+export function readBytes(context: Context, sizeBytesMax: number): Promise<Buffer> {
+  const isChunked = readHeader(context, 'transfer-encoding') !== undefined
+  return isChunked ? readChunked(context, sizeBytesMax) : readWhole(context, sizeBytesMax)
+}
+
+async function readChunked(context: Context, sizeBytesMax: number): Promise<Buffer> {
   const chunks: Uint8Array[] = []
   for await (const chunk of bodyChunks(context, sizeBytesMax)) chunks.push(chunk)
   return Buffer.concat(chunks)
@@ -182,13 +188,29 @@ export async function readBytes(context: Context, sizeBytesMax: number): Promise
 async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
   checkContentLength(context, sizeBytesMax)
   try {
-    const bytes = Buffer.from(await context.req.raw.arrayBuffer())
+    const bytes = takeBufferedBody(context) ?? Buffer.from(await context.req.raw.arrayBuffer())
     if (bytes.length > sizeBytesMax) throw tooLarge(sizeBytesMax)
     if (bytes.length > 0) rejectEncoded(context)
     return bytes
   } catch (error) {
     throw mapConnectionReset(error)
   }
+}
+
+/**
+ * Returns the body if all of it is in the buffer of Node's request, otherwise null. It nearly always is, because
+ * `BodyBuffer` waits for it. `arrayBuffer` would listen for the stream's events, and copy the bytes.
+ */
+function takeBufferedBody(context: Context): Buffer | null {
+  const incoming = getIncoming(context)
+  if (!(incoming instanceof IncomingMessage) || incoming.destroyed) return null
+  const sizeBytes = incoming.readableLength
+  if (sizeBytes === 0 || sizeBytes !== Number(incoming.headers['content-length'])) return null
+  // Without a size, `read` returns only the first chunk.
+  const bytes = incoming.read(sizeBytes) as Buffer
+  // Let the stream end. Hono's adapter would otherwise set timers to drain it.
+  incoming.resume()
+  return bytes
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -272,9 +294,11 @@ export async function readJson<S extends z.ZodType>(
   schema: S,
   { types = ['application/json'], sizeBytesMax = jsonSizeBytesMax, isOptional = false }: JsonOptions = {},
 ): Promise<z.output<S>> {
-  if (!isOptional) await requireBody(context)
-  else if (await isBodyMissing(context)) return check(schema, {}, 'body')
-  requireType(context, types)
+  if (!types.includes(contentType(context))) {
+    if (!isOptional) await requireBody(context)
+    else if (await isBodyMissing(context)) return check(schema, {}, 'body')
+    requireType(context, types)
+  }
   const bytes = await readBytes(context, sizeBytesMax)
   return check(schema, parseJson(decodeText(bytes, 'the body'), 'the body'), 'body')
 }
@@ -288,7 +312,7 @@ const keyPattern = new RegExp(`^[\\x21-\\x7e]{1,${idempotencyKeyLengthMax}}$`)
 
 /** Returns the Idempotency-Key header, or undefined without one. @throws `invalid-request` if it is malformed. */
 export function idempotencyKey(context: Context): string | undefined {
-  const key = context.req.header('idempotency-key')
+  const key = readHeader(context, 'idempotency-key')
   if (key === undefined || keyPattern.test(key)) return key
   throw invalidRequest(`Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`, [
     { path: 'Idempotency-Key', message: 'not a valid idempotency key' },
@@ -314,7 +338,10 @@ export function pathOrder(context: Context): OrderId {
   return pathId(context, 'id', parseOrderId, 'order')
 }
 
-/** Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower case. */
+/**
+ * Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower case. Don't use
+ * it for Authorization or Content-Type: Node drops their duplicates, which must make the request invalid.
+ */
 export function readHeader(context: Context, name: string): string | undefined {
   const incoming = getIncoming(context)
   if (incoming === undefined) return context.req.header(name)

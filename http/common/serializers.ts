@@ -4,7 +4,7 @@ import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/or
 import type { Currency } from '../../node/util/currencies.ts'
 import type { AppContext } from '../context.ts'
 import { trackingUrl } from './carriers.ts'
-import { cartResponse, orderResponse, type moneyResponse } from './response-schemas.ts'
+import { orderResponse, type cartResponse, type moneyResponse } from './response-schemas.ts'
 import type { HeaderList } from './responses.ts'
 import { formatRevision } from './versions.ts'
 
@@ -38,16 +38,19 @@ function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown
 }
 
 /** Serializes a cart for the API. */
-export function serializeCart(cart: CartView, currency: Currency): object {
-  const items = cart.items.map((item) => ({
-    ...item,
-    unitPrice: serializeMoney(item.unitPrice, currency),
-    lineTotal: serializeMoney(item.lineTotal, currency),
-    ...(item.previousPrice === undefined
-      ? {}
-      : { previousPrice: serializeMoney(item.previousPrice, currency) }),
-  }))
-  return pick(cartResponse, { ...cart, items, total: serializeMoney(cart.total, currency) })
+export function serializeCart(cart: CartView, currency: Currency): z.output<typeof cartResponse> {
+  const items = cart.items.map((item) => {
+    const { sku, handle, title, image, quantity, forSale, previousPrice } = item
+    const unitPrice = serializeMoney(item.unitPrice, currency)
+    const lineTotal = serializeMoney(item.lineTotal, currency)
+    const line = { sku, handle, title, image, quantity, unitPrice, lineTotal, forSale }
+    return previousPrice === undefined
+      ? line
+      : { ...line, previousPrice: serializeMoney(previousPrice, currency) }
+  })
+  const { user, hash, complete, ordering, merged, home, catalogVersion } = cart
+  const total = serializeMoney(cart.total, currency)
+  return { user, items, total, hash, complete, ordering, merged, home, catalogVersion }
 }
 
 /** Serializes an order for staff and integrations. */

@@ -34,7 +34,7 @@ function includes(list: BlockList, address: string): boolean {
 
 /** Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned unchanged. */
 function toNetwork(address: string): string {
-  if (!isIPv6(address)) return address
+  if (!address.includes(':')) return address
   const [first = 0, second = 0, third = 0, fourth = 0] = ipaddr.IPv6.parse(address).parts
   return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }

@@ -1,9 +1,15 @@
 import type { UserId } from '../../node/util/ids.ts'
+import type { HeaderList } from '../common/responses.ts'
 import type { AppContext } from '../context.ts'
 
-/** Adds Souk-Home, which names the shopper's home server, so that clients can call it directly and save a hop. */
-export function withHomeHeader(shop: AppContext, user: UserId, response: Response): Response {
+/** Returns Souk-Home, which names the shopper's home server, so that clients can call it directly and save a hop. */
+export function homeHeader(shop: AppContext, user: UserId): HeaderList {
   const home = shop.node.getHomeAddress(user)
-  if (home !== null) response.headers.set('Souk-Home', `${home.node} ${home.url}`)
+  return home === null ? {} : { 'Souk-Home': `${home.node} ${home.url}` }
+}
+
+/** Adds `homeHeader` to a finished response. */
+export function withHomeHeader(shop: AppContext, user: UserId, response: Response): Response {
+  for (const [name, value] of Object.entries(homeHeader(shop, user))) response.headers.set(name, value)
   return response
 }

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { Emitter } from '../../node/util/emitter.ts'
-import { userIdSchema } from '../../node/util/id-schemas.ts'
+import { compiled, userIdSchema } from '../../node/util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
 import { sessionLifetimeMs } from '../common/limits.ts'
@@ -75,7 +75,7 @@ export class SessionTokens {
   readonly #signer: TokenSigner
   readonly #now: () => number
   readonly #cluster: () => string
-  /** Caches verified tokens, because a shopper sends the same one with every request. */
+  /** Caches issued and verified tokens, because a shopper sends the same one with every request. */
   readonly #verified = new LruMap<string, SessionClaims>(verifiedMax)
 
   constructor(signer: TokenSigner, now: () => number, cluster: () => string) {
@@ -102,7 +102,9 @@ export class SessionTokens {
       c: cluster ?? undefined,
     }
     const token = signToken(this.#signer, 'session', payload)
-    return { token, claims: { id, user, since, cluster, issuedAtMs, expiresAtMs } }
+    const claims = { id, user, since, cluster, issuedAtMs, expiresAtMs }
+    this.#verified.set(token, claims)
+    return { token, claims }
   }
 
   /** Returns the token's claims, or null if it is forged or expired. The caller must check for revocation. */
@@ -112,7 +114,7 @@ export class SessionTokens {
   }
 
   #verify(raw: string): SessionClaims | null {
-    const parsed = sessionSchema.safeParse(verifyToken(this.#signer, 'session', raw))
+    const parsed = compiled(sessionSchema).safeParse(verifyToken(this.#signer, 'session', raw))
     if (!parsed.success) return null
     const { t, u, g, i, e, c: cluster = null } = parsed.data
     const claims = { id: t, user: u, since: g, cluster, issuedAtMs: i, expiresAtMs: e }

@@ -1,4 +1,4 @@
-import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto'
+import { createHmac, createSecretKey, hkdfSync, timingSafeEqual, type KeyObject } from 'node:crypto'
 import { Emitter } from '../util/emitter.ts'
 import { SoukError } from '../util/errors.ts'
 
@@ -58,8 +58,10 @@ function parseKeys(text: string): Key[] {
 }
 
 /** Derives a key per label (domain separation), so that a handshake proof is never valid as a session token. */
-function derive(secret: Buffer, label: KeyLabel): Buffer {
-  return Buffer.from(hkdfSync('sha256', secret, 'souk', `souk ${label} v1`, derivedSizeBytes))
+function derive(secret: Buffer, label: KeyLabel): KeyObject {
+  return createSecretKey(
+    Buffer.from(hkdfSync('sha256', secret, 'souk', `souk ${label} v1`, derivedSizeBytes)),
+  )
 }
 
 /** Decodes a signature. Returns null unless it is canonical base64url (RFC 4648, section 3.5). */
@@ -71,7 +73,7 @@ function decode(signature: string): Buffer | null {
 /** The ids of the secret file's keys, and the keys derived from them for each purpose, both in file order. */
 type DerivedKeys = {
   readonly ids: readonly string[]
-  readonly derived: ReadonlyMap<KeyLabel, readonly Buffer[]>
+  readonly derived: ReadonlyMap<KeyLabel, readonly KeyObject[]>
 }
 
 /** Signs and verifies with the cluster secret. To allow rotation, every key signs, and any one key verifies. */

@@ -1,6 +1,9 @@
-/** The log line and the metrics of each request. */
+/** The log line, the metrics and the cost of each request. */
 
-import { expect, test, vi } from 'vitest'
+import { once } from 'node:events'
+import { request as httpRequest, type IncomingMessage } from 'node:http'
+import { TrieRouter } from 'hono/router/trie-router'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Payments } from '../../http/security/payment-links.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import {
@@ -51,6 +54,33 @@ test('at level debug, each request is logged with its trace id and without perso
   expect(passedOn).toMatchObject([{ request: { trace: headers.traceparent } }])
   const atHome = expect.objectContaining({ kind: 'cart-change', trace: traceId }) as object
   expect(receivedAtHome).toHaveBeenCalledWith(atHome, 'served a forwarded request')
+})
+
+test('a cart addition needs no route search, no signature check and no Headers object', async () => {
+  const { app } = await stockedShop()
+  const { port } = await app.app.listen('127.0.0.1', 0)
+  const { token } = await guest(app)
+  const add = async (): Promise<IncomingMessage> => {
+    const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
+    const options = {
+      host: '127.0.0.1',
+      port,
+      method: 'POST',
+      path: '/api/cart/items',
+      headers,
+      agent: false,
+    }
+    const sent = httpRequest(options).end(JSON.stringify({ sku: 'LAMP', quantity: 1 }))
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
+    return response.resume()
+  }
+  onTestFinished(() => void vi.restoreAllMocks())
+  const verify = vi.spyOn(signer, 'verify')
+  await add()
+  const spies = [verify, vi.spyOn(TrieRouter.prototype, 'match'), vi.spyOn(Headers.prototype, 'set')]
+  const { statusCode, headers } = await add()
+  expect([statusCode, headers['souk-home']]).toEqual([200, 'n1 http://n1.test'])
+  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([0, 0, 0])
 })
 
 test('an unexpected error is logged with the route pattern, not the URL', async () => {

@@ -9,7 +9,7 @@ import { keyHeader, skuField } from '../../common/request-schemas.ts'
 import { cartResponse } from '../../common/response-schemas.ts'
 import { serializeCart, serializeCartErrorChanges } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
-import { shopper } from '../endpoint.ts'
+import { shopper, type JsonResult } from '../endpoint.ts'
 
 const addItemBody = z
   .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
@@ -48,11 +48,13 @@ export async function changeCart(
 
 type CartRequest = { readonly shop: AppContext; readonly context: Context; readonly user: UserId }
 
-async function respondToChange({ shop, context, user }: CartRequest, change: CartChange): Promise<Response> {
+async function respondToChange(
+  { shop, context, user }: CartRequest,
+  change: CartChange,
+): Promise<JsonResult> {
   const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))
-  return shop.responses.json(serializeCart(cart, shop.node.catalog.currency()), 200, {
-    'Souk-Cart-Acks': `${acks}/${wanted}`,
-  })
+  const value = serializeCart(cart, shop.node.catalog.currency())
+  return { value, status: 200, headers: { 'Souk-Cart-Acks': `${acks}/${wanted}` } }
 }
 
 const changeEndpoint = {
@@ -71,8 +73,10 @@ export const cartRoutes = [
     summary: 'Get the shopping cart',
     responses: { 200: cartResponse },
     problems: ['no-home'],
-    handler: async ({ shop, user }) =>
-      shop.responses.json(serializeCart(await shop.node.carts.view(user), shop.node.catalog.currency())),
+    handler: async ({ shop, user }) => {
+      const value = serializeCart(await shop.node.carts.view(user), shop.node.catalog.currency())
+      return { value, status: 200, headers: {} }
+    },
   }),
   shopper.post('/api/cart/items', {
     ...addEndpoint,

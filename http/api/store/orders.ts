@@ -123,7 +123,7 @@ export const orderRoutes = [
       const status = order.status === 'pending' ? 202 : 201
       const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }
-      return shop.responses.json(withPaymentUrl(shop, order, serialized), status, headers)
+      return { value: withPaymentUrl(shop, order, serialized), status, headers }
     },
   }),
   shopper.get('/api/orders', {

@@ -11,8 +11,8 @@ const cacheEntriesMax = 10_000
 export class RevocationTable {
   readonly #connection: Connection
   readonly #meta: Meta
-  /** Caches `has`, which every request calls. Cleared on every write. */
-  readonly #cache = new LruMap<string, boolean>(cacheEntriesMax)
+  /** Caches `has`, which every request calls, by session id. Cleared on every write. */
+  readonly #cache = new LruMap<string, { user: UserId; since: LogIndex; isRevoked: boolean }>(cacheEntriesMax)
 
   constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
@@ -27,14 +27,13 @@ export class RevocationTable {
 
   /** Returns whether the session was revoked, alone or with all of its account's, or the account was erased. */
   has({ id, user, since }: { id: string; user: UserId; since: LogIndex }): boolean {
-    const session = `${id} ${user} ${since}`
-    const cached = this.#cache.get(session)
-    if (cached !== undefined) return cached
+    const cached = this.#cache.get(id)
+    if (cached?.user === user && cached.since === since) return cached.isRevoked
     const sql = `SELECT EXISTS (SELECT 1 FROM revoked_tokens WHERE id = ?)
       OR EXISTS (SELECT 1 FROM sessions_since WHERE user = ? AND "index" > ?)
       OR EXISTS (SELECT 1 FROM erased_users WHERE user = ?) AS over`
     const isRevoked = this.#connection.one<{ over: number }>(sql, id, user, since, user)?.over === 1
-    this.#cache.set(session, isRevoked)
+    this.#cache.set(id, { user, since, isRevoked })
     return isRevoked
   }
 

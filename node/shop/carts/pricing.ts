@@ -9,8 +9,12 @@ type HashedLine = { readonly sku: string; readonly quantity: number; readonly un
 
 /** Hashes what the shopper sees (SKUs, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
 export function cartHash(lines: readonly HashedLine[], currency: string): string {
-  const sorted = sortBySku(lines).map(({ sku, quantity, unitPrice }) => [sku, quantity, unitPrice])
-  return hashOnce('sha256', JSON.stringify(['cart', currency, sorted]), 'hex')
+  return hashSorted(sortBySku(lines), currency)
+}
+
+function hashSorted(sorted: readonly HashedLine[], currency: string): string {
+  const tuples = sorted.map(({ sku, quantity, unitPrice }) => [sku, quantity, unitPrice])
+  return hashOnce('sha256', JSON.stringify(['cart', currency, tuples]), 'hex')
 }
 
 function sortBySku<Line extends HashedLine>(lines: readonly Line[]): Line[] {
@@ -23,9 +27,11 @@ function sortBySku<Line extends HashedLine>(lines: readonly Line[]): Line[] {
  * machine compares them with the catalog.
  */
 export function encodeCartToken(lines: readonly HashedLine[], currency: string): string {
-  const hash = cartHash(lines, currency)
+  const sorted = sortBySku(lines)
+  const hash = hashSorted(sorted, currency)
   if (lines.length === 0 || lines.length > orderLinesMax) return hash
-  const bytes = sortBySku(lines).flatMap(({ unitPrice }) => varint(unitPrice))
+  const bytes: number[] = []
+  for (const { unitPrice } of sorted) appendVarint(bytes, unitPrice)
   return `${hash}.${Buffer.from(bytes).toString('base64url')}`
 }
 
@@ -49,12 +55,11 @@ export function decodeCartToken(shown: string): { hash: string; prices: readonly
   return { hash, prices }
 }
 
-/** Encodes an unsigned LEB128 integer. Most prices take two or three bytes. */
-function varint(value: number): number[] {
-  const bytes: number[] = []
+/** Appends an unsigned LEB128 integer. Most prices take two or three bytes. */
+function appendVarint(bytes: number[], value: number): void {
   let rest = value
   for (; rest >= 0x80; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 0x80)
-  return [...bytes, rest]
+  bytes.push(rest)
 }
 
 /** Returns the lines with the displayed prices, sorted by SKU, or null if the number of prices does not match. */

@@ -122,6 +122,14 @@ test('an unfinished body of the maximum size does not count as a request in flig
   expect(await full.response).toMatch(/^HTTP\/1\.1 413 /)
 })
 
+test('a body that arrives in two parts is read whole', async () => {
+  await open({})
+  const { socket, response } = send(`${head('/api/guests', 2, 'Connection: close')}{`)
+  await untilMetric('bodies_coming', 1)
+  socket.write('}')
+  expect(await response).toMatch(/^HTTP\/1.1 201 /)
+})
+
 test('pending bodies are limited per IP address, and a body that arrives with its headers needs no slot', async () => {
   // The limit is half the number of shoppers.
   await open({ shoppersPerAddress: 4, timeouts: { ...quick, bodyMs: 60_000 } })

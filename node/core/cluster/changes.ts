@@ -89,7 +89,7 @@ type Follower<Request, Page> = {
 }
 
 type Options = ChangePullerContext &
-  Dependencies<'announcer' | 'fields' | 'raftDriver' | 'replication' | 'rpc' | 'stores'>
+  Dependencies<'announcer' | 'fields' | 'members' | 'raftDriver' | 'replication' | 'rpc' | 'stores'>
 
 /** Announces, serves and pulls the modules' change streams, and reports their backlogs. */
 export class ChangeStreams {
@@ -131,11 +131,17 @@ export class ChangeStreams {
       const newest = follower.newestIndex()
       if (first === undefined || newest < first.index) return
       puller.pullThrough(newest)
-      announcer.announceSoon()
+      if (this.#needsAnnouncement()) announcer.announceSoon()
     })
     stores.shop.replaced.on(() => puller.pullThrough(0))
     this.#catchUps.push(() => puller.pullThrough(follower.newestIndex()))
     return puller
+  }
+
+  /** Returns whether this node must announce a change at once. Only non-voters need that: voters get it from the log. */
+  #needsAnnouncement(): boolean {
+    const { role, config } = this.#options.raftDriver.raft
+    return role === 'primary' && this.#options.members.list().some(({ id }) => !config.voters.includes(id))
   }
 
   /** Copies a table from the voters to all other members. Calls `onChange` whenever this node's rows have changed. */

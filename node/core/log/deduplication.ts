@@ -26,9 +26,9 @@ export class DeduplicationTable {
 
   /** Returns the stored, possibly shrunk result of a command, or null. */
   get(id: CommandId): unknown {
-    const row =
-      this.#connection.one<{ json: string }>('SELECT json FROM command_results WHERE id = ?', id) ??
-      this.#connection.one<{ json: string }>('SELECT json FROM day_results WHERE id = ?', id)
+    const sql =
+      'SELECT json FROM command_results WHERE id = ? UNION ALL SELECT json FROM day_results WHERE id = ?'
+    const row = this.#connection.one<{ json: string }>(sql, id, id)
     return row === undefined ? null : (JSON.parse(row.json) as unknown)
   }
 

@@ -1,8 +1,8 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { Environment } from '../../util/environment.ts'
-import { SoukError } from '../../util/errors.ts'
+import type { SoukError } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { CoalescedTask, overloaded, noPrimary } from '../../util/timing.ts'
+import { CoalescedTask, overloaded } from '../../util/timing.ts'
 import type { Transport } from '../network/port.ts'
 import { Raft } from '../raft/raft.ts'
 import type { RaftConfig, RaftEffects, RaftInput, RaftMessage } from '../raft/types.ts'
@@ -11,7 +11,8 @@ import type { AppliedEntry, StateMachine } from './commands.ts'
 import { planCompaction } from './compaction.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
 import type { Limits } from './limits.ts'
-import { RaftWaiters, type LogPosition, type WaiterMap } from './pending.ts'
+import { RaftWaiters, type LogPosition } from './pending.ts'
+import { ProposalBatcher } from './proposal-batcher.ts'
 import type { LogRows } from './rows.ts'
 import { RaftSender, partitionAppends } from './sender.ts'
 import { hasWrites, type LogStore } from './store.ts'
@@ -49,7 +50,7 @@ export class RaftDriver {
   #raft: Raft
   readonly #applier: StateMachine
   readonly #waiters = new RaftWaiters()
-  #nextRef = 1
+  readonly #batcher: ProposalBatcher
   readonly #sender: RaftSender
   readonly #ticks: Ticker
   #inbox: RaftInput[] = []
@@ -68,6 +69,11 @@ export class RaftDriver {
     this.#options = options
     const { stores } = options
     this.#sender = new RaftSender(options.transport)
+    this.#batcher = new ProposalBatcher({
+      clock: options.clock,
+      isReplicating: () => this.#raft.role === 'primary' && this.#raft.commitIndex < this.#raft.lastIndex,
+      submit: (proposal) => this.input(proposal),
+    })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
     this.#ticks = new Ticker({
       ...options,
@@ -115,7 +121,7 @@ export class RaftDriver {
   stop(): void {
     this.#stopped = true
     this.#ticks.stop()
-    this.#waiters.rejectAll(new SoukError('outcome-unknown', 'this node is stopping'))
+    this.#waiters.close()
   }
 
   get isStopped(): boolean {
@@ -178,24 +184,24 @@ export class RaftDriver {
 
   /** Appends a command and resolves with its position. A later primary may still overwrite the entry. */
   propose(data: string): Promise<LogPosition> {
-    if (this.#inbox.length >= inboxInputsMax)
+    if (this.#inbox.length + this.#batcher.size >= inboxInputsMax)
       return Promise.reject(overloaded('too many commands are waiting'))
-    return this.#request(this.#waiters.proposals, (ref) => ({ kind: 'propose', ref, data }))
+    return this.#waiters.proposals.request((ref) => this.#batcher.add({ kind: 'propose', ref, data }))
   }
 
   changeConfig(config: RaftConfig): Promise<LogPosition> {
-    return this.#request(this.#waiters.proposals, (ref) => ({ kind: 'change-config', ref, config }))
+    return this.#waiters.proposals.request((ref) => this.input({ kind: 'change-config', ref, config }))
   }
 
   /** Returns the index that a linearizable read must wait for (ReadIndex, dissertation 6.4). @throws `no-primary` */
   readIndex(): Promise<LogIndex> {
-    return this.#request(this.#waiters.reads, (ref) => ({ kind: 'read', ref }))
+    return this.#waiters.reads.request((ref) => this.input({ kind: 'read', ref }))
   }
 
   /** Transfers the primary role to `to`, or to the best voter if null. Resolves to whether the transfer succeeded. */
   async transfer(to: MemberId | null): Promise<boolean> {
     const { term } = this.#raft
-    const isDone = await this.#request(this.#waiters.transfers, (ref) => ({ kind: 'transfer', ref, to }))
+    const isDone = await this.#waiters.transfers.request((ref) => this.input({ kind: 'transfer', ref, to }))
     if (isDone) this.transferred.emit(term)
     return isDone
   }
@@ -214,15 +220,6 @@ export class RaftDriver {
   snapshotInstalled(): void {
     const { index, term, config } = this.#applier.applied
     this.input({ kind: 'snapshot-installed', index, term, config })
-  }
-
-  /** Queues an input, and resolves with the result that the core reports under its `ref`. */
-  #request<Result>(waiters: WaiterMap<Result>, createInput: (ref: number) => RaftInput): Promise<Result> {
-    if (this.#stopped) return Promise.reject(noPrimary('this node is stopping'))
-    const ref = this.#nextRef++
-    const result = waiters.wait(ref)
-    this.input(createInput(ref))
-    return result
   }
 
   #wake(isLate: boolean): void {
@@ -277,6 +274,7 @@ export class RaftDriver {
       this.#sender.sendDeferred(effects?.messages ?? [])
       if (effects !== null) await this.#perform(effects)
       if (this.#stopped) return
+      this.#batcher.releaseIfIdle()
       this.#apply()
       this.#emitIfChanged()
       this.#scheduleTick()

@@ -36,11 +36,31 @@ export class WaiterMap<Value> {
   }
 }
 
+/** Pending requests of one kind to the Raft core. The core reports each result under the request's `ref`. */
+class RaftRequests<Result> extends WaiterMap<Result> {
+  #nextRef = 1
+  #isClosed = false
+
+  /** Calls `submit` with a new `ref`, and resolves with the result for it. */
+  request(submit: (ref: number) => void): Promise<Result> {
+    if (this.#isClosed) return Promise.reject(noPrimary('this node is stopping'))
+    const ref = this.#nextRef++
+    const result = this.wait(ref)
+    submit(ref)
+    return result
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.rejectAll(() => new SoukError('outcome-unknown', 'this node is stopping'))
+  }
+}
+
 /** Tracks the callers that wait for the Raft core: proposals, ReadIndex requests and primary transfers. */
 export class RaftWaiters {
-  readonly proposals = new WaiterMap<LogPosition>()
-  readonly reads = new WaiterMap<LogIndex>()
-  readonly transfers = new WaiterMap<boolean>()
+  readonly proposals = new RaftRequests<LogPosition>()
+  readonly reads = new RaftRequests<LogIndex>()
+  readonly transfers = new RaftRequests<boolean>()
 
   /** Settles the waiters that a step has results for. The step's writes must be durable. */
   settle(effects: RaftEffects): void {
@@ -67,8 +87,9 @@ export class RaftWaiters {
     for (const ref of this.transfers.keys()) this.transfers.resolve(ref, false)
   }
 
-  rejectAll(error: SoukError): void {
-    for (const pending of [this.proposals, this.reads, this.transfers]) pending.rejectAll(() => error)
+  /** Rejects all pending and later requests, because this node is stopping. */
+  close(): void {
+    for (const pending of [this.proposals, this.reads, this.transfers]) pending.close()
   }
 }
 

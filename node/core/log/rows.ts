@@ -29,7 +29,7 @@ export class LogRows {
 
   /** Runs `work` atomically. An exception rolls back only the writes of `work`. */
   transaction<T>(work: (rows: this) => T, durability?: Durability): T {
-    return this.connection.transaction(() => work(this), durability)
+    return this.meta.transaction(() => work(this), durability)
   }
 
   /** Makes the applied rows durable. Call it before log compaction, which deletes the entries that could redo them. */

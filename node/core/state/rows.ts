@@ -43,6 +43,7 @@ export class CoreRows extends LogRows {
       this.clearApplied()
       this.setReplicationMode('log')
     })
+    this.connection.invalidateCaches()
   }
 }
 

@@ -1,3 +1,4 @@
+import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -38,10 +39,19 @@ const purgeBatchSize = 4
 export class AccountTable {
   readonly #connection: Connection
   readonly #meta: Meta
+  readonly #erasures: ErasureTable
+  readonly #newestErased: CachedMax
+  readonly #newestLoggedOut: CachedMax
+  readonly #newestRevoked: CachedMax
 
-  constructor(connection: Connection, meta: Meta) {
+  constructor(connection: Connection, meta: Meta, erasures: ErasureTable) {
     this.#connection = connection
     this.#meta = meta
+    this.#erasures = erasures
+    const loggedOut = `SELECT max(${sessionsSince}) AS max FROM accounts WHERE ${sessionsSince} IS NOT NULL`
+    this.#newestErased = new CachedMax(connection, 'SELECT max(erased_index) AS max FROM erased_accounts')
+    this.#newestLoggedOut = new CachedMax(connection, loggedOut)
+    this.#newestRevoked = new CachedMax(connection, 'SELECT max("index") AS max FROM revoked_tokens')
   }
 
   digest(): Digest {
@@ -76,6 +86,7 @@ export class AccountTable {
       normalizeEmail(account.email),
       JSON.stringify(account),
     )
+    this.#newestLoggedOut.invalidate()
   }
 
   /** Returns the cluster times of the account's recent password reset requests, oldest first. */
@@ -96,6 +107,8 @@ export class AccountTable {
   delete(id: UserId, index: LogIndex): void {
     this.#connection.run('DELETE FROM accounts WHERE id = ?', id)
     this.#connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
+    this.#newestLoggedOut.invalidate()
+    this.#newestErased.invalidate()
   }
 
   isErased(id: UserId): boolean {
@@ -110,17 +123,12 @@ export class AccountTable {
 
   /** Returns the log index of the latest erasure or session revocation. */
   newestIndex(): LogIndex {
-    const loggedOut = `SELECT max(${sessionsSince}) AS newest FROM accounts WHERE ${sessionsSince} IS NOT NULL`
-    const revoked = 'SELECT max("index") AS newest FROM revoked_tokens'
-    return Math.max(this.erasedIndex(), this.#queryNewest(loggedOut), this.#queryNewest(revoked))
+    return Math.max(this.erasedIndex(), this.#newestLoggedOut.get(), this.#newestRevoked.get())
   }
 
   /** Returns the log index of the latest erasure of personal data. */
   erasedIndex(): LogIndex {
-    const sql = `SELECT max(
-      ifnull((SELECT max(erased_index) FROM erased_accounts), 0), ifnull((SELECT max("index") FROM erasures), 0)
-    ) AS newest`
-    return this.#queryNewest(sql)
+    return Math.max(this.#newestErased.get(), this.#erasures.newestIndex())
   }
 
   loggedOutSince(afterIndex: LogIndex, limit: number): AccountChange[] {
@@ -133,6 +141,7 @@ export class AccountTable {
     const endsAtMs = Math.max(...tokens.map(({ expiresAtMs }) => expiresAtMs))
     const sql = 'INSERT INTO revoked_tokens ("index", ends_at_ms, tokens) VALUES (?, ?, ?)'
     this.#connection.run(sql, index, endsAtMs, JSON.stringify(tokens))
+    this.#newestRevoked.invalidate()
   }
 
   /** Deletes a few of the oldest rows whose tokens all expired before `timeMs`. */
@@ -140,6 +149,7 @@ export class AccountTable {
     const sql = `DELETE FROM revoked_tokens WHERE "index" IN
       (SELECT "index" FROM revoked_tokens WHERE ends_at_ms < ? ORDER BY ends_at_ms, "index" LIMIT ?)`
     this.#connection.run(sql, timeMs, purgeBatchSize)
+    this.#newestRevoked.invalidate()
   }
 
   revokedSince(afterIndex: LogIndex, limit: number): RevokedTokens[] {
@@ -147,10 +157,6 @@ export class AccountTable {
     return this.#connection
       .all<{ index: LogIndex; tokens: string }>(sql, afterIndex, limit)
       .map(({ index, tokens }) => ({ index, tokens: JSON.parse(tokens) as RevokedToken[] }))
-  }
-
-  #queryNewest(sql: string): LogIndex {
-    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
   }
 
   #queryOne(sql: string, value: string): AccountRecord | null {

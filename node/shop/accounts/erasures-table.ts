@@ -1,3 +1,4 @@
+import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 
@@ -13,15 +14,23 @@ export type ErasureJob = { readonly account: UserId; readonly user: UserId; read
 /** Tables `erasures` and `erasure_jobs`. */
 export class ErasureTable {
   readonly #connection: Connection
+  readonly #newest: CachedMax
 
   constructor(connection: Connection) {
     this.#connection = connection
+    this.#newest = new CachedMax(connection, 'SELECT max("index") AS max FROM erasures')
   }
 
   /** Records an erasure permanently, so that a member learns of it after any downtime. */
   append({ index, guests, orders }: Erasure): void {
     const sql = 'INSERT INTO erasures ("index", guests, orders) VALUES (?, ?, ?)'
     this.#connection.run(sql, index, JSON.stringify(guests), JSON.stringify(orders))
+    this.#newest.invalidate()
+  }
+
+  /** Returns the log index of the latest recorded erasure, or 0. */
+  newestIndex(): LogIndex {
+    return this.#newest.get()
   }
 
   since(afterIndex: LogIndex, limit: number): Erasure[] {

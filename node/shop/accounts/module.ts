@@ -30,11 +30,14 @@ export const accountsModule = defineModule({
   },
   runningDigest: new URL('./digest.ts', import.meta.url),
   snapshotStats: { accounts: 'SELECT count(*) FROM accounts' },
-  rows: ({ connection, meta }) => ({
-    accounts: new AccountTable(connection, meta),
-    addresses: new AddressTable(connection),
-    erasures: new ErasureTable(connection),
-  }),
+  rows: ({ connection, meta }) => {
+    const erasures = new ErasureTable(connection)
+    return {
+      accounts: new AccountTable(connection, meta, erasures),
+      addresses: new AddressTable(connection),
+      erasures,
+    }
+  },
   localRows: ({ connection, meta }) => ({ revocations: new RevocationTable(connection, meta) }),
   changes: [revocationChanges],
   topics: [revocationsTopic],

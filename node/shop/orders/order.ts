@@ -266,8 +266,8 @@ export function pickPersonalData(data: PersonalData): PersonalData {
 /** Returns an order or intent without its personal fields. */
 export function omitPersonalData<Order extends OrderRecord | OrderIntent>(order: Order): Order {
   const core: { [field: string]: unknown } = {}
-  for (const [field, value] of Object.entries(order))
-    if (!(personalFields as readonly string[]).includes(field)) core[field] = value
+  for (const field of Object.keys(order))
+    if (!(personalFields as readonly string[]).includes(field)) core[field] = order[field as keyof Order]
   return core as Order
 }
 

@@ -1,4 +1,5 @@
 import type { TimelineTable } from '../../core/cluster/timelines/timelines-table.ts'
+import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -77,6 +78,7 @@ export class OrderTable {
   readonly #connection: Connection
   readonly #meta: Meta
   readonly #timelines: TimelineTable
+  readonly #newest: CachedMax
   /** Caches the last summary until an order changes. */
   #summary: { readonly key: string; readonly value: OrderSummary } | null = null
 
@@ -84,6 +86,7 @@ export class OrderTable {
     this.#connection = connection
     this.#meta = meta
     this.#timelines = timelines
+    this.#newest = new CachedMax(connection, 'SELECT max(changed_index) AS max FROM orders')
   }
 
   state(): OrdersState {
@@ -91,7 +94,7 @@ export class OrderTable {
   }
 
   setState({ count, digest }: OrdersState): void {
-    this.#meta.set('orders_digest', { count, digest })
+    this.#meta.setAtCommit('orders_digest', { count, digest })
   }
 
   nextNumber(): string {
@@ -113,7 +116,7 @@ export class OrderTable {
 
   /** Sets the counter, so that the next order gets number `count + 1`. */
   skipTo(count: number): void {
-    this.#meta.set('order_number', count)
+    this.#meta.setAtCommit('order_number', count)
   }
 
   get(id: OrderId): OrderRecord | null {
@@ -132,6 +135,7 @@ export class OrderTable {
       JSON.stringify(tags),
       JSON.stringify(omitPersonalData(order)),
     )
+    this.#newest.invalidate()
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
       'INSERT INTO order_contacts (decided_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
@@ -152,6 +156,7 @@ export class OrderTable {
   update(order: OrderRecord, index: LogIndex): void {
     const sql = 'UPDATE orders SET status = ?, changed_index = ?, json = ? WHERE id = ?'
     this.#connection.run(sql, order.status, index, JSON.stringify(omitPersonalData(order)), order.id)
+    this.#newest.invalidate()
   }
 
   eraseContacts(user: UserId): void {
@@ -260,7 +265,6 @@ export class OrderTable {
 
   /** Returns the log index of the latest change to any order. */
   newestIndex(): LogIndex {
-    const sql = 'SELECT max(changed_index) AS newest FROM orders'
-    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+    return this.#newest.get()
   }
 }

@@ -1,4 +1,5 @@
 import type { ClusterRows } from '../../core/cluster/members-table.ts'
+import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { LogIndex } from '../../util/ids.ts'
 
@@ -10,9 +11,11 @@ export type SettingRows = ClusterRows & { readonly settings: SettingsTable }
 /** Stores the settings in the `preferences` table. A revision is the log index of the last change. */
 export class SettingsTable {
   readonly #connection: Connection
+  readonly #newest: CachedMax
 
   constructor(connection: Connection) {
     this.#connection = connection
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM preferences')
   }
 
   get(name: string): SettingRow | null {
@@ -22,11 +25,11 @@ export class SettingsTable {
   put({ name, revision, json }: SettingRow): void {
     const sql = 'INSERT OR REPLACE INTO preferences (name, revision, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, name, revision, json)
+    this.#newest.invalidate()
   }
 
   newestIndex(): LogIndex {
-    const sql = 'SELECT max(revision) AS newest FROM preferences'
-    return this.#connection.one<{ newest: number | null }>(sql)?.newest ?? 0
+    return this.#newest.get()
   }
 
   /** Returns the settings changed after a log index, in log order. */

@@ -77,6 +77,14 @@ describe('a shop.db that follows the log again', () => {
     expect([shop.members.version(), begun.index]).toEqual([1, 1])
   })
 
+  test('forgets the newest revision of the settings that it pulled', () => {
+    const { shop } = memoryStores()
+    shop.settings.put({ name: 'brand', revision: 20, json: '{}' })
+    expect(shop.settings.newestIndex()).toBe(20)
+    shop.startFromLog()
+    expect(shop.settings.newestIndex()).toBe(0)
+  })
+
   test('a former voter stays on the catalog broadcast, whatever its log holds', () => {
     const stores = memoryStores()
     stores.shop.setApplied({ index: 5, term: 1, config: { voters: [], learners: [] } })

@@ -63,13 +63,10 @@ export function outcome({ status, json }: ApiResponse): string {
 export class ApiClient {
   readonly cluster: TestCluster
   readonly nodes: readonly string[]
-  readonly #keepsConnections: boolean
 
-  /** Keep-alive is off by default, because tests kill nodes. Benchmarks turn it on. */
-  constructor(cluster: TestCluster, nodes: readonly string[], keepsConnections = false) {
+  constructor(cluster: TestCluster, nodes: readonly string[]) {
     this.cluster = cluster
     this.nodes = nodes
-    this.#keepsConnections = keepsConnections
   }
 
   get admin(): string {
@@ -80,7 +77,8 @@ export class ApiClient {
     const { method = 'GET', json, body } = options
     const payload = json === undefined ? body : JSON.stringify(json)
     const headers = toHeaders(options)
-    if (!this.#keepsConnections) headers.set('connection', 'close')
+    // Keep-alive is off, because tests kill nodes.
+    headers.set('connection', 'close')
     const response = await fetch(this.cluster.url(node, path), {
       method,
       headers,

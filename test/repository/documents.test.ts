@@ -8,9 +8,7 @@ import { nodeFlags } from '../../node/process/flags.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const files = new Set(repositoryFiles())
-const documents = [...files].filter(
-  (path) => path.endsWith('.md') && path !== 'CHANGELOG.md' && !path.startsWith('docs/bench/'),
-)
+const documents = [...files].filter((path) => path.endsWith('.md') && path !== 'CHANGELOG.md')
 
 function read(path: string): string {
   return readFileSync(join(root, path), 'utf8')

@@ -1,0 +1,13 @@
+import type { Scenario } from './scenario.ts'
+import { catalog } from './scenarios/catalog.ts'
+import { failover } from './scenarios/failover.ts'
+import { overload } from './scenarios/overload.ts'
+import { reads } from './scenarios/reads.ts'
+import { rest } from './scenarios/rest.ts'
+import { scaling } from './scenarios/scaling.ts'
+import { additions, orders } from './scenarios/writes.ts'
+
+/** All scenarios by name, in the order in which they run. */
+export const scenarios: ReadonlyMap<string, Scenario> = new Map(
+  Object.entries({ additions, orders, reads, rest, failover, catalog, overload, scaling }),
+)

@@ -1,0 +1,81 @@
+/**
+ * Cart additions and orders. Each round begins with unmeasured requests. They warm the nodes up, and their deferred work
+ * falls into the measurement as that of the measured requests falls out of it.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cluster } from '../cluster.ts'
+import { getHeader } from '../http.ts'
+import { defineScenario, noise, type Bound, type Run } from '../scenario.ts'
+import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '../shop.ts'
+
+const rounds = 5
+/** The time for deferred work to end before the other cluster's round begins. */
+const settleMs = 2_000
+const guestsPerCheck = 50
+
+function createFigures(aims: { perSecond: Bound; cpuMs: Bound; p99Ms: Bound }) {
+  return {
+    perSecond: { name: 'throughput', unit: '/s', ratio: noise.throughput, ratioTo050: aims.perSecond },
+    cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost, ratioTo050: aims.cpuMs },
+    p99Ms: { name: 'p99 latency', unit: 'ms', ratio: noise.latency, ratioTo050: aims.p99Ms },
+    writtenKb: { name: 'written to disk for one', unit: 'kB', ratio: noise.cost },
+  }
+}
+
+async function settleAndCheck({ scale }: Run, cluster: Cluster, guests: readonly Guest[]): Promise<void> {
+  await sleep(scale(settleMs))
+  for (const guest of guests.filter((_, number) => number % guestsPerCheck === 0))
+    await checkCart(cluster, guest)
+}
+
+/** Additions to carts, through random nodes. */
+export const additions = defineScenario({
+  cluster: { nodes: 3 },
+  figures: {
+    ...createFigures({ perSecond: { min: 1.7 }, cpuMs: { max: 0.6 }, p99Ms: { max: 1 } }),
+    memoryMib: { name: 'memory of a node under this load', unit: 'MiB', ratio: noise.cost },
+    unreplicated: {
+      name: 'acknowledged on fewer than two disks',
+      unit: '',
+      value: { max: 0 },
+      isCount: true,
+    },
+  },
+  run: (run) =>
+    run.alternate(rounds, async (cluster) => {
+      const count = run.scale(5_000)
+      const guests = await createGuests(cluster, run.scale(2_000))
+      let unreplicated = 0
+      const add = async (number: number): Promise<void> => {
+        const acks = getHeader(await addLamp(cluster, guests, number), 'souk-cart-acks')
+        if (!(Number.parseInt(acks ?? '') >= 2)) unreplicated += 1
+      }
+      await cluster.measure({ count: 2 * count }, add)
+      const load = await cluster.measure({ count }, add)
+      const memoryMib = cluster.memoryMib()
+      await settleAndCheck(run, cluster, guests)
+      return { ...load, memoryMib, unreplicated }
+    }),
+})
+
+/** Orders of carts with one entry, through random nodes. */
+export const orders = defineScenario({
+  cluster: { nodes: 3 },
+  figures: createFigures({ perSecond: { min: 2.2 }, cpuMs: { max: 0.45 }, p99Ms: { max: 0.6 } }),
+  run: (run) =>
+    run.alternate(rounds, async (cluster) => {
+      const count = run.scale(2_500)
+      const guests = await createGuests(cluster, 2 * count)
+      const order = async (number: number): Promise<void> => {
+        const guest = cycle(guests, number)
+        await cluster.http.expect(201, cluster.randomUrl(), '/api/orders', createOrder(guest))
+        guest.quantity = 0
+      }
+      await cluster.measure({ count: 2 * count }, (number) => addLamp(cluster, guests, number))
+      await cluster.measure({ count }, order)
+      const load = await cluster.measure({ count }, (number) => order(count + number))
+      await settleAndCheck(run, cluster, guests)
+      return load
+    }),
+})

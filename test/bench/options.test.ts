@@ -1,0 +1,52 @@
+/** Tests the command line of `npm run bench`. */
+
+import { expect, test } from 'vitest'
+import { parseOptions } from '../../bench/options.ts'
+import { scenarios } from '../../bench/scenarios.ts'
+import { findBase, findHead } from '../../bench/trees.ts'
+import { UsageError } from '../../node/process/command-line.ts'
+
+const parse = (line: string) => parseOptions(line.split(' ').filter((word) => word !== ''))
+
+test('runs every scenario and writes the report by default', () => {
+  expect(parse('--against fd7d9a9')).toEqual({
+    against: 'fd7d9a9',
+    names: [...scenarios.keys()],
+    isQuick: false,
+    writesReport: true,
+  })
+})
+
+test('runs each named scenario once, in the usual order', () => {
+  expect(parse('orders --against HEAD additions orders')?.names).toEqual(['additions', 'orders'])
+})
+
+test.each(['--quick', '--print-only'])('%s leaves the report unchanged', (flag) => {
+  expect(parse(`--against HEAD ${flag}`)?.writesReport).toBe(false)
+})
+
+test('--help needs no other argument', () => {
+  expect(parse('--help')).toBeNull()
+})
+
+test.each([
+  ['', /--against COMMIT is missing/],
+  ['--against=', /--against COMMIT is missing/],
+  ['--against', /--against.* missing/],
+  ['--against HEAD carts', /unknown scenario carts; there are additions, orders/],
+  ['--against HEAD --rounds 3', /Unknown option '--rounds'/],
+])('rejects "%s"', (line, message) => {
+  expect(() => parse(line)).toThrow(UsageError)
+  expect(() => parse(line)).toThrow(message)
+})
+
+test('takes a directory as it is, and names it by its version', () => {
+  const { root } = findHead()
+  expect(findBase(root)).toEqual({ root, name: expect.stringMatching(/^\d+\.\d+\.\d+/) })
+})
+
+test.each(['no-such-commit', '--all', import.meta.dirname])('rejects --against %s', (against) => {
+  expect(() => findBase(against)).toThrow(
+    new UsageError(`${against} is neither a commit nor a directory that holds Souk`),
+  )
+})

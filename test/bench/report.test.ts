@@ -1,0 +1,105 @@
+/** Tests the statistics, aims and tables of the benchmarks. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { evaluate, renderTable, replaceTable } from '../../bench/report.ts'
+import type { Figure } from '../../bench/scenario.ts'
+import { scenarios } from '../../bench/scenarios.ts'
+import { median, quantile } from '../../bench/statistics.ts'
+import { root } from '../repository/sources.ts'
+
+const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 }, ratioTo050: { min: 1.7 } }
+const cost: Figure = { name: 'cost', unit: 'ms', ratio: { max: 1.25 } }
+const wait: Figure = { name: 'wait', unit: 'ms', value: { max: 500 } }
+const errors: Figure = { name: 'errors', unit: '', value: { max: 0 }, isCount: true }
+
+function measure(figure: Figure, base: number[], head: number[], baseName = '1234567') {
+  const toSamples = (values: number[]) => values.map((key) => ({ key }))
+  return evaluate({ key: figure }, { base: toSamples(base), head: toSamples(head) }, baseName)
+}
+
+test('medians and quantiles sort by number', () => {
+  expect([median([10, 9, 100]), median([10, 9, 100, 2]), median([7]), median([])]).toEqual([10, 9.5, 7, NaN])
+  const values = Array.from({ length: 200 }, (_, number) => 200 - number)
+  expect([quantile(values, 0.99), quantile(values, 1), quantile([], 0.99)]).toEqual([199, 200, NaN])
+})
+
+describe('an aim', () => {
+  test('judges the median ratio of the rounds, not the ratio of the medians', () => {
+    const [row] = measure(cost, [1, 2, 4], [1, 4, 4])
+    expect(row).toMatchObject({ base: 2, head: 4, ratios: [1, 2, 1], aim: { isMet: true } })
+  })
+
+  test.each([
+    ['fd7d9a9', 'ratio ≥ 1.7', false],
+    ['0.5.0', 'ratio ≥ 1.7', false],
+    ['0.7.0', 'ratio ≥ 0.8', true],
+    ['6533446', 'ratio ≥ 0.8', true],
+  ])('against %s is "%s"', (baseName, text, isMet) => {
+    expect(measure(speed, [100], [150], baseName)[0]?.aim).toEqual({ text, isMet })
+  })
+
+  test.each([
+    ['a ratio at its minimum', speed, [100], [80], true],
+    ['a ratio below its minimum', speed, [100], [79], false],
+    ['a ratio above its maximum', cost, [100], [126], false],
+    ['a value, whatever the base', wait, [1], [500], true],
+    ['a value above its maximum', wait, [900], [501], false],
+    ['a count in a single round', errors, [0, 0, 0], [0, 1, 0], false],
+    ['a value that was not measured', wait, [], [], false],
+  ])('judges %s', (_, figure, base, head, isMet) => {
+    expect(measure(figure, base, head, '0.7.0')[0]?.aim?.isMet).toBe(isMet)
+  })
+
+  test('of additions and orders against 0.5.0 is a gain', () => {
+    const aims = ['additions', 'orders'].map((name) =>
+      evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, 'fd7d9a9')
+        .slice(0, 4)
+        .map(({ aim }) => aim?.text.replace('ratio ', '')),
+    )
+    expect(aims).toEqual([
+      ['≥ 1.7', '≤ 0.6', '≤ 1', '≤ 1.25'],
+      ['≥ 2.2', '≤ 0.45', '≤ 0.6', '≤ 1.25'],
+    ])
+  })
+})
+
+test('a table shows both trees, the ratios and the aims', () => {
+  const rows = [
+    ...measure(speed, [1_000, 1_234, 2_000], [2_000, 2_345, 3_000]),
+    ...measure(cost, [0], [0.12345]),
+    ...measure(wait, [60], [57.33]),
+    ...measure({ name: 'shed', unit: '%' }, [1], [2]),
+  ]
+  expect(renderTable(rows, { base: 'old', head: 'new' }, 'today').split('\n')).toEqual([
+    '| | base (old) | head (new) | ratio | aim | met |',
+    '|---|--:|--:|---|---|---|',
+    '| speed | 1,230/s | 2,350/s | 1.90 (1.50–2.00) | ratio ≥ 0.8 | yes |',
+    '| cost | 0 ms | 0.123 ms | n/a | ratio ≤ 1.25 | **no** |',
+    '| wait | 60 ms | 57.3 ms |  | ≤ 500 ms | yes |',
+    '| shed | 1 % | 2 % |  |  |  |',
+    '',
+    '<sub>today</sub>',
+  ])
+})
+
+describe('docs/measurements.md', () => {
+  const document = readFileSync(join(root, 'docs/measurements.md'), 'utf8')
+
+  test('has a table for each scenario, and no other', () => {
+    const names = [...document.matchAll(/<!-- bench: (\w+) -->/g)].map(([, name]) => name)
+    expect(names).toEqual([...scenarios.keys()])
+  })
+
+  test.each([...scenarios.keys()])('gets a new table for %s, and keeps everything else', (name) => {
+    const first = replaceTable(document, name, 'FIRST')
+    expect(replaceTable(first, name, 'SECOND')).toBe(first.replace('FIRST', 'SECOND'))
+    const withoutTable = (text: string) => text.replace(new RegExp(`bench: ${name} [^]*end of ${name} `), '')
+    expect(withoutTable(first)).toBe(withoutTable(document))
+  })
+
+  test('is not written without the markers', () => {
+    expect(() => replaceTable(document, 'carts', '')).toThrow('the report lacks <!-- bench: carts -->')
+  })
+})

@@ -30,8 +30,8 @@ function checkEdit(edit: CartEdit): void {
 function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null {
   assert(key.operationHash === hashEdit(edit), 'a request key must have been made from its own edit')
   const seen = set.getEditHashes(key.keyHash)
-  if (seen.has(key.operationHash)) return null
-  if (seen.size > 0)
+  if (seen.includes(key.operationHash)) return null
+  if (seen.length > 0)
     throw new SoukError('key-reused', 'this Idempotency-Key was used for another change of the cart')
   return `k:${key.keyHash}${key.operationHash}` as Tag
 }

@@ -13,20 +13,32 @@ function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => n
   return (a, b) => (key(a) < key(b) ? -1 : key(a) > key(b) ? 1 : 0)
 }
 
+const byDot = ascendingBy((entry: CartEntry) => entry.dot)
+const bySku = ascendingBy((line: CartLine) => line.sku)
+
+/** Adds `value` to the list under `key`, unless it is there. Nearly all lists have one value, for which a Set is wasteful. */
+function addToList<Key, Value>(lists: Map<Key, readonly Value[]>, key: Key, value: Value): void {
+  const list = lists.get(key)
+  if (list === undefined) lists.set(key, [value])
+  else if (!list.includes(value)) lists.set(key, [...list, value])
+}
+
 /** The grow-only set of a replica's operations, with the indexes and cart contents derived from it. */
 export class OperationSet {
   readonly entries = new Map<string, CartEntry>()
   readonly removed = new Set<string>()
-  readonly sold = new Map<Tag, Set<OrderId>>()
+  readonly sold = new Map<Tag, readonly OrderId[]>()
   readonly summaries = new Map<string, Summary>()
   readonly forwarded = new Set<UserId>()
   private readonly byMap = new Map<MapName, Map<string, Operation>>(mapNames.map((name) => [name, new Map()]))
   private readonly intentsByOrder = new Map<OrderId, OrderIntent[]>()
   private readonly outcomes = new Map<OrderId, RecordedOutcome[]>()
   /** Idempotency key hash → hashes of the edits seen with that key. */
-  private readonly editsByKey = new Map<string, Set<string>>()
+  private readonly editsByKey = new Map<string, readonly string[]>()
   private readonly counters = new Map<string, number>()
-  private liveCache: CartEntry[] | null = null
+  private liveCache: readonly CartEntry[] | null = null
+  private checkoutCache: Checkout | null = null
+  private hashCache: string | null = null
   private readonly digest = new RunningDigest()
 
   /** Adds an operation; returns false for a duplicate. The caller must have checked that a known key has the same value. */
@@ -35,9 +47,20 @@ export class OperationSet {
     if (map.has(operation.key)) return false
     map.set(operation.key, operation)
     this.digest.add(toDigestInput(operation))
-    this.liveCache = null
     this.index(operation)
+    this.updateCaches(operation)
     return true
+  }
+
+  private updateCaches(added: Operation): void {
+    this.checkoutCache = null
+    this.hashCache = null
+    // A new entry removes no other, so only the entry itself needs a check.
+    if (added.map !== 'e' || this.liveCache === null) this.liveCache = null
+    else if (!this.isRemoved(added.entry)) {
+      const place = this.liveCache.findLastIndex((entry) => byDot(entry, added.entry) < 0) + 1
+      this.liveCache = this.liveCache.toSpliced(place, 0, added.entry)
+    }
   }
 
   private getMap(name: MapName): Map<string, Operation> {
@@ -56,7 +79,7 @@ export class OperationSet {
         this.observe(operation.name)
         return
       case 's':
-        this.sold.getOrInsert(operation.tag, new Set()).add(operation.order)
+        addToList(this.sold, operation.tag, operation.order)
         this.observe(operation.tag)
         return
       case 'i': {
@@ -83,7 +106,7 @@ export class OperationSet {
   private observe(name: string): void {
     if (isKeyedTag(name)) {
       const { keyHash, operationHash } = splitKeyedTag(name)
-      this.editsByKey.getOrInsert(keyHash, new Set()).add(operationHash)
+      addToList(this.editsByKey, keyHash, operationHash)
       return
     }
     const { writer, n } = splitDot(name)
@@ -111,8 +134,8 @@ export class OperationSet {
     return this.getMap(name).get(key)?.value
   }
 
-  getEditHashes(keyHash: string): ReadonlySet<string> {
-    return this.editsByKey.get(keyHash) ?? new Set()
+  getEditHashes(keyHash: string): readonly string[] {
+    return this.editsByKey.get(keyHash) ?? []
   }
 
   nextDot(writer: string): string {
@@ -144,11 +167,12 @@ export class OperationSet {
   live(): readonly CartEntry[] {
     this.liveCache ??= [...this.entries.values()]
       .filter((entry) => !this.isRemoved(entry))
-      .sort(ascendingBy((entry) => entry.dot))
+      .sort(byDot)
     return this.liveCache
   }
 
   intents(): OrderIntent[] {
+    if (this.intentsByOrder.size === 0) return []
     return [...this.intentsByOrder].sort(ascendingBy(([order]) => order)).flatMap(([, intents]) => intents)
   }
 
@@ -169,7 +193,7 @@ export class OperationSet {
 
   tagsSoldTo(order: OrderId): Tag[] {
     return [...this.sold]
-      .filter(([, orders]) => orders.has(order))
+      .filter(([, orders]) => orders.includes(order))
       .map(([tag]) => tag)
       .sort()
   }
@@ -184,13 +208,19 @@ export class OperationSet {
   }
 
   /** Returns the live entries that no pending order reserves. A request retried on another node can have two. */
-  visible(): CartEntry[] {
+  visible(): readonly CartEntry[] {
+    if (this.intentsByOrder.size === 0) return this.live()
     const reserved = this.reservedTags()
     return this.live().filter((entry) => !reserved.has(entry.tag))
   }
 
   checkout(): Checkout {
-    return toCheckout(this.visible())
+    return (this.checkoutCache ??= toCheckout(this.visible()))
+  }
+
+  /** Returns whether any entry was sold or reserved, or may have been before a compaction. */
+  mayHaveOrders(): boolean {
+    return this.sold.size + this.intentsByOrder.size + this.outcomes.size + this.summaries.size > 0
   }
 
   /** Returns the cart entries that each order bought, since the last compaction. */
@@ -202,20 +232,22 @@ export class OperationSet {
   }
 
   contents(): CartContents {
+    const { lines: visibleLines } = this.checkout()
+    if (this.intentsByOrder.size === 0) return { lines: visibleLines, ordering: [] }
     const ordering = new Map<OrderId, CartLine[]>()
     for (const intent of this.pendingIntents()) {
       if (intent.verdict !== 'agreed' || ordering.has(intent.id)) continue
       const lines = intent.lines.map(({ sku, quantity }) => ({ sku, quantity }))
-      ordering.set(intent.id, lines.sort(ascendingBy((line) => line.sku)))
+      ordering.set(intent.id, lines.sort(bySku))
     }
     return {
-      lines: toLines(this.visible()),
+      lines: visibleLines,
       ordering: [...ordering].map(([order, lines]) => ({ order, lines })),
     }
   }
 
   contentHash(): string {
-    return this.digest.toDigest()
+    return (this.hashCache ??= this.digest.toDigest())
   }
 }
 
@@ -230,26 +262,18 @@ export function hashAfter(before: string, operations: readonly Operation[]): str
   return digest.toDigest()
 }
 
-function toCheckout(entries: readonly CartEntry[]): Checkout {
-  return {
-    lines: toLines(entries),
-    tags: [...new Set(entries.map((entry) => entry.tag))].sort(),
-    dots: entries.map((entry) => entry.dot),
-  }
-}
-
-/** Returns one line per SKU, sorted. Its quantity is the largest `set` plus all `add`s, counting retries once. */
-export function toLines(entries: readonly CartEntry[]): CartLine[] {
+/** Returns the entries with their lines. A SKU's quantity is its largest `set` plus all `add`s, counting retries once. */
+export function toCheckout(entries: readonly CartEntry[]): Checkout {
   const tags = new Set<Tag>()
-  const bySku = new Map<Sku, { largestSet: number; added: number }>()
+  const sums = new Map<Sku, { largestSet: number; added: number }>()
   for (const entry of entries) {
     if (tags.has(entry.tag)) continue
     tags.add(entry.tag)
-    const sum = bySku.get(entry.sku) ?? { largestSet: 0, added: 0 }
+    const sum = sums.getOrInsert(entry.sku, { largestSet: 0, added: 0 })
     if (entry.kind === 'a') sum.added += entry.quantity
     else sum.largestSet = Math.max(sum.largestSet, entry.quantity)
-    bySku.set(entry.sku, sum)
   }
-  const lines = [...bySku].map(([sku, sum]) => ({ sku, quantity: sum.largestSet + sum.added }))
-  return lines.sort(ascendingBy((line) => line.sku))
+  const lines: CartLine[] = []
+  for (const [sku, sum] of sums) lines.push({ sku, quantity: sum.largestSet + sum.added })
+  return { lines: lines.sort(bySku), tags: [...tags].sort(), dots: entries.map((entry) => entry.dot) }
 }

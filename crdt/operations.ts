@@ -62,17 +62,23 @@ export type Operation = Payload & { readonly key: string; readonly value: Operat
 /** The length of the hash in a map key `orderId/hash`. 72 bits tell apart the intents or outcomes of one order. */
 const contentHashLength = 12
 
-function parseEntry(dot: string, value: OperationValue): CartEntry {
-  if (!dotPattern.test(dot) || typeof value !== 'string') throw invalidDocument('entry')
-  const raw: unknown = JSON.parse(value)
-  if (!Array.isArray(raw) || raw.length < 3 || raw.length > 4) throw invalidDocument('entry')
-  const [kind, rawSku, quantity, tag = dot] = raw as unknown[]
+/** Validates the fields of a cart entry. Without a `keyedTag`, the entry's tag is its dot. */
+function checkEntry(dot: string, [kind, sku, quantity, keyedTag]: readonly unknown[]): CartEntry {
+  if (!dotPattern.test(dot)) throw invalidDocument('entry')
   if (kind !== 'a' && kind !== 's') throw invalidDocument('entry kind')
   if (!Number.isInteger(quantity) || (quantity as number) < 1 || (quantity as number) > quantityMax) {
     throw invalidDocument('entry quantity')
   }
-  const entry: CartEntry = { dot, kind, sku: parseSku(rawSku), quantity: quantity as number, tag: tag as Tag }
-  if (raw.length === 4 && !isValidTag(tag, entry)) throw invalidDocument('entry tag')
+  const tag = (keyedTag ?? dot) as Tag
+  const entry: CartEntry = { dot, kind, sku: parseSku(sku), quantity: quantity as number, tag }
+  if (keyedTag !== undefined && !isValidTag(keyedTag, entry)) throw invalidDocument('entry tag')
+  return entry
+}
+
+function parseEntry(dot: string, value: OperationValue): CartEntry {
+  const raw: unknown = typeof value === 'string' ? JSON.parse(value) : null
+  if (!Array.isArray(raw)) throw invalidDocument('entry')
+  const entry = checkEntry(dot, raw)
   if (formatEntry(entry) !== value) throw invalidDocument('entry is not canonical')
   return entry
 }
@@ -87,9 +93,12 @@ function isValidTag(tag: unknown, entry: CartEntry): boolean {
   return tag.endsWith(hashEdit({ kind, sku: entry.sku, quantity: entry.quantity }))
 }
 
+function toFields({ dot, kind, sku, quantity, tag }: CartEntry): unknown[] {
+  return tag === dot ? [kind, sku, quantity] : [kind, sku, quantity, tag]
+}
+
 function formatEntry(entry: CartEntry): string {
-  const { dot, kind, sku, quantity, tag } = entry
-  return JSON.stringify(tag === dot ? [kind, sku, quantity] : [kind, sku, quantity, tag])
+  return JSON.stringify(toFields(entry))
 }
 
 function splitKey(key: string): [string, string] {
@@ -104,35 +113,35 @@ function checkContentHash(hash: string, value: OperationValue): asserts value is
   }
 }
 
-function parsePayload(map: MapName, key: string, value: OperationValue): Payload {
+function parsePayload(map: MapName, key: string, value: OperationValue): Operation {
   switch (map) {
     case 'e':
-      return { map, entry: parseEntry(key, value) }
+      return { map, key, value, entry: parseEntry(key, value) }
     case 'x':
       if (!tagPattern.test(key)) throw invalidDocument('removal')
-      return { map, name: key }
+      return { map, key, value, name: key }
     case 's': {
       const [tag, order] = splitKey(key)
       if (!tagPattern.test(tag)) throw invalidDocument('sold tag')
-      return { map, tag: tag as Tag, order: parseOrderId(order) }
+      return { map, key, value, tag: tag as Tag, order: parseOrderId(order) }
     }
     case 'i': {
       const [order, hash] = splitKey(key)
       checkContentHash(hash, value)
       const intent = parseIntent(value)
       if (intent.id !== order) throw invalidDocument('intent id')
-      return { map, intent }
+      return { map, key, value, intent }
     }
     case 'd': {
       const [order, hash] = splitKey(key)
       checkContentHash(hash, value)
-      return { map, order: parseOrderId(order), outcome: parseOutcome(value) }
+      return { map, key, value, order: parseOrderId(order), outcome: parseOutcome(value) }
     }
     case 'b':
       if (!lineagePattern.test(key) || typeof value !== 'string') throw invalidDocument('summary')
-      return { map, lineage: key, summary: parseSummary(value) }
+      return { map, key, value, lineage: key, summary: parseSummary(value) }
     case 'f':
-      return { map, account: parseUserId(key) }
+      return { map, key, value, account: parseUserId(key) }
   }
 }
 
@@ -140,18 +149,18 @@ function parsePayload(map: MapName, key: string, value: OperationValue): Payload
 const mapsWithText: ReadonlySet<MapName> = new Set(['e', 'i', 'd', 'b'])
 
 /**
- * Validates and parses an operation. Local operations go through it too, so peers accept whatever is written here.
+ * Validates and parses an operation. Local operations pass the same checks, so peers accept whatever is written here.
  * @throws `invalid-request`
  */
 export function parseOperation(map: MapName, key: string, value: unknown): Operation {
   if (value !== 1 && typeof value !== 'string') throw invalidDocument('value')
   if (mapsWithText.has(map) !== (typeof value === 'string')) throw invalidDocument('value')
-  return { ...parsePayload(map, key, value), key, value }
+  return parsePayload(map, key, value)
 }
 
 /** Creates the operation that adds a cart entry. */
 export function entryOperation(entry: CartEntry): Operation {
-  return parseOperation('e', entry.dot, formatEntry(entry))
+  return { map: 'e', key: entry.dot, value: formatEntry(entry), entry: checkEntry(entry.dot, toFields(entry)) }
 }
 
 /** Creates the tombstone that removes cart entries by entry id (dot) or by request id (tag). */

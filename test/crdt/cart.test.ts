@@ -4,6 +4,7 @@ import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
 import { CartDocument, requestKey, writerId, type CartEdit, type OrderIntent } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
+import { checkUpdate } from '../../crdt/updates.ts'
 import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
 
@@ -357,4 +358,42 @@ describe('lineages', () => {
     assert.deepEqual([cart.forwardedTo, twin.forwardedTo], [lower, lower])
     assert.equal(cart.compact({ clientId: 9, lineage: 'lineage-2', hour: 1 }).forwardedTo, lower)
   })
+})
+
+describe('derived values', () => {
+  test('are computed once, and again after each change', () => {
+    const doc = create()
+    doc.edit(add(1), otherWriter)
+    const [checkout, hash] = [doc.checkout(), doc.contentHash()]
+    assert.equal(doc.markSold(id, []), null)
+    assert.equal(doc.checkout(), checkout)
+    assert.equal(doc.contents().lines, checkout.lines)
+    // The tenth dot sorts before the second.
+    for (let count = 0; count < 11; count += 1) {
+      doc.edit(add(1), count === 5 ? otherWriter : writer)
+      assert.deepEqual(doc.checkout(), copy(doc, 2).checkout())
+    }
+    assert.notEqual(doc.contentHash(), hash)
+    doc.addIntent(createIntent(doc))
+    assert.deepEqual(doc.checkout().tags, [])
+  })
+
+  test('a cart that may have had an order says so, even after compaction', () => {
+    const doc = create()
+    doc.edit(add(1), writer)
+    doc.edit({ kind: 'clear' }, writer)
+    doc.edit(add(1), writer)
+    assert.equal(doc.mayHaveOrders(), false)
+    const reserved = copy(doc, 2)
+    reserved.addIntent(createIntent(reserved))
+    doc.markSold(id, doc.checkout().tags)
+    const compacted = doc.compact({ clientId: 3, lineage: 'lineage-2', hour: 1 })
+    for (const one of [reserved, doc, compacted]) assert.equal(one.mayHaveOrders(), true)
+  })
+})
+
+test('a truncated update is rejected, although the memory after it holds the rest', () => {
+  const frame = decodeFrame(create().edit(add(1), writer).update as Uint8Array)
+  for (let length = 0; length < frame.update.length; length += 1)
+    assert.throws(() => checkUpdate(frame.update.subarray(0, length)), hasCode('invalid-request'))
 })

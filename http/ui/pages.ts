@@ -15,7 +15,7 @@ import { withHomeHeader } from '../security/home-header.ts'
 import type { Permission } from '../security/roles.ts'
 import { serve } from '../security/serve.ts'
 import { adminLayout } from './admin-layout.ts'
-import { render, type View } from './layout.ts'
+import { render, type Profile, type View } from './layout.ts'
 import { shopperProblemView, staffProblemView } from './problem-view.ts'
 import { storefrontLayout } from './storefront-layout.ts'
 
@@ -91,7 +91,7 @@ export async function renderStorefront(
   const response =
     result instanceof Response
       ? result
-      : await render(shop, result, storefrontLayout(shop, await loadAccountName(shop, shopper), result.q))
+      : await render(shop, result, storefrontLayout(shop, await loadAccountName(shop, shopper, result), result.q))
   return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
 }
 
@@ -112,10 +112,17 @@ export function hasAccount(shopper: Shopper | null): shopper is Shopper {
 /** How long a page waits for the shopper's name before its header shows a generic account label instead. */
 const nameWaitMs = 150
 
-async function loadAccountName({ node, i18n }: AppContext, shopper: Shopper | null): Promise<string | null> {
+/** Reads the account's profile from a voter. It is empty for a guest, and if it does not load in time. */
+export async function loadProfile({ node }: AppContext, shopper: Shopper, timeoutMs?: number): Promise<Profile> {
+  if (!hasAccount(shopper)) return {}
+  const { name, email } = (await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {}
+  return { ...(name === undefined ? {} : { name }), ...(email === undefined ? {} : { email }) }
+}
+
+async function loadAccountName(shop: AppContext, shopper: Shopper | null, view: View): Promise<string | null> {
   if (!hasAccount(shopper)) return null
-  const found = await bestEffort(node.users.describe(shopper.claims.user), nameWaitMs)
-  return found?.user.name ?? found?.user.email ?? i18n.t('account.title')
+  const { name, email } = view.profile ?? (await loadProfile(shop, shopper, nameWaitMs))
+  return name ?? email ?? shop.i18n.t('account.title')
 }
 
 const securityHeaders = {

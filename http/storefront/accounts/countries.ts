@@ -1,6 +1,7 @@
 /** Country codes, their localized names and their postal conventions. */
 
 import { html, raw } from 'hono/html'
+import type { HtmlEscapedString } from 'hono/utils/html'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'
 
@@ -40,35 +41,47 @@ export function isCityFirst(country: string): boolean {
   return cityFirst.has(country)
 }
 
-/** Returns the country implied by the shop's locale, or `US` if it implies none. */
-export function defaultCountry({ locale }: I18n): string {
-  const region = new Intl.Locale(locale).maximize().region ?? ''
-  return isCountry(region) ? region : 'US'
+/** The countries in one locale. */
+type LocalCountries = {
+  /** The country that the locale implies. */
+  readonly home: string
+  readonly names: ReadonlyMap<string, string>
+  /** An `<option>` per country, in the alphabetical order of the names. */
+  readonly options: string
 }
 
-const countryNamesCache = new WeakMap<I18n, ReadonlyMap<string, string>>()
+/** Rendering the 249 options takes longer than the rest of the checkout page. */
+const localCountries = new WeakMap<I18n, LocalCountries>()
 
-/** Returns the localized names by code, in the alphabetical order of the names. */
-function getCountryNames(i18n: I18n): ReadonlyMap<string, string> {
-  const cached = countryNamesCache.get(i18n)
-  if (cached !== undefined) return cached
-  const names = new Intl.DisplayNames(i18n.locales, { type: 'region' })
-  const { compare } = new Intl.Collator(i18n.locales)
+function localizeCountries({ locale, locales }: I18n): LocalCountries {
+  const region = new Intl.Locale(locale).maximize().region ?? ''
+  const names = new Intl.DisplayNames(locales, { type: 'region' })
+  const { compare } = new Intl.Collator(locales)
   const pairs = codes.map((code) => [code, names.of(code) ?? code] as const)
-  const sorted = new Map(pairs.toSorted(([, one], [, other]) => compare(one, other)))
-  countryNamesCache.set(i18n, sorted)
-  return sorted
+  const sorted = pairs.toSorted(([, one], [, other]) => compare(one, other))
+  const options = sorted.map(
+    ([code, name]) =>
+      html`<option value="${code}" ${raw(withRegion.has(code) ? 'class="with-region"' : '')}>${name}</option>` as HtmlEscapedString,
+  )
+  return { home: isCountry(region) ? region : 'US', names: new Map(sorted), options: options.join('') }
+}
+
+function getCountries(i18n: I18n): LocalCountries {
+  return localCountries.getOrInsertComputed(i18n, localizeCountries)
+}
+
+/** Returns the country implied by the shop's locale, or `US` if it implies none. */
+export function defaultCountry(i18n: I18n): string {
+  return getCountries(i18n).home
 }
 
 /** Returns a country's name in the shop's language, or `code` itself if it is unknown. */
 export function countryName(i18n: I18n, code: string): string {
-  return getCountryNames(i18n).get(code) ?? code
+  return getCountries(i18n).names.get(code) ?? code
 }
 
 /** Renders an `<option>` per country. The CSS shows the region field only for options of class `with-region`. */
 export function countryOptions(i18n: I18n, chosen: string): Html {
-  return html`${[...getCountryNames(i18n)].map(([code, name]) => {
-    const more = `${withRegion.has(code) ? ' class="with-region"' : ''}${code === chosen ? ' selected' : ''}`
-    return html`<option value="${code}" ${raw(more)}>${name}</option>`
-  })}`
+  const { options } = getCountries(i18n)
+  return raw(isCountry(chosen) ? options.replace(`value="${chosen}"`, '$& selected') : options)
 }

@@ -12,7 +12,7 @@ import { alert, hidden } from '../../ui/components.ts'
 import { field, hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { hasAccount, readForm, seeOther, visitors, movedPage, type Page, type Visit } from '../../ui/pages.ts'
+import { hasAccount, loadProfile, readForm, seeOther, visitors, movedPage, type Page, type Visit } from '../../ui/pages.ts'
 import { withFormErrors, type ErrorMessages } from '../../ui/problem-view.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { addressList, addressPages } from './address-pages.ts'
@@ -26,7 +26,7 @@ import {
   passwordField,
 } from './components.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
-import { prefillContact, savedAddresses } from './prefill.ts'
+import { prefillIdentity, savedAddresses } from './prefill.ts'
 
 /** The errors that the shopper can correct in the form. */
 const formErrors: ErrorMessages = {
@@ -80,7 +80,7 @@ function authPages(
   return [
     visitors.get(`/${kind}`, async ({ shop, context, shopper }) => {
       const { next = '/', ended } = context.req.query()
-      const { name = '', email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
+      const { name = '', email = '' } = await prefillIdentity(shop, shopper)
       const message = ended === 'true' ? shop.i18n.t('entry.ended') : null
       return authView(shop.i18n, kind, { typed: { next, name, email }, message })
     }),
@@ -106,7 +106,8 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
   const filled = { typed: {}, optional: '' }
   const password = (name: string, label: string, isNew = false): Html =>
     passwordField(i18n, filled, { name, label, isNew })
-  const { email = '' } = await prefillContact(shop, shopper)
+  const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
+  const { email = '' } = profile
   // The hidden username lets password managers match the password to the account.
   const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
   const body = html`<article class="narrow account">
@@ -116,7 +117,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     </form>
     ${message}
     <h2>${i18n.t('account.addresses')}</h2>
-    ${addressList(i18n, await savedAddresses(shop, shopper))}
+    ${addressList(i18n, saved)}
     <h2>${i18n.t('account.password')}</h2>
     <form method="post" action="/account/password">
       ${usernameField} ${password('current', i18n.t('account.passwordNow'))}
@@ -136,7 +137,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
       <small>${i18n.t('account.deleteText')}</small>
     </form>
   </article>`
-  return { title: i18n.t('account.title'), body }
+  return { title: i18n.t('account.title'), body, profile }
 }
 
 function accountForm(

@@ -23,7 +23,7 @@ import {
   passwordError,
   passwordField,
 } from './components.ts'
-import { prefillContact } from './prefill.ts'
+import { prefillIdentity } from './prefill.ts'
 
 function resetRequestForm(i18n: I18n, typed: FormValues, errors: Errors = {}): Html {
   return html`<form method="post" action="/forgot" novalidate>
@@ -109,7 +109,7 @@ async function submitNewPassword(visit: Visit): Promise<View | Response> {
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
   visitors.get('/forgot', async ({ shop, shopper }) => {
-    const { email = '' } = shopper === null ? {} : await prefillContact(shop, shopper)
+    const { email = '' } = await prefillIdentity(shop, shopper)
     return resetRequestView(shop.i18n, { email })
   }),
   visitors.post('/forgot', submitResetRequest),

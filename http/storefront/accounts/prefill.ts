@@ -2,26 +2,38 @@
 
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../context.ts'
 import type { Shopper } from '../../security/auth.ts'
-import { bestEffort } from '../../ui/pages.ts'
+import { bestEffort, loadProfile } from '../../ui/pages.ts'
 
 /** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
 export async function savedAddresses(
   shop: AppContext,
   { claims }: Shopper,
 ): Promise<readonly SavedAddress[]> {
+  if (isGuest(claims.user)) return []
   return (await bestEffort(shop.node.addresses.list(claims.user))) ?? []
 }
 
-/** Returns contact details for prefilling a form, merged from the account and the latest order. */
-export async function prefillContact({ node }: AppContext, { claims: { user } }: Shopper): Promise<Contact> {
-  const [described, orders] = await Promise.all([
-    isGuest(user) ? null : bestEffort(node.users.describe(user)),
-    bestEffort(node.orders.list({ user, limit: 1 })),
-  ])
-  const { name, email } = described?.user ?? {}
-  const last = orders?.items[0]?.contact ?? {}
-  return { ...(name === undefined ? {} : { name }), ...last, ...(email === undefined ? {} : { email }) }
+/** Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no order. */
+export async function lastContact(
+  { node }: AppContext,
+  { claims: { user } }: Shopper,
+  cart: CartView | null,
+): Promise<Contact> {
+  if (isGuest(user) && cart?.complete === true && cart.neverOrdered === true) return {}
+  return (await bestEffort(node.orders.list({ user, limit: 1 })))?.items[0]?.contact ?? {}
+}
+
+/** Returns the name and email for a login, registration or password form: the account's, or those of a guest's last order. */
+export async function prefillIdentity(
+  shop: AppContext,
+  shopper: Shopper | null,
+): Promise<Pick<Contact, 'name' | 'email'>> {
+  if (shopper === null) return {}
+  const { user } = shopper.claims
+  if (!isGuest(user)) return await loadProfile(shop, shopper)
+  return await lastContact(shop, shopper, await bestEffort(shop.node.carts.view(user, 'look')))
 }

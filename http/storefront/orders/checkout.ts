@@ -18,11 +18,11 @@ import { alert, hidden } from '../../ui/components.ts'
 import { field, hasErrors, type Errors, type FormState, type FormValues } from '../../ui/fields.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
+import { loadProfile, readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
 import { withProblemStatus, type ErrorMessages } from '../../ui/problem-view.ts'
 import { addressFields, addressLines, validateAddress, addressToFormValues } from '../accounts/address.ts'
 import { emailInput } from '../accounts/components.ts'
-import { prefillContact, savedAddresses } from '../accounts/prefill.ts'
+import { lastContact, savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { itemRemark } from '../cart/pages.ts'
 
@@ -218,17 +218,16 @@ async function submitOrder({ shop, context }: Visit, shopper: Shopper): Promise<
 export const checkoutPages = [
   visitors.get('/checkout', async ({ shop, shopper }) => {
     if (shopper === null) return seeOther(shop, '/cart')
-    const [cart, contact, saved] = await Promise.all([
+    const [cart, profile, saved] = await Promise.all([
       shop.node.carts.view(shopper.claims.user),
-      prefillContact(shop, shopper),
+      loadProfile(shop, shopper),
       savedAddresses(shop, shopper),
     ])
     if (cart.items.length === 0) return seeOther(shop, '/cart')
-    const { email } = contact
     // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
-    const typed = saved.length === 0 ? addressToFormValues(contact) : email === undefined ? {} : { email }
-    const form = { typed, saved, isGuest: isGuest(shopper.claims.user) }
-    return checkoutView(shop, cart, form)
+    const contact = saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper, cart)) } : {}
+    const typed = { ...addressToFormValues(contact), ...(profile.email === undefined ? {} : { email: profile.email }) }
+    return { ...checkoutView(shop, cart, { typed, saved, isGuest: isGuest(shopper.claims.user) }), profile }
   }),
   visitors.post('/checkout', async (visit) =>
     visit.shopper === null ? seeOther(visit.shop, '/cart') : await submitOrder(visit, visit.shopper),

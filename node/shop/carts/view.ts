@@ -67,6 +67,7 @@ export function buildCartView(
     hash: encodeCartToken(items, currency),
     complete,
     ordering: ordering.map(({ order, lines: reserved }) => ({ order, items: [...reserved] })),
+    neverOrdered: document?.mayHaveOrders() !== true,
     merged,
     home: members.address(assignment?.home ?? selfId) ?? { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     epoch: assignment?.epoch ?? 0,

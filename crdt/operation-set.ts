@@ -165,9 +165,7 @@ export class OperationSet {
 
   /** Returns the entries that are neither removed nor sold, sorted by id. Includes those reserved by a pending order. */
   live(): readonly CartEntry[] {
-    this.liveCache ??= [...this.entries.values()]
-      .filter((entry) => !this.isRemoved(entry))
-      .sort(byDot)
+    this.liveCache ??= [...this.entries.values()].filter((entry) => !this.isRemoved(entry)).sort(byDot)
     return this.liveCache
   }
 

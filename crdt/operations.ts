@@ -160,7 +160,12 @@ export function parseOperation(map: MapName, key: string, value: unknown): Opera
 
 /** Creates the operation that adds a cart entry. */
 export function entryOperation(entry: CartEntry): Operation {
-  return { map: 'e', key: entry.dot, value: formatEntry(entry), entry: checkEntry(entry.dot, toFields(entry)) }
+  return {
+    map: 'e',
+    key: entry.dot,
+    value: formatEntry(entry),
+    entry: checkEntry(entry.dot, toFields(entry)),
+  }
 }
 
 /** Creates the tombstone that removes cart entries by entry id (dot) or by request id (tag). */

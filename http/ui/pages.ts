@@ -91,7 +91,11 @@ export async function renderStorefront(
   const response =
     result instanceof Response
       ? result
-      : await render(shop, result, storefrontLayout(shop, await loadAccountName(shop, shopper, result), result.q))
+      : await render(
+          shop,
+          result,
+          storefrontLayout(shop, await loadAccountName(shop, shopper, result), result.q),
+        )
   return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
 }
 
@@ -113,13 +117,21 @@ export function hasAccount(shopper: Shopper | null): shopper is Shopper {
 const nameWaitMs = 150
 
 /** Reads the account's profile from a voter. It is empty for a guest, and if it does not load in time. */
-export async function loadProfile({ node }: AppContext, shopper: Shopper, timeoutMs?: number): Promise<Profile> {
+export async function loadProfile(
+  { node }: AppContext,
+  shopper: Shopper,
+  timeoutMs?: number,
+): Promise<Profile> {
   if (!hasAccount(shopper)) return {}
   const { name, email } = (await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {}
   return { ...(name === undefined ? {} : { name }), ...(email === undefined ? {} : { email }) }
 }
 
-async function loadAccountName(shop: AppContext, shopper: Shopper | null, view: View): Promise<string | null> {
+async function loadAccountName(
+  shop: AppContext,
+  shopper: Shopper | null,
+  view: View,
+): Promise<string | null> {
   if (!hasAccount(shopper)) return null
   const { name, email } = view.profile ?? (await loadProfile(shop, shopper, nameWaitMs))
   return name ?? email ?? shop.i18n.t('account.title')

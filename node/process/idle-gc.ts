@@ -5,10 +5,10 @@ import { runInNewContext } from 'node:vm'
 const idlePercentMax = 10
 /** Consecutive load samples (one per second) that must find the node idle before a GC is forced. */
 const idleSamplesMin = 10
-/** A GC is forced only if this many load samples found the node busy since the last one, so that garbage exists. */
+/** After this many busy load samples, a node has optimized code that is worth keeping. */
 const busySamplesMin = 3
-/** Minimum heap growth since the last forced GC that justifies the pause of another. */
-const growthBytesMin = 16 * 1024 * 1024
+/** Heap growth since the last forced GC that justifies losing that code. Serving shoppers stays below it; an import does not. */
+const growthBytesMin = 256 * 1024 * 1024
 
 /** Measures and garbage-collects a heap. */
 export type Heap = { readonly sizeBytes: () => number; readonly collect: () => void }
@@ -23,22 +23,21 @@ export function processHeap(): Heap {
 }
 
 /**
- * Returns a callback that takes the load once per second and forces a GC when the node goes idle. Otherwise V8 keeps the
- * garbage of a busy period for hours, at about 50% more memory.
+ * Returns a callback that takes the load once per second, and forces a GC when the node goes idle with a lot of garbage or
+ * right after startup. It does so no more often, because a forced GC discards optimized code (see README.md).
  */
 export function createIdleCollector({ sizeBytes, collect }: Heap): (loadPercent: number) => void {
   let idleSamples = 0
-  // Count startup as a busy period, so that its garbage is collected when the node first goes idle.
-  let busySamples = busySamplesMin
+  let busySamples = 0
   let collectedBytes = 0
   return (loadPercent) => {
     const isIdle = loadPercent < idlePercentMax
     idleSamples = isIdle ? idleSamples + 1 : 0
     if (!isIdle) busySamples += 1
-    if (idleSamples !== idleSamplesMin || busySamples < busySamplesMin) return
-    if (sizeBytes() - collectedBytes < growthBytesMin) return
+    if (idleSamples !== idleSamplesMin) return
+    const isJustStarted = collectedBytes === 0 && busySamples < busySamplesMin
+    if (!isJustStarted && sizeBytes() - collectedBytes < growthBytesMin) return
     collect()
     collectedBytes = sizeBytes()
-    busySamples = 0
   }
 }

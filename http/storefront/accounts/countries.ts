@@ -61,7 +61,9 @@ function localizeCountries({ locale, locales }: I18n): LocalCountries {
   const sorted = pairs.toSorted(([, one], [, other]) => compare(one, other))
   const options = sorted.map(
     ([code, name]) =>
-      html`<option value="${code}" ${raw(withRegion.has(code) ? 'class="with-region"' : '')}>${name}</option>` as HtmlEscapedString,
+      html`<option value="${code}" ${raw(withRegion.has(code) ? 'class="with-region"' : '')}>
+        ${name}
+      </option>` as HtmlEscapedString,
   )
   return { home: isCountry(region) ? region : 'US', names: new Map(sorted), options: options.join('') }
 }

@@ -12,7 +12,16 @@ import { alert, hidden } from '../../ui/components.ts'
 import { field, hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
-import { hasAccount, loadProfile, readForm, seeOther, visitors, movedPage, type Page, type Visit } from '../../ui/pages.ts'
+import {
+  hasAccount,
+  loadProfile,
+  readForm,
+  seeOther,
+  visitors,
+  movedPage,
+  type Page,
+  type Visit,
+} from '../../ui/pages.ts'
 import { withFormErrors, type ErrorMessages } from '../../ui/problem-view.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 import { addressList, addressPages } from './address-pages.ts'

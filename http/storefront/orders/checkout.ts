@@ -226,7 +226,10 @@ export const checkoutPages = [
     if (cart.items.length === 0) return seeOther(shop, '/cart')
     // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
     const contact = saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper, cart)) } : {}
-    const typed = { ...addressToFormValues(contact), ...(profile.email === undefined ? {} : { email: profile.email }) }
+    const typed = {
+      ...addressToFormValues(contact),
+      ...(profile.email === undefined ? {} : { email: profile.email }),
+    }
     return { ...checkoutView(shop, cart, { typed, saved, isGuest: isGuest(shopper.claims.user) }), profile }
   }),
   visitors.post('/checkout', async (visit) =>

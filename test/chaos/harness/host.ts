@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { v8Flags } from '../../../node/process/v8-flags.ts'
 import type { NodeCondition, Recorder } from '../history.ts'
 import { sendRequest } from '../workload/http.ts'
 import { clockEnvironment, command, fsyncArguments } from './abilities.ts'
@@ -112,7 +113,7 @@ export class Host {
     // All clients share one IP address, and exceed the rate limits.
     flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
     flags.push('--join', join.join(','), '--expect', String(join.length))
-    const [program = '', ...args] = [...spot.prefix, process.execPath, entry, 'start', ...flags]
+    const [program = '', ...args] = [...spot.prefix, process.execPath, ...v8Flags, entry, 'start', ...flags]
     this.set('starting')
     this.#isEnding = false
     const log = openSync(this.logFile, 'a', 0o600)

@@ -3,7 +3,8 @@ import { createIdleCollector, processHeap } from '../../../node/process/idle-gc.
 
 const mebibyte = 1024 * 1024
 
-test('garbage is collected once when the node goes idle after a busy period', () => {
+/** Returns a heap, and a function that feeds load samples to its collector and returns the collections so far. */
+function createCollector() {
   const heap = { bytes: 60 * mebibyte, collections: 0 }
   const look = createIdleCollector({
     sizeBytes: () => heap.bytes,
@@ -16,8 +17,13 @@ test('garbage is collected once when the node goes idle after a busy period', ()
     for (let done = 0; done < count; done += 1) look(loadPercent)
     return heap.collections
   }
+  return { heap, looks }
+}
+
+test('garbage is collected after startup, and once when the node goes idle with a lot of it', () => {
+  const { heap, looks } = createCollector()
   expect(looks(60, 1)).toBe(1)
-  heap.bytes = 120 * mebibyte
+  heap.bytes = 400 * mebibyte
   expect(looks(60, 1)).toBe(1)
   expect(looks(60, 50)).toBe(1)
   expect(looks(5, 1)).toBe(1)
@@ -26,6 +32,13 @@ test('garbage is collected once when the node goes idle after a busy period', ()
   heap.bytes += 5 * mebibyte
   expect(looks(60, 50)).toBe(2)
   expect(looks(60, 1)).toBe(2)
+})
+
+test('a rest after serving shoppers forces no collection, which would discard optimized code', () => {
+  const { heap, looks } = createCollector()
+  heap.bytes = 200 * mebibyte
+  looks(5, 50)
+  expect(looks(60, 1)).toBe(0)
 })
 
 test('collecting shrinks this process’s heap', () => {

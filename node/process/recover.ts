@@ -49,7 +49,7 @@ function refuse(reason: string): never {
 
 /**
  * Returns the highest log index known to be committed. Raft's commit index is not stored, so it is inferred from the
- * applied index, the stored vote, and the order outcomes that were applied to the carts.
+ * applied index, the stored vote, and the order outcomes that were pulled from other members.
  */
 function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   const { index, config } = shop.applied()
@@ -61,7 +61,7 @@ function findCommittedIndex({ log, shop, local }: RecoveryStores): LogIndex {
   // entry. Two of at most three voters are a quorum, so the whole log counts as committed.
   if (vote !== self && config.voters.includes(self) && config.voters.length <= 3)
     return Math.max(index, lastIndex)
-  const soldIndex = local.carts.soldWatermark()
+  const soldIndex = local.sales.watermark()
   return soldIndex <= lastIndex ? Math.max(index, soldIndex) : index
 }
 
@@ -94,7 +94,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
     lastTerm: log.termAt(log.lastIndex()) ?? applied.term,
     committedIndex: findCommittedIndex(stores),
     /** The highest log index of order and account changes pulled from other members. May exceed `lastIndex`. */
-    pulledIndex: Math.max(local.carts.soldWatermark(), local.revocations.watermark()),
+    pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
     others: others.map(({ node }) => node),
     addresses: marker?.addresses ?? truncateAddresses(others.map(({ p2p }) => p2p)),
     superseded: stores.superseded(),

@@ -55,7 +55,7 @@ function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
   for (const { kind, bytes } of parts()) if (kind === 'shop') yield bytes
 }
 
-function restoreCarts({ local }: RestoringStores, { summary, parts }: Backup, random: Random): void {
+function restoreCarts({ local }: RestoringStores, { parts }: Backup, random: Random): void {
   for (const part of parts()) {
     if (part.kind !== 'carts') continue
     const copies = Map.groupBy(decodeCartsPart(part).map(toCartRow), ({ user }) => user)
@@ -66,7 +66,6 @@ function restoreCarts({ local }: RestoringStores, { summary, parts }: Backup, ra
       for (const row of rows) local.carts.put(row)
     })
   }
-  local.carts.setSoldWatermark(summary.settledIndex)
 }
 
 function restoreImages({ parts }: Backup, { storeImage }: RestorePorts): void {
@@ -78,7 +77,7 @@ function restoreImages({ parts }: Backup, { storeImage }: RestorePorts): void {
 
 function toCartRow({ state, edits, ...copy }: CartCopy): CartRow {
   const bytes = (text: string): Uint8Array => Buffer.from(text, 'base64')
-  return { ...copy, delivered: {}, state: bytes(state), edits: edits.map(bytes) }
+  return { ...copy, sequence: 0, state: bytes(state), edits: edits.map(bytes) }
 }
 
 /** Merges two replicas of a cart that diverged during a partition. */

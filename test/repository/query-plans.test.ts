@@ -24,7 +24,6 @@ const exceptions = [
   // Runs only in the snapshot worker thread.
   /^SELECT count\(\*\)( AS count)? FROM accounts$/,
   // Runs only in `souk recover`, while the node is stopped.
-  /^UPDATE carts SET delivered = '\{\}'$/,
   // An account has a bounded number of addresses.
   /FROM addresses WHERE account = \? ORDER BY number$/,
 ]

@@ -106,7 +106,7 @@ export class BackupService {
       carts: cartExport.users,
       pictures: images,
       missingImages,
-      settledIndex: Math.min(index, cartExport.settledIndex),
+      settledIndex: 0,
       unreached,
       ...contents,
     })

@@ -1,7 +1,7 @@
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import type { Core } from '../../core/wiring.ts'
 import { batches } from '../../util/batches.ts'
-import type { LogIndex, MemberId, NodeName, UserId } from '../../util/ids.ts'
+import type { MemberId, NodeName, UserId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
 import type { CartTable } from '../carts/carts-table.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
@@ -24,12 +24,9 @@ type CartExportContext = Pick<Core, 'clock' | 'logger' | 'members' | 'rpc' | 'se
 type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = RequestOf<typeof backupCartsRpc>
 
-/**
- * Serves one page of `backup-carts` from disk, without decoding the carts. They may still contain items sold after log
- * index `settledIndex`, which a restored node removes at startup.
- */
+/** Serves one page of `backup-carts` from disk, without decoding the carts. They may contain entries that are sold. */
 export function readCartPage(carts: CartTable, { after, until, known }: PageRequest): Page {
-  const settledIndex = carts.soldWatermark()
+  const settledIndex = 0
   const copies: CartCopy[] = []
   let sizeBytes = 0
   const isKnown = new Set(known.map(({ user, hash }) => `${user} ${hash}`))
@@ -60,8 +57,6 @@ export function readCartPage(carts: CartTable, { after, until, known }: PageRequ
 export class CartExport {
   readonly #context: CartExportContext
   readonly #unreached = new Set<MemberId>()
-  /** The exported carts reflect all order outcomes up to this log index. */
-  settledIndex: LogIndex = Number.MAX_SAFE_INTEGER
   /** The number of users whose carts were exported. */
   users = 0
 
@@ -100,7 +95,6 @@ export class CartExport {
       for (const page of pages) {
         if (page === null) continue
         ends.push(page.through)
-        this.settledIndex = Math.min(this.settledIndex, page.settledIndex)
         for (const copy of page.carts) addCopy(copies, copy)
       }
     }

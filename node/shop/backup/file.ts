@@ -45,7 +45,7 @@ export const summarySchema = shopContentsSchema.extend({
   pictures: count.default(0),
   /** Number of referenced images that no member could provide. */
   missingImages: count.default(0),
-  /** The carts reflect all order outcomes up to this log index. */
+  /** Always 0 since 0.8.0. Earlier releases apply the order outcomes after this log index to restored carts. */
   settledIndex: count,
   /** Members whose carts could not be fetched. */
   unreached: z.array(nodeNameSchema),

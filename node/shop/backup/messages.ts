@@ -51,7 +51,7 @@ export const backupCartsRpc = rpc('backup-carts', {
     carts: z.array(cartCopySchema),
     /** The page is complete up to this user. Null: complete up to `until`. */
     through: userIdSchema.nullable(),
-    /** These carts reflect all order outcomes up to this log index. */
+    /** Always 0. Release 0.7 applies the order outcomes after this log index to restored carts. */
     settledIndex: index,
   }),
 })

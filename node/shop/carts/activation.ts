@@ -4,8 +4,8 @@ import { LruMap } from '../../util/lru.ts'
 import type { CartContext } from './carts-table.ts'
 
 /** Most carts that a home server remembers as read from a quorum. An evicted cart needs another quorum read at its next use. */
-const activeCartsMax = 20_000
-const retriesPerTickMax = 20
+export const activeCartsMax = 20_000
+const retriesPerTickMax = 100
 /**
  * Most quorum reads in a row for a cart whose home assignment keeps changing. After that the cart is served, but flagged as
  * possibly missing changes.
@@ -95,15 +95,18 @@ export class CartActivation {
 
   /** Retries the quorum read for a batch of incomplete carts. */
   async retryIncomplete(): Promise<void> {
-    for (const user of this.#incomplete.values().take(retriesPerTickMax).toArray()) {
-      this.#incomplete.delete(user)
-      // If this node is no longer the home server, forget that it read the cart from a quorum. A membership change can make
-      // it the home server again at the same epoch, and it must then read the cart again.
-      if (!this.#context.homes.isHome(user) || !this.isActive(user)) this.deactivate(user)
-      else {
+    const retries = this.#incomplete
+      .values()
+      .take(retriesPerTickMax)
+      .toArray()
+      .map(async (user) => {
+        this.#incomplete.delete(user)
+        // If this node is no longer the home server, forget that it read the cart from a quorum. A membership change can make
+        // it the home server again at the same epoch, and it must then read the cart again.
+        if (!this.#context.homes.isHome(user) || !this.isActive(user)) return this.deactivate(user)
         this.#incomplete.add(user)
         await this.#pull(user)
-      }
-    }
+      })
+    await Promise.all(retries)
   }
 }

@@ -16,16 +16,17 @@ import type { CartContext } from './carts-table.ts'
 import { GuestMerger } from './guests.ts'
 import { MergedNotices } from './merged-notices.ts'
 import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
-import { applyOrderOutcome } from './order-outcome.ts'
+import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
 import { CartRedactor } from './redaction.ts'
 import { CartAntiEntropy } from './replication/anti-entropy.ts'
+import { CartBacklog, type BacklogCounts } from './replication/backlog.ts'
 import { CartReplicator } from './replication/replicator.ts'
-import { countReplicas } from './replication/sync-plan.ts'
+import { CartStream } from './replication/stream.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
-import { findSales } from './sold-entries.ts'
+import { SoldEntries, type Sale } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
-import type { BacklogCounts } from './sync-backlog.ts'
+import { UnfinishedCarts } from './unfinished.ts'
 import { buildCartView } from './view.ts'
 
 /** Interval at which a new home server retries the quorum read of carts for which too few replicas responded. */
@@ -47,7 +48,11 @@ export class CartService {
   readonly #context: CartContext
   readonly #store: CartStore
   readonly #takeover: Takeover
+  readonly #backlog: CartBacklog
   readonly #replicator: CartReplicator
+  readonly #stream: CartStream
+  readonly #unfinished: UnfinishedCarts
+  readonly sold: SoldEntries
   readonly #activation: CartActivation
   readonly #antiEntropy: CartAntiEntropy
   readonly #guests: GuestMerger
@@ -69,20 +74,19 @@ export class CartService {
     this.#context = context
     this.#store = new CartStore(context)
     this.#merged = new MergedNotices(context.clock)
-    this.#replicator = new CartReplicator(context, this.#store)
+    this.sold = new SoldEntries(context)
+    this.#backlog = new CartBacklog(context, this.#store)
+    this.#replicator = new CartReplicator(context, this.#store, this.#backlog)
+    this.#stream = new CartStream(context, this.#replicator, this.#backlog)
+    this.#antiEntropy = new CartAntiEntropy(context, this.#store, this.#replicator, this.#backlog)
+    this.#unfinished = new UnfinishedCarts(context, this.#store)
     this.#redactor = new CartRedactor(context, this.#store)
-    this.#antiEntropy = new CartAntiEntropy(context, this.#store, this.#replicator, {
-      checked: (cart) => {
-        this.#guests.check(cart)
-        this.#redactor.check(cart)
-      },
-      reportPendingIntents: (user) => this.#reportPendingIntents(user),
-    })
     this.#takeover = new Takeover(context, this.#replicator)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.mutate(user, work),
       activate: (user) => this.#activation.activate(user),
+      peek: (user) => this.peek(user),
     })
     this.#callView = homes.route(cartViewRpc, {
       isVisit: ({ purpose }) => purpose === 'visit',
@@ -101,23 +105,32 @@ export class CartService {
   #connect(): void {
     const context = this.#context
     this.#activation.activated.on((user) => this.#onActivated(user))
-    this.#replicator.acknowledged.on((user) => this.#antiEntropy.check(user, 'ack'))
+    this.#replicator.reassigned.on((user) => this.#onReassigned(user))
+    this.#unfinished.found.on((cart) => {
+      this.#guests.check(cart)
+      this.#redactor.check(cart)
+    })
+    this.#unfinished.overdue.on((user) => this.#reportPendingIntents(user))
+    this.#store.deleted.on((user) => this.#backlog.reevaluate(user))
+    // A voter that becomes a non-voter loses the table of sold entries, so it must check its carts with the voters again.
+    context.stores.shop.replaced.on(() => this.#activation.deactivateAll())
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
       this.#activation.markCorrupt(user)
       // Schedule the repair for a later tick, because corruption is reported in the middle of reading the cart.
-      context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
+      context.clock.defer(() => this.#backlog.add(user))
     })
     context.fields.provide(cartsHeartbeat, () => {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
-      return { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated, ...ages }
+      const counts = { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated }
+      return { ...counts, ...ages, cartWatermark: this.#stream.watermark() }
     })
     const data = { kind: 'carts', label: 'carts', handOff: 'push' } as const
     context.replication.register(data, {
       backlog: () => {
         const counts = this.counts()
         const pending = Math.max(counts.undelivered, counts.underReplicated)
-        return { pending, isBehind: this.#antiEntropy.isBehind(counts) }
+        return { pending, isBehind: this.#backlog.isBehind() }
       },
     })
     context.homes.attach({
@@ -126,12 +139,13 @@ export class CartService {
       deactivate: (user) => this.#onDeactivated(user),
       deactivateAll: () => this.#activation.deactivateAll(),
       transfer: (user, to) => this.#transfer(user, to),
-      hasWaitedSince: (atMs) => this.#antiEntropy.backlog.hasWaitedSince(atMs),
+      hasWaitedSince: (atMs) => this.#backlog.hasWaitedSince(atMs),
     })
   }
 
   start(): void {
     this.#antiEntropy.start()
+    this.#unfinished.start()
     this.#guests.start()
     this.#redactor.start()
     const errorMessage = 'failed to retry the quorum read of incomplete carts'
@@ -140,7 +154,7 @@ export class CartService {
 
   /** Returns the number of stored carts (`held`), and how many carts this node has yet to replicate. */
   counts(): BacklogCounts & { held: number } {
-    const counts = this.#antiEntropy.backlog.counts()
+    const counts = this.#backlog.counts()
     // A guest's cart that has yet to be merged into an account's cart counts as undelivered too.
     const undelivered = counts.undelivered + this.#guests.pendingCount
     return { ...counts, undelivered, held: this.#context.stores.local.carts.count() }
@@ -193,9 +207,11 @@ export class CartService {
     return this.#activation.isComplete(user) && !this.#guests.isAwaited(user)
   }
 
-  /** Returns the local replica's document without locking or activating it, or null if there is none. */
+  /** Returns the local replica, with its sold entries marked, without locking or activating it. Null if there is none. */
   peek(user: UserId): CartDocument | null {
-    return this.#store.get(user)?.document ?? null
+    const document = this.#store.get(user)?.document ?? null
+    if (document !== null) this.sold.mark(user, document)
+    return document
   }
 
   /** Applies a shopper's change on the home server, replicates it and returns the new cart. Idempotent per `key`. */
@@ -233,8 +249,7 @@ export class CartService {
   }
 
   /**
-   * Brings the cart up to date with a quorum read if needed, and acquires its lock, which `read`, `begin` and
-   * `applyOutcomeLocked` require.
+   * Brings the cart up to date with a quorum read if needed, and acquires its lock, which `read` and `begin` require.
    */
   async lock(user: UserId): Promise<Lock> {
     await this.#activation.activate(user)
@@ -244,13 +259,15 @@ export class CartService {
   /** Returns the locked cart's document, or an empty one. @throws `no-home` unless this node is the home server */
   read(user: UserId): CartDocument {
     this.#checkIsHome(user)
-    return this.#store.read(user)
+    return this.peek(user) ?? this.#store.read(user)
   }
 
   /** Begins a transaction on the locked cart. @throws `no-home` unless this node is the home server */
   begin(user: UserId): CartTransaction {
     this.#checkIsHome(user)
-    return this.#store.begin(user, { mayCompact: true })
+    const transaction = this.#store.begin(user, { mayCompact: true })
+    this.sold.mark(user, transaction.cart.document)
+    return transaction
   }
 
   #checkIsHome(user: UserId): void {
@@ -280,20 +297,17 @@ export class CartService {
    */
   async replicate(user: UserId, change: Change | null): Promise<number> {
     const wanted = this.#context.nodeConfig.cartAcks
-    const cart = this.#store.get(user)
+    if (change !== null) return await this.#stream.push(user, change, wanted)
     // The cart was never stored, so there is nothing to replicate.
-    if (cart === null) return wanted
-    if (change === null) {
-      const set = this.#context.homes.serverSet(user)
-      const { hash, delivered } = cart
-      const acks = countReplicas({ self: this.#context.selfId, set, hash, delivered })
-      if (acks >= wanted) return acks
-    }
-    return await this.#replicator.push(user, change, wanted)
+    if (this.#store.get(user) === null) return wanted
+    const holders = this.#backlog.getHolders(user)
+    const acks = this.#context.homes.serverSet(user).filter((member) => holders.includes(member)).length
+    return acks >= wanted ? acks : await this.#stream.push(user, null, wanted)
   }
 
   #onChanged(user: UserId, merged: readonly CartLine[] | undefined): void {
-    this.#antiEntropy.check(user, 'change')
+    this.#backlog.add(user)
+    this.#unfinished.check(user)
     if (!this.#context.homes.isHome(user)) return
     if (merged !== undefined) {
       this.#context.metrics.add('cart_merges_total')
@@ -304,18 +318,28 @@ export class CartService {
     this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
-  /** Records an order's outcome in every local cart that it concerns. */
+  /**
+   * Records an order's outcome for every local cart that it concerns. Only a cart that holds the order's intent is written,
+   * and it is not replicated, because every member learns of the outcome itself.
+   */
   async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
-    const forwardedTo = this.peek(user)?.forwardedTo ?? null
-    const concerned = new Set([user, ...(this.#intentCarts.get(order) ?? [])])
-    if (forwardedTo !== null) concerned.add(forwardedTo)
+    const own = this.#store.get(user)
+    const forwardedTo = own?.isUnfinished === true ? own.document.forwardedTo : null
+    const concerned = new Set([user, forwardedTo ?? user, ...(this.#intentCarts.get(order) ?? [])])
     this.#intentCarts.delete(order)
-    await Promise.all([...concerned].map((holder) => this.#applyOutcomeToCart(holder, order, outcome)))
+    for (const holder of concerned) {
+      this.recordSales(holder, getSales(order, outcome))
+      const cart = this.#store.get(holder)
+      if (cart?.isUnfinished !== true || !awaitsOutcome(cart.document, order, outcome)) continue
+      await this.#store.update(holder, ({ document }) => document.recordOutcome(order, outcome))
+    }
   }
 
-  /** Resolves when all order outcomes recorded in the cart are durable. */
-  async flush(user: UserId): Promise<void> {
-    await this.#store.flush(user)
+  /** Records that entries of the user's cart are sold, if this node stores it. Writes no cart. */
+  recordSales(user: UserId, sales: readonly Sale[]): void {
+    if (this.#store.get(user) === null) return
+    this.sold.record(user, sales)
+    if (this.#context.homes.isHome(user)) this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
   /** Permanently deletes this node's cart and home assignment of an erased user. */
@@ -323,19 +347,6 @@ export class CartService {
     await this.#store.erase(user)
     await this.#context.homes.assignments.forget(user)
     this.#onDeactivated(user)
-  }
-
-  async #applyOutcomeToCart(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
-    using _lock = await this.#store.lock(user)
-    await this.applyOutcomeLocked(user, order, outcome)
-  }
-
-  /** Records an order's outcome in the locked cart, without replicating it: every member pulls outcomes itself. */
-  async applyOutcomeLocked(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
-    if (this.#store.get(user) === null) return
-    using transaction = this.#store.begin(user)
-    applyOrderOutcome(transaction.cart, order, outcome, this.#context.homes.isHome(user))
-    await transaction.commit({ isWriteBehind: true })
   }
 
   #reportPendingIntents(user: UserId): void {
@@ -346,28 +357,22 @@ export class CartService {
     }
   }
 
-  /** Fetches and merges the cart's other replicas, and removes sold entries. Returns whether a quorum responded. */
+  /** Merges the cart's other replicas, and asks the voters which entries are sold. Returns whether both quorums responded. */
   async #fetch(user: UserId): Promise<boolean> {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
-    const isComplete = await this.#takeover.pull(user)
+    const hasAllChanges = await this.#takeover.pull(user)
     const visible = this.peek(user)?.checkout().tags ?? []
-    // Remove sold entries with an awaited write, not a buffered one: the order may be another user's, so the other replicas
-    // won't learn of it from the order outcomes that they pull.
-    for (const { order, tags } of await findSales(this.#context, visible, untilMs - clock.monotonicMs()))
-      await this.#store.update(user, (cart) =>
-        applyOrderOutcome(cart, order, { status: 'placed', tags }, false),
-      )
-    return isComplete
+    return (await this.sold.fetch(user, visible, untilMs - clock.monotonicMs())) && hasAllChanges
   }
 
   /** Pushes a cart to the live members of its server set, after this node has read it from a quorum as its home server. */
   #onActivated(user: UserId): void {
-    this.#antiEntropy.check(user, 'change')
+    this.#onReassigned(user)
     if (this.#store.get(user) === null) return
     this.#reportPendingIntents(user)
     // Push even if all replicas are current: the push carries the assignment, which fences the previous home server.
-    this.#replicator.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
+    this.#stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
       this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })
   }
@@ -376,12 +381,16 @@ export class CartService {
     this.#activation.deactivate(user)
     this.#merged.delete(user)
     // Check the cart on a later tick, when its new home assignment is in effect and determines this node's role.
-    this.#context.clock.defer(() => this.#antiEntropy.check(user, 'change'))
+    this.#context.clock.defer(() => this.#onReassigned(user))
+  }
+
+  #onReassigned(user: UserId): void {
+    this.#backlog.reevaluate(user)
+    this.#unfinished.check(user)
   }
 
   async #transfer(user: UserId, to: MemberId): Promise<boolean> {
-    const cart = this.#store.get(user)
-    if (cart === null || cart.delivered[to] === cart.hash) return true
-    return await this.#replicator.sendTo(user, to, null)
+    const item = this.#backlog.getHolders(user).includes(to) ? null : this.#replicator.createItem(user, null)
+    return item === null || (await this.#replicator.send(to, [item]))[0]?.needFull === false
   }
 }

@@ -34,6 +34,8 @@ type MergeRequest = RequestOf<typeof guestMergeRpc>
 type GuestCarts = {
   mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<T>
   activate(user: UserId): Promise<void>
+  /** Returns the local replica, with its sold entries marked. */
+  peek(user: UserId): CartDocument | null
 }
 
 /** Merges guests' carts into their accounts' carts, and deletes expired guests. */
@@ -211,7 +213,7 @@ export class GuestMerger {
       if (cart === null || account === null || !this.#context.homes.isResponsibleFor(guest)) continue
       if (this.#context.stores.local.isErased(account)) continue
       const { hash } = cart
-      const copy = cart.document.encode()
+      const copy = (this.#carts.peek(guest) ?? cart.document).encode()
       if (!(await this.#attempt(() => this.#pushReplica(guest, account, copy)))) {
         this.#late.add(guest)
         continue

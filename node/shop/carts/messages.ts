@@ -21,6 +21,7 @@ const holdersMax = 32
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
 const hash = text().max(64)
+const incarnationIdSchema = text().max(64)
 /** Schema of an Idempotency-Key. */
 export const keySchema = text().min(1).max(200)
 
@@ -44,6 +45,8 @@ const cartTransferSchema = z.object({
   before: hash.nullable(),
   /** Members known to have this content. The first is the member that created this item. */
   holders: z.array(memberIdSchema).max(holdersMax),
+  /** The edit's number in the sender's stream, if the sender's watermark will confirm it. */
+  sequence: index.optional(),
 })
 /** One cart in a replication message: a full state, a delta, or only its hash. */
 export type CartTransfer = z.infer<typeof cartTransferSchema>
@@ -89,7 +92,7 @@ export const cartUpdateRpc = rpc('cart-news', {
 
 /** Replicates carts to a member of their server sets. Rejected items get no ack. */
 export const cartPushRpc = rpc('cart-push', {
-  request: itemsSchema,
+  request: itemsSchema.extend({ incarnation: incarnationIdSchema.optional() }),
   response: acksSchema.extend({
     /** Home assignments that are newer than those in the request. */
     records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
@@ -107,8 +110,8 @@ export const cartPullRpc = rpc('cart-pull', {
     record: homeAssignmentSchema.nullable(),
     bytes: base64.nullable(),
     hash: hash.nullable(),
-    /** The version of the responder's member list. Releases before 0.4 don't send it. */
-    membersVersion: index.default(0),
+    /** The version of the responder's member list. */
+    membersVersion: index,
   }),
 })
 
@@ -126,11 +129,16 @@ export const guestMergeRpc = rpc('guest-merge', {
   response: z.object({ bytes: base64.nullable() }),
 })
 
-/** Heartbeat fields: how many carts a member stores, and how many it has yet to replicate (`BacklogCounts`). */
+const cartWatermarkSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
+/** Says that the edits numbered in (`after`, `through`] by this incarnation are on every member of their server sets. */
+export type CartWatermark = z.infer<typeof cartWatermarkSchema>
+
+/** Heartbeat fields: how many carts a member stores, how many it has yet to replicate (`BacklogCounts`), and its watermark. */
 export const cartsHeartbeat = fields(heartbeatSchema, {
   carts: z.int().min(0),
   undeliveredCarts: z.int().min(0),
   underReplicatedCarts: z.int().min(0),
   oldestUndeliveredMs: z.int().min(0).optional(),
   oldestUnderReplicatedMs: z.int().min(0).optional(),
+  cartWatermark: cartWatermarkSchema.optional(),
 })

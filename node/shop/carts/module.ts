@@ -12,6 +12,7 @@ import {
   cartsHeartbeat,
   guestMergeRpc,
 } from './messages.ts'
+import { SalesTable } from './sales-table.ts'
 import { CartSubscriptions } from './subscriptions.ts'
 
 /** Shopping carts: one CRDT per shopper, served by the home server and replicated to its server set. */
@@ -21,12 +22,33 @@ export const cartsModule = defineModule({
   fields: [cartsHeartbeat],
   tables: {},
   meta: {},
-  local: { tables: ['carts'], meta: ['sold_watermark'] },
-  localRows: ({ connection, meta }) => ({ carts: new CartTable(connection, meta) }),
+  local: { tables: ['carts', 'cart_sales'], meta: ['cart_watermark', 'sales_watermark'] },
+  migrations: {
+    local: {
+      8: {
+        additive: `
+          ALTER TABLE carts ADD COLUMN sequence INTEGER NOT NULL DEFAULT 0;
+          CREATE INDEX carts_by_sequence ON carts (sequence);
+          CREATE TABLE cart_sales (
+            user TEXT NOT NULL,
+            tag TEXT NOT NULL,
+            "order" TEXT NOT NULL,
+            PRIMARY KEY (user, tag)
+          ) WITHOUT ROWID;`,
+      },
+    },
+  },
+  localRows: ({ connection, meta }) => ({
+    carts: new CartTable(connection, meta),
+    sales: new SalesTable(connection, meta),
+  }),
   rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
   digest: null,
-  eraseLocalUser: ({ carts }, user) => carts.delete(user),
-  forgetMembers: ({ carts }) => carts.clearDelivered(),
+  eraseLocalUser: ({ carts, sales }, user) => {
+    carts.delete(user)
+    sales.delete(user)
+  },
+  forgetMembers: ({ carts }) => carts.setWatermark(null),
   counters: {
     cart_changes_total: 'Cart changes that this node acknowledged as home server.',
     cart_changes_under_replicated_total: 'Cart changes acknowledged with fewer replicas than --cart-acks.',

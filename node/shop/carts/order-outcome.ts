@@ -1,46 +1,18 @@
 import type { CartDocument, OrderOutcome } from '../../../crdt/cart.ts'
 import type { OrderId, Tag } from '../../util/ids.ts'
-import type { StoredCart } from './stored-cart.ts'
+import { toSales } from './sales-table.ts'
+import type { Sale } from './sold-entries.ts'
 
-/**
- * Records an order's outcome in a cart. Idempotent. The home server assumes that replicas that were current stay current,
- * since each applies the same outcome deterministically; the next anti-entropy round verifies this.
- */
-export function applyOrderOutcome(
-  cart: StoredCart,
-  order: OrderId,
-  outcome: OrderOutcome,
-  isHome: boolean,
-): void {
-  const { document, hash: before, delivered } = cart
-  applyToDocument(document, order, outcome)
-  // On the home server, mark the up-to-date replicas as having the new content: they apply the same outcome. Skip this
-  // after a refusal, because only the home server learns which entries other orders bought.
-  if (!isHome || outcome.status === 'refused') return
-  const after = document.contentHash()
-  for (const [member, hash] of Object.entries(delivered)) if (hash === before) delivered[member] = after
+/** Returns the sales that an order's outcome reveals: its own, or those for which it was refused. */
+export function getSales(order: OrderId, outcome: OrderOutcome): Sale[] {
+  if (outcome.status === 'placed') return [{ order, tags: [...outcome.tags] }]
+  const sold = outcome.status === 'refused' ? Object.entries(outcome.soldTags ?? {}) : []
+  return toSales(sold.map(([tag, by]) => ({ order: by, tag: tag as Tag })))
 }
 
-/**
- * Applies an order's outcome to the cart document. A refusal that lists entries sold by other orders (`soldTags`) is
- * applied even if a refusal is already recorded, because it removes those entries.
- */
-function applyToDocument(document: CartDocument, order: OrderId, outcome: OrderOutcome): void {
-  const hasIntent = document.intents().some((intent) => intent.id === order)
-  switch (outcome.status) {
-    case 'placed':
-      if (hasIntent && document.getOutcome(order)?.status !== 'placed') document.recordOutcome(order, outcome)
-      // Remove the sold entries even if the outcome is already recorded, because an earlier message may have listed only
-      // some of them.
-      else document.markSold(order, outcome.tags)
-      return
-    case 'refused': {
-      const sold = Object.entries(outcome.soldTags ?? {}) as [Tag, OrderId][]
-      if (!hasIntent) for (const [tag, by] of sold) document.markSold(by, [tag])
-      else if (document.getOutcome(order) === null || sold.length > 0) document.recordOutcome(order, outcome)
-      return
-    }
-    case 'cancelled':
-      if (hasIntent && document.getOutcome(order) === null) document.recordOutcome(order, outcome)
-  }
+/** Returns whether the document has an intent of the order and lacks this outcome. */
+export function awaitsOutcome(document: CartDocument, order: OrderId, { status }: OrderOutcome): boolean {
+  const known = document.getOutcome(order)
+  const isNew = known === null || (status === 'placed' && known.status !== 'placed')
+  return isNew && document.intents().some((intent) => intent.id === order)
 }

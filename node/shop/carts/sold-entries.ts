@@ -1,14 +1,17 @@
 /**
- * An order does not write to the other replicas of its cart, so after a takeover the cart may still contain entries that
- * were sold. The new home server therefore checks them with the voters.
+ * An order writes no cart, so a stored cart may contain entries that were sold. Whoever reads the cart looks them up and
+ * marks them in the loaded document. The marks are stored and replicated with the cart's next edit, if there is one.
  */
 
 import { z } from 'zod'
+import type { CartDocument } from '../../../crdt/cart.ts'
 import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
-import type { Tag } from '../../util/ids.ts'
+import type { Tag, UserId } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
+import { activeCartsMax } from './activation.ts'
 import type { CartContext } from './carts-table.ts'
 
 /**
@@ -16,33 +19,86 @@ import type { CartContext } from './carts-table.ts'
  * carts must work without a primary.
  */
 const timeoutMaxMs = 500
+/** Most sales per cart that are kept in memory. A cart normally needs one, because each edit stores the earlier ones. */
+const recentSalesMax = 10
 
 /** Finds the orders that bought any of the cart entries with these ids (`tags`). The orders module handles it. */
 export const salesQuery = query('sold-entries', {
   request: z.object({ tags: z.array(tagSchema) }),
   response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
 })
-/** An order with the tags of all cart entries that it bought. */
+/** An order with the tags of cart entries that it bought. */
 export type Sale = z.infer<typeof salesQuery.response>[number]
 
-/**
- * Returns the orders that bought any of the cart entries with these ids (`tags`), by a linearizable read. Returns none if
- * no quorum responds within `leftMs` (at most 500 ms); sold entries are then removed later, in the background.
- */
-export async function findSales(
-  { clock, log, logger }: CartContext,
-  tags: readonly Tag[],
-  leftMs: number,
-): Promise<Sale[]> {
-  const timeoutMs = Math.min(leftMs, timeoutMaxMs)
-  if (tags.length === 0 || timeoutMs <= 0) return []
-  try {
-    const sales = log.query(salesQuery, { tags: [...tags] }, { timeoutMs })
-    const late = () => noPrimary('no voter responded in time')
-    return await withTimeout(clock, sales, timeoutMs, late)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    logger.debug({ code: error.code }, 'activating a cart without checking for sold entries')
-    return []
+/** Knows which cart entries are sold: a voter from the state machine, and a non-voter from its own table in `local.db`. */
+export class SoldEntries {
+  readonly #context: CartContext
+  /** Sales that the tables may not have yet, because this node learned of them from another. */
+  readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
+  /** Returns the sales of these entries that this node has applied from the log. The orders module sets it. */
+  findApplied: (tags: readonly Tag[]) => readonly Sale[] = () => []
+
+  constructor(context: CartContext) {
+    this.#context = context
+  }
+
+  #appliesLog(): boolean {
+    return this.#context.stores.shop.replicationMode() === 'log'
+  }
+
+  /** Marks the sold entries in the user's loaded document. */
+  mark(user: UserId, document: CartDocument): void {
+    const { tags } = document.checkout()
+    if (tags.length === 0) return
+    const stored = this.#appliesLog()
+      ? this.findApplied(tags)
+      : this.#context.stores.local.sales.find(user, tags)
+    try {
+      for (const sale of stored.concat(this.#recent.get(user) ?? [])) {
+        const visible = new Set(sale.tags).intersection(new Set(tags))
+        if (visible.size > 0) document.markSold(sale.order, [...visible])
+      }
+    } catch (error) {
+      // A document at its size limit keeps showing the entries. The log refuses to sell them again.
+      if (!isSoukError(error) || error.code !== 'too-large') throw error
+    }
+  }
+
+  /** Records sales of entries in the user's cart. A non-voter also writes them, with the next group commit. */
+  record(user: UserId, sales: readonly Sale[]): void {
+    if (sales.length === 0) return
+    const { homes, stores } = this.#context
+    const earlier = this.#recent
+      .peek(user)
+      ?.filter(({ order }) => sales.every((sale) => sale.order !== order))
+    this.#recent.set(user, [...(earlier ?? []), ...sales].slice(-recentSalesMax))
+    if (!this.#appliesLog()) void homes.commit.writeLater(() => stores.local.sales.put(user, sales))
+  }
+
+  /** Resolves when the recorded sales are durable on a non-voter. A voter gets them back from the log. */
+  async flush(): Promise<void> {
+    if (!this.#appliesLog()) await this.#context.homes.commit.write(() => undefined)
+  }
+
+  /**
+   * Records the sales of these entries of the user's cart, by a linearizable read. Returns false if no quorum responds
+   * within `leftMs` (at most 500 ms).
+   */
+  async fetch(user: UserId, tags: readonly Tag[], leftMs: number): Promise<boolean> {
+    const { clock, log, logger } = this.#context
+    const timeoutMs = Math.min(leftMs, timeoutMaxMs)
+    if (tags.length === 0 || timeoutMs <= 0) return tags.length === 0
+    try {
+      const sales = log.query(salesQuery, { tags: [...tags] }, { timeoutMs })
+      this.record(
+        user,
+        await withTimeout(clock, sales, timeoutMs, () => noPrimary('no voter responded in time')),
+      )
+      return true
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      logger.debug({ code: error.code }, 'failed to check a cart for sold entries')
+      return false
+    }
   }
 }

@@ -32,7 +32,7 @@ export class StoredCart {
   readonly user: UserId
   /** The content hash on disk; empty if the cart is not stored. */
   hash: string
-  delivered: { [member: string]: string }
+  sequence: number
   isUnfinished: boolean
   editsSizeBytes: number
   /** Recent content hashes, newest first, which lagging replicas may still have. */
@@ -43,7 +43,7 @@ export class StoredCart {
   constructor(head: CartHead, sources: CartSources) {
     this.user = head.user
     this.hash = head.hash
-    this.delivered = { ...head.delivered }
+    this.sequence = head.sequence
     this.isUnfinished = head.isUnfinished
     this.editsSizeBytes = head.editsSizeBytes
     this.recentHashes = head.hash === '' ? [] : [head.hash]
@@ -85,16 +85,20 @@ export class StoredCart {
    * Resets the metadata after corruption. Also renews the CRDT writer id, so that new entries don't reuse the ids of lost
    * ones.
    */
-  resetTo(hash: string): void {
+  resetTo(hash: string, sequence: number): void {
     this.hash = hash
+    this.sequence = sequence
     this.recentHashes = [hash]
-    this.delivered = {}
     this.editsSizeBytes = 0
     this.#writer = null
   }
 
-  setHash(hash: string): void {
+  /** Records a stored change. */
+  advance({ hash, sequence, isUnfinished }: Omit<CartHead, 'editsSizeBytes'>, editsSizeBytes: number): void {
     this.hash = hash
+    this.sequence = sequence
+    this.isUnfinished = isUnfinished
+    this.editsSizeBytes = editsSizeBytes
     this.recentHashes = [hash, ...this.recentHashes].slice(0, recentHashesMax)
   }
 }

@@ -140,8 +140,8 @@ export class OrderService {
   async #placeAtHome(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const found = await this.#checkOut(user, request)
     if (!isSameRequest(found.bodyHash, request)) throw keyReused()
-    // Flush the cart to disk, or a crash could bring its sold entries back. A full disk does not fail the order.
-    await this.#carts.flush(user).catch((error: unknown) => {
+    // Flush the sale to disk, or a crash could bring the sold entries back. A full disk does not fail the order.
+    await this.#carts.sold.flush().catch((error: unknown) => {
       if (!isDiskFull(error)) rethrowAfterSideEffect('the order was sent to the log', error)
     })
     const order = withContact(found, request)
@@ -197,7 +197,7 @@ export class OrderService {
       return await this.#awaitOutbox([intent], request, deadlineMs)
     }
 
-    // 4. Record the outcome in the cart.
+    // 4. Record the outcome. A placed order writes no cart, because its entries are looked up.
     const change = await this.#recordResult(intent, result)
     lock.release()
     if (change !== null) await this.#carts.replicate(user, change)
@@ -205,25 +205,26 @@ export class OrderService {
   }
 
   /**
-   * Records the result in the locked cart, and returns the change to replicate, if any. A failure is only logged, because
-   * every node also pulls order outcomes in the background and applies them to its carts.
+   * Records the result for the locked cart, and returns the change to replicate, if any. A failure to store a refusal is only
+   * logged, because it merely explains the refusal to the shopper.
    */
   async #recordResult(intent: OrderIntent, { order, tags }: OrderResult): Promise<Change | null> {
     const outcome = toOrderOutcome(order, tags)
+    if (outcome.status !== 'refused') {
+      this.#carts.recordSales(intent.user, [{ order: order.id, tags: [...tags] }])
+      return null
+    }
     try {
-      if (outcome.status === 'refused') {
-        // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous prices.
-        using transaction = this.#carts.begin(intent.user)
-        transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
-        transaction.cart.document.recordOutcome(order.id, outcome)
-        return await transaction.commit()
-      }
-      await this.#carts.applyOutcomeLocked(intent.user, order.id, outcome)
+      // Store the refused order's repriced lines in the cart, so that the shopper can be shown the previous prices.
+      using transaction = this.#carts.begin(intent.user)
+      transaction.cart.document.addIntent(trimRefusedIntent(intent, order))
+      transaction.cart.document.recordOutcome(order.id, outcome)
+      return await transaction.commit()
     } catch (error) {
       const { logger } = this.#context
       logger.warn({ order: order.id, reason: String(error) }, 'failed to record an order outcome in its cart')
+      return null
     }
-    return null
   }
 
   /**

@@ -1,11 +1,12 @@
 import { pageEnd } from '../../core/log/change-puller.ts'
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
+import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { LogIndex, Tag } from '../../util/ids.ts'
+import type { LogIndex } from '../../util/ids.ts'
 import type { CartService } from '../carts/carts.ts'
-import { salesQuery, type Sale } from '../carts/sold-entries.ts'
+import { salesQuery } from '../carts/sold-entries.ts'
 import { toOrderOutcome } from './checkout.ts'
 import { orderOutcomeChanges } from './messages.ts'
 import type { OrderUpdate } from './order.ts'
@@ -14,11 +15,6 @@ import type { OrderTable, OrderContext } from './orders-table.ts'
 const outcomesPerPageMax = 500
 /** The size limit of one page of order outcomes. Only the ids of sold cart entries (up to 5,000 per order) count. */
 const pageSizeBytesMax = frameSizeBytesMax / 4
-/**
- * The most orders returned when a node asks which orders bought certain cart entries. The node still learns of the omitted
- * orders later, because it pulls all order outcomes.
- */
-const salesMax = 10
 
 type Page = ResponseOf<typeof orderOutcomeChanges.rpc>
 
@@ -38,30 +34,33 @@ export function followOrderOutcomes(
     try {
       await carts.applyOrderOutcome(user, order, toOrderOutcome(item, tags))
     } catch (error) {
+      // On a full disk, the outbox records the outcome later, because the cart's intent is still pending.
+      if (isDiskFull(error)) return
       if (!isSoukError(error)) throw error
       const { code, message: reason } = error
       logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
     }
   }
-  log.handleQuery(salesQuery, ({ tags }) => findSales(orders, tags))
+  carts.sold.findApplied = (tags) => orders.findSales(tags)
+  log.handleQuery(salesQuery, ({ tags }) => orders.findSales(tags))
+  const appliesLog = (): boolean => stores.shop.replicationMode() === 'log'
+  // A voter looks up sales in the rows that it has applied, so it stores a watermark only while it is ahead of them.
+  let watermark = Math.max(stores.local.sales.watermark(), appliesLog() ? orders.newestIndex() : 0)
   changes.follow(orderOutcomeChanges, {
     newestIndex: () => orders.newestIndex(),
-    watermark: () => stores.local.carts.soldWatermark(),
+    watermark: () => watermark,
     request: (afterIndex) => ({ afterIndex, limit: outcomesPerPageMax }),
     since: ({ afterIndex, limit }) => readPage(orders, afterIndex, limit),
     store: async ({ items, throughIndex }) => {
       await Promise.all(items.map(applyOutcome))
       if (clock.isStopped) return
       onApplied(items)
-      // Save the pull position only with or after this page's cart writes, so that a crash can't skip an outcome.
-      await homes.commit.writeLater(() => stores.local.carts.setSoldWatermark(throughIndex))
+      // Save the watermark only with or after this page's sales, so that a crash can't skip an outcome.
+      if (!appliesLog() || throughIndex > orders.newestIndex())
+        await homes.commit.writeLater(() => stores.local.sales.setWatermark(throughIndex))
+      watermark = throughIndex
     },
   })
-}
-
-function findSales(orders: OrderTable, tags: readonly Tag[]): Sale[] {
-  const buyers = new Set(tags.flatMap((tag) => orders.soldTo(tag) ?? []))
-  return [...buyers].slice(0, salesMax).map((order) => ({ order, tags: orders.getSoldTags(order) }))
 }
 
 function readPage(orders: OrderTable, afterIndex: LogIndex, limit: number): Page {

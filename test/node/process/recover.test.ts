@@ -86,7 +86,7 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
   while (applier.applied.index < applied) applier.applyNext(applied)
   shop.setReplicationMode(feed)
   fillLocal(local)
-  local.carts.setSoldWatermark(heardIndex)
+  local.sales.setWatermark(heardIndex)
   stores.close()
   return directory
 }
@@ -95,11 +95,12 @@ function fillLocal(local: OpenedStores['local']): void {
   const row = {
     state: new Uint8Array([1]),
     hash: 'h',
-    delivered: { idn2: 'h' },
+    sequence: 1,
     isUnfinished: false,
   }
   local.carts.put({ ...row, user })
   local.carts.put({ ...row, user: otherUser })
+  local.carts.setWatermark({ sequence: 1, placement: 1, serverSetSize: 3, starts: 1 })
   const record = { epoch: 4, home: 'idn2' as MemberId }
   local.records.put({ user, record, lastActiveAtMs: 1 })
   local.outbox.put({ order: orderId(3), user, intent: intent({ id: orderId(3) }), createdAtMs: 1 })
@@ -163,7 +164,7 @@ function readState(directory: string) {
     orders: [1, 2, 3].map((number) => shop.orders.get(orderId(number))?.number ?? null),
     catalog: shop.versions.current().version,
     homes: local.records.page(null, 10).map(({ record }) => [record.epoch, record.home === self]),
-    carts: [user, otherUser].map((one) => local.carts.head(one)).map((cart) => cart?.delivered),
+    carts: [local.carts.count(), local.carts.watermark()],
     succeeds: log
       .recoveryRecords()
       .map(({ from, to, by, addresses }) => [from, to, by === self, addresses.length]),
@@ -188,7 +189,7 @@ const whole = {
   orders: ['S-000001', newNumber, null],
   catalog: skipAhead(1, recovered),
   homes: [[5, true]],
-  carts: [{}, {}],
+  carts: [2, null],
   succeeds: [[clusterId, recovered, true, 2]],
   kept: [1, true, null],
 }

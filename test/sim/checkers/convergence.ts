@@ -2,6 +2,7 @@
 
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, Sku, UserId } from '../../../node/util/ids.ts'
+import { storedCart } from '../../fixtures/stored-cart.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -89,7 +90,7 @@ export function findCartDivergence(cluster: Cluster, users: readonly UserId[]): 
     const set = first.incarnation.replica.parts.homes.serverSet(user)
     const copies = cluster.incarnations().flatMap(({ host, incarnation }) => {
       if (!set.includes(host.id)) return []
-      const document = incarnation.replica.parts.carts.peek(user)
+      const document = storedCart(incarnation.stores.local, user)
       return [{ name: host.name, hash: document?.contentHash() ?? 'nothing' }]
     })
     if (new Set(copies.map(({ hash }) => hash)).size > 1)

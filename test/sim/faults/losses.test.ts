@@ -16,7 +16,7 @@ afterEach(() => cluster.close())
 function put(host: Host): void {
   const document = CartDocument.create({ clientId: 1, lineage: newLineage(new Uint8Array(12)) })
   document.edit({ kind: 'add', sku: 'SKU-1' as Sku, quantity: 2 }, 'abcdefghijkl')
-  const row = { user, delivered: {}, isUnfinished: false }
+  const row = { user, sequence: 1, isUnfinished: false }
   host.incarnation?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
 }
 

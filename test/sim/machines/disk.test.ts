@@ -26,7 +26,7 @@ function faultyDisk(): { disk: FaultyDisk; calls: string[] } {
 
 type Stores = FaultyDisk['stores']
 const writes: [string, (stores: Stores) => unknown][] = [
-  ['the mark of sold notices', ({ local }) => local.carts.setSoldWatermark(1)],
+  ['the mark of sold notices', ({ local }) => local.sales.setWatermark(1)],
   [
     'a revocation',
     ({ local }) => local.revocations.revoke([{ id: 'x', expiresAtMs: 1 }], { isInLog: false }),

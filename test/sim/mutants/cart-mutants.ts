@@ -7,7 +7,7 @@ import { Homes } from '../../../node/core/homes/homes.ts'
 import * as homeSelection from '../../../node/core/homes/selection.ts'
 import * as clusterTime from '../../../node/core/log/cluster-time.ts'
 import { LocalDatabase } from '../../../node/core/state/local.ts'
-import { CartReplicator } from '../../../node/shop/carts/replication/replicator.ts'
+import { CartStream } from '../../../node/shop/carts/replication/stream.ts'
 import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
 import { dayMs } from '../../../node/util/ids.ts'
 import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
@@ -166,7 +166,7 @@ export const cartMutants: readonly Mutant[] = [
     scenario: isolatedHomeDies,
     violation: lostAtTakeover,
     apply: () =>
-      mutate(CartReplicator.prototype, 'push', async (push, user, change, wanted) => {
+      mutate(CartStream.prototype, 'push', async (push, user, change, wanted) => {
         void push(user, change, wanted)
         return wanted
       }),

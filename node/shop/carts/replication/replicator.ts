@@ -4,30 +4,29 @@ import type { Lane } from '../../../core/network/port.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartBatches, cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
+import { cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
 import type { CartStore, Change } from '../store.ts'
+import type { CartBacklog } from './backlog.ts'
 
 /** How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived. */
-const pushTimeoutMs = 1_000
+export const pushTimeoutMs = 1_000
 
-/** Replicates carts to the other members of their server sets, and merges the replicas that they send. */
+type PushRequest = RequestOf<typeof cartPushRpc>
+
+/** Exchanges carts with the other members of their server sets, and tells the backlog who has what. */
 export class CartReplicator {
   readonly #context: CartContext
   readonly #store: CartStore
-  /** Emitted after this node has updated its record of which members have a user's cart. */
-  readonly acknowledged = new Emitter<[user: UserId]>()
-  /** Per member, the cart deltas queued during the current event loop tick, which are sent as one batch. */
-  readonly #outgoing = new Map<
-    MemberId,
-    { readonly items: CartTransfer[]; readonly acks: Promise<CartAck[]> }
-  >()
+  readonly #backlog: CartBacklog
+  /** Emitted when a peer has brought a newer home assignment. */
+  readonly reassigned = new Emitter<[user: UserId]>()
 
-  constructor(context: CartContext, store: CartStore) {
+  constructor(context: CartContext, store: CartStore, backlog: CartBacklog) {
     this.#context = context
     this.#store = store
+    this.#backlog = backlog
     context.rpc.handle(cartPushRpc, (from, request) => this.#handlePush(from, request))
     context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
   }
@@ -35,88 +34,21 @@ export class CartReplicator {
   /** Returns a hash-only item that asks whether a member has this content, or null if there is no local replica. */
   createProbe(user: UserId): CartTransfer | null {
     const cart = this.#store.get(user)
-    return cart === null ? null : this.#createItem(user, { hash: cart.hash, bytes: null, before: null })
+    return cart === null ? null : this.#toItem(user, cart.hash, null, null)
   }
 
-  /** Returns an item with the full stored state, or null if there is no local replica. */
-  createFullItem(user: UserId): CartTransfer | null {
+  /** Returns an item with the change's delta, or else the full stored state. Null if there is no local replica. */
+  createItem(user: UserId, change: Change | null): CartTransfer | null {
+    if (change?.delta && change.before !== '')
+      return this.#toItem(user, change.after, change.delta, change.before)
     const stored = this.#store.readFullState(user)
-    return stored === null ? null : this.#createItem(user, { ...stored, before: null })
+    return stored === null ? null : this.#toItem(user, stored.hash, stored.bytes, null)
   }
 
-  #createItem(
-    user: UserId,
-    { hash, bytes, before }: { hash: string; bytes: Uint8Array | null; before: string | null },
-  ): CartTransfer {
-    const delivered = Object.entries(this.#store.get(user)?.delivered ?? {})
-    const holders = delivered.filter(([, content]) => content === hash).map(([member]) => member as MemberId)
-    return {
-      user,
-      record: this.#context.homes.record(user),
-      hash,
-      bytes: bytes?.toBase64() ?? null,
-      before,
-      holders: [...new Set([this.#context.selfId, ...holders])],
-    }
-  }
-
-  /**
-   * Sends a change to the server set in parallel and returns the number of acks, counting this node. Resolves at `wanted`
-   * acks, when all live members have responded, or on timeout. If `wanted` > 1, it also waits for an ack from another zone
-   * where possible, so that an acknowledged change survives the loss of a zone.
-   */
-  async push(user: UserId, change: Change | null, wanted: number): Promise<number> {
-    const { selfId, clock, homes, members } = this.#context
-    const isInOtherZone = (member: MemberId): boolean =>
-      members.get(member)?.zone !== members.get(selfId)?.zone
-    const waiting = new Set(homes.serverSet(user).filter((member) => !homes.lookup.isKnownDead(member)))
-    waiting.delete(selfId)
-    return await new Promise((resolve, reject) => {
-      const acked = [selfId]
-      const cancel = clock.timer(pushTimeoutMs, () => resolve(acked.length))
-      const resolveIfDone = (): void => {
-        const awaitsOtherZone = wanted > 1 && !acked.some(isInOtherZone) && [...waiting].some(isInOtherZone)
-        if (waiting.size > 0 && (acked.length < wanted || awaitsOtherZone)) return
-        cancel()
-        resolve(acked.length)
-      }
-      resolveIfDone()
-      for (const member of waiting) {
-        this.sendTo(user, member, change).then((isStored) => {
-          waiting.delete(member)
-          if (isStored) acked.push(member)
-          resolveIfDone()
-        }, reject)
-      }
-    })
-  }
-
-  /** Sends the delta, or the full state if the member is not up to date. Returns whether the member stored it durably. */
-  async sendTo(user: UserId, member: MemberId, change: Change | null): Promise<boolean> {
-    const known = this.#store.get(user)?.delivered[member]
-    if (change !== null && change.delta !== null && known === change.before) {
-      const edit = { hash: change.after, bytes: change.delta, before: change.before }
-      const ack = await this.#sendEdit(member, this.#createItem(user, edit))
-      if (ack?.needFull !== true) return ack !== undefined
-    }
-    const fullItem = this.createFullItem(user)
-    if (fullItem === null) return false
-    const [ack] = await this.send(member, [fullItem])
-    return ack?.needFull === false
-  }
-
-  async #sendEdit(member: MemberId, item: CartTransfer): Promise<CartAck | undefined> {
-    const outgoing = this.#outgoing.getOrInsertComputed(member, () => {
-      const items: CartTransfer[] = []
-      const acks = yieldToEventLoop(this.#context.clock).then(async () => {
-        this.#outgoing.delete(member)
-        const sent = Array.from(cartBatches(items), (batch) => this.send(member, batch))
-        return (await Promise.all(sent)).flat()
-      })
-      return { items, acks }
-    })
-    outgoing.items.push(item)
-    return (await outgoing.acks).find(({ user }) => user === item.user)
+  #toItem(user: UserId, hash: string, bytes: Uint8Array | null, before: string | null): CartTransfer {
+    const { homes, selfId } = this.#context
+    const holders = this.#store.get(user)?.hash === hash ? [...this.#backlog.getHolders(user)] : [selfId]
+    return { user, record: homes.record(user), hash, bytes: bytes?.toBase64() ?? null, before, holders }
   }
 
   /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
@@ -125,12 +57,12 @@ export class CartReplicator {
     items: readonly CartTransfer[],
     { timeoutMs = pushTimeoutMs, lane = 'main' }: { timeoutMs?: number; lane?: Lane } = {},
   ): Promise<CartAck[]> {
-    const { selfId, members, rpc } = this.#context
-    const request = { items: [...items], membersVersion: members.version() }
+    const { incarnationId, selfId, members, rpc } = this.#context
+    const request = { items: [...items], membersVersion: members.version(), incarnation: incarnationId }
     try {
       if (member === selfId) return (await this.#handlePush(selfId, request)).acks
       const response = await rpc.request(member, cartPushRpc, request, { timeoutMs, lane })
-      await Promise.all(response.records.map(({ user, record }) => this.#context.homes.adopt(user, record)))
+      await Promise.all(response.records.map(({ user, record }) => this.#adopt(user, record)))
       this.recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)
       return response.acks
@@ -141,50 +73,53 @@ export class CartReplicator {
     }
   }
 
-  /**
-   * Records which members acknowledged the content sent in `items`, and withdraws the ack of a member that needs the full
-   * state.
-   */
+  /** Records which members acknowledged the content sent in `items`. */
   recordAcks(items: readonly CartTransfer[], acks: readonly CartAck[]): void {
     const hashes = new Map(items.map(({ user, hash }) => [user, hash]))
-    for (const { user, member, needFull } of acks) {
-      const hash = hashes.get(user)
-      if (hash === undefined || member === this.#context.selfId) continue
-      if (needFull) this.#store.revokeAck(user, member, hash)
-      else this.#store.recordAck(user, [member], hash)
-      this.acknowledged.emit(user)
-    }
+    for (const { user, member, needFull } of acks)
+      if (!needFull) this.#backlog.acknowledge(user, hashes.get(user) ?? '', [member])
   }
 
-  async #handlePush(
-    from: MemberId,
-    { items, membersVersion }: RequestOf<typeof cartPushRpc>,
-  ): Promise<ResponseOf<typeof cartPushRpc>> {
-    const isMine = ({ user }: CartTransfer): boolean => this.#context.homes.isInSet(user)
-    if (!items.every(isMine)) await this.#context.members.learn(membersVersion, from)
-    const acks = await Promise.all(items.filter(isMine).map((item) => this.#receive(from, item)))
-    const records = items.flatMap(({ user, record }) => {
-      const own = this.#context.homes.record(user)
+  async #adopt(user: UserId, record: CartTransfer['record']): Promise<void> {
+    if (await this.#context.homes.adopt(user, record)) this.reassigned.emit(user)
+  }
+
+  async #handlePush(from: MemberId, request: PushRequest): Promise<ResponseOf<typeof cartPushRpc>> {
+    const { homes, members } = this.#context
+    const isMine = ({ user }: CartTransfer): boolean => homes.isInSet(user)
+    let mine = request.items.filter(isMine)
+    if (mine.length < request.items.length) {
+      await members.learn(request.membersVersion, from)
+      mine = request.items.filter(isMine)
+    }
+    const acks = await Promise.all(mine.map((item) => this.#receive(from, item, request)))
+    const records = request.items.flatMap(({ user, record }) => {
+      const own = homes.record(user)
       return own !== null && isHigher(own, record) ? [{ user, record: own }] : []
     })
-    const { members } = this.#context
     return { acks: acks.filter((ack) => ack !== null), records, membersVersion: members.version() }
   }
 
   /** Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch proceeds. */
-  async #receive(from: MemberId, item: CartTransfer): Promise<CartAck | null> {
-    const { metrics, logger, selfId } = this.#context
-    const { user, hash, record, holders } = item
+  async #receive(from: MemberId, item: CartTransfer, request?: PushRequest): Promise<CartAck | null> {
+    const { members, metrics, logger, selfId } = this.#context
+    const { user, hash, record, holders, sequence } = item
     try {
       this.#checkMayExist(user)
-      const [, needFull] = await Promise.all([this.#context.homes.adopt(user, record), this.#mergeItem(item)])
-      const others = holders.filter((member) => member !== selfId)
-      this.#store.recordAck(user, others, hash)
-      // If the sender's cart differs from this node's, withdraw its earlier ack: it may have lost data since then.
-      const [sender] = holders
-      const own = this.#store.get(user)?.hash
-      if (sender !== undefined && own !== undefined && own !== hash) this.#store.revokeAck(user, sender, own)
-      this.acknowledged.emit(user)
+      const [, needFull] = await Promise.all([this.#adopt(user, record), this.#mergeItem(item)])
+      // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
+      if (this.#store.get(user)?.hash !== hash) {
+        this.#backlog.add(
+          user,
+          this.#backlog.getHolders(user).filter((member) => member !== holders[0]),
+        )
+        return { user, member: selfId, needFull }
+      }
+      this.#backlog.acknowledge(user, hash, holders)
+      // The sender's watermark speaks for the server sets that it knows, so the member lists must be the same.
+      const incarnation = request?.membersVersion === members.version() ? request.incarnation : undefined
+      if (sequence !== undefined && incarnation !== undefined)
+        this.#backlog.renew(user, { member: from, incarnation, sequence })
       return { user, member: selfId, needFull }
     } catch (error) {
       if (!isSoukError(error)) throw error
@@ -207,11 +142,14 @@ export class CartReplicator {
   async #mergeItem({ user, hash, bytes, before }: CartTransfer): Promise<boolean> {
     if (bytes === null) return this.#store.get(user)?.hash !== hash
     const update = Buffer.from(bytes, 'base64')
+    using _lock = await this.#store.lock(user)
+    const own = this.#store.get(user)?.hash
+    // Yjs may accept a delta although earlier edits are missing, and an ack would then claim them too.
+    if (before !== null && own !== before) return own !== hash
     // The home server merges into the loaded document, because it must report the added items. Other members try to append
     // the delta without loading it.
     const mayAppend = before !== null && !this.#context.homes.isHome(user)
-    if (mayAppend && (await this.#store.append(user, { before, after: hash, delta: update }))) return false
-    using _lock = await this.#store.lock(user)
+    if (mayAppend && (await this.#store.append(user, update, hash))) return false
     using transaction = this.#store.begin(user)
     const { document } = transaction.cart
     const result = document.isUpToDate(hash, update) ? null : document.merge(update)
@@ -250,7 +188,7 @@ export class CartReplicator {
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {
-        await this.#context.homes.adopt(user, record)
+        await this.#adopt(user, record)
         return isCurrent
       }
       const item = { user, record, bytes, hash, before: null, holders: [member] }

@@ -178,7 +178,7 @@ function cartRow(of: UserId, more: Partial<CartRow> = {}): CartRow {
     user: of,
     state: new Uint8Array([1, 2, 255]),
     hash: 'h1',
-    delivered: { m1: 'h1' },
+    sequence: 1,
     isUnfinished: false,
   }
   return { ...row, ...more }
@@ -194,16 +194,16 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     const state = new Uint8Array([9, 0, 9])
     first.local.carts.put(cartRow(user, { hash: 'h2', state }))
     const edits = [new Uint8Array([0, 255, 0]), new Uint8Array(300).fill(7)]
-    for (const edit of edits) first.local.carts.append(user, edit, 'h4', true)
-    first.local.carts.setDelivered(user, { m2: 'h2' })
-    first.local.carts.setDelivered('a' as UserId, {})
+    for (const edit of edits)
+      first.local.carts.append({ user, hash: 'h4', sequence: 7, isUnfinished: true }, edit)
     const { local } = backend.reopen(first)
-    const head = { user, hash: 'h4', delivered: { m2: 'h2' }, isUnfinished: true, editsSizeBytes: 311 }
+    const head = { user, hash: 'h4', sequence: 7, isUnfinished: true, editsSizeBytes: 311 }
     expect(local.carts.head(user)).toEqual(head)
     expect(local.carts.content(user)).toEqual({ state, edits, hash: 'h4' })
     expect(local.carts.users(null, 2)).toEqual(users.slice(0, 2))
     expect(local.carts.users(users[1] ?? null, 2)).toEqual(users.slice(2))
     expect(local.carts.users(null, 9, 'unfinished')).toEqual([user])
+    expect([[...local.carts.changedAfter(1)], local.carts.lastSequence()]).toEqual([[user], 7])
     local.carts.put(cartRow(user))
     expect(local.carts.content(user)).toMatchObject({ edits: [], hash: 'h1' })
     local.carts.delete(user)
@@ -305,7 +305,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     first.local.revocations.revoke([t3, t1, t2], { isInLog: false })
     first.local.revocations.revoke([t1], { isInLog: true })
     first.local.revocations.revoke([t1], { isInLog: false })
-    first.local.carts.setSoldWatermark(12)
+    first.local.sales.setWatermark(12)
     const { local } = backend.reopen(first)
     expect(local.outbox.all().map((one) => one.order)).toEqual([orderId(2), orderId(1)])
     expect(local.outbox.get(orderId(1))).toEqual(row)
@@ -324,7 +324,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
       false,
       true,
     ])
-    expect(local.carts.soldWatermark()).toBe(12)
+    expect(local.sales.watermark()).toBe(12)
   })
 
   test('finds guests by creation day in carts and assignments, and reports whether anything was written', () => {
@@ -350,19 +350,19 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
 
   test('rolls a failed transaction back, cached values included', () => {
     const { local } = createBackend().open()
-    local.carts.setSoldWatermark(1)
+    local.sales.setWatermark(1)
     const failing = (): void =>
       local.transaction(() => {
         local.carts.put(cartRow(user))
-        local.carts.setSoldWatermark(2)
+        local.sales.setWatermark(2)
         throw new SoukError('conflict', 'no')
       })
     expect(failing).toThrow('no')
-    expect([local.carts.head(user), local.carts.soldWatermark()]).toEqual([null, 1])
+    expect([local.carts.head(user), local.sales.watermark()]).toEqual([null, 1])
     local.transaction(() => {
       local.carts.put(cartRow(user))
       expect(() => local.transaction(() => failing())).toThrow('no')
     })
-    expect([local.carts.head(user)?.hash, local.carts.soldWatermark()]).toEqual(['h1', 1])
+    expect([local.carts.head(user)?.hash, local.sales.watermark()]).toEqual(['h1', 1])
   })
 })

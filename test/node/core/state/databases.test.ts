@@ -39,7 +39,7 @@ function usedDirectory(products = 2): string {
   setCluster(stores)
   const applying = new TestStateMachine(stores.shop).begin()
   for (let n = 0; n < products; n += 1) applying.change(replace(`product-${n}`))
-  stores.local.carts.setSoldWatermark(5)
+  stores.local.sales.setWatermark(5)
   stores.close()
   return directory
 }
@@ -160,7 +160,7 @@ describe('a damaged or missing', () => {
         [stores.shop.applied().index, stores.shop.versions.current().version, stores.shop.clusterId()],
         `${how}`,
       ).toEqual([0, 0, clusterId])
-      expect(stores.local.carts.soldWatermark()).toBe(5)
+      expect(stores.local.sales.watermark()).toBe(5)
       stores.close()
       expect(existsSync(join(directory, 'shop.db.damaged-1')), `${how}`).toBe(how !== 'missing')
       const again = openStores(directory, options())

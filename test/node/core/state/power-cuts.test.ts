@@ -107,10 +107,10 @@ test('a power failure right after a restart rolls back nothing that the new proc
   const cluster = await startCluster({ nodes: 1 })
   const [host] = cluster.hosts as [Host]
   const { local } = host.stores
-  local.transaction(() => local.carts.setSoldWatermark(1_000), { isFlushed: false })
+  local.transaction(() => local.sales.setWatermark(1_000), { isFlushed: false })
   host.kill()
   host.start()
   await cluster.waitFor('it is primary again', () => cluster.primary === host)
   host.kill({ dark: true })
-  expect(host.stores.local.carts.soldWatermark()).toBe(1_000)
+  expect(host.stores.local.sales.watermark()).toBe(1_000)
 })

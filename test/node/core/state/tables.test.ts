@@ -337,7 +337,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         user: one,
         state: new Uint8Array([1]),
         hash: 'h',
-        delivered: {},
+        sequence: 1,
         isUnfinished: false,
       })
       const record = { epoch: 1, home: 'm1' as MemberId }

@@ -145,10 +145,14 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
   })
 
   test('a takeover is complete after S − W + 1 responses, and has every acknowledged change', async () => {
-    cluster = await stockedCluster(3, { nodeConfig: { cartAcks } })
+    // The voters stay up, because a complete cart also needs their response.
+    cluster = await stockedCluster(3, { hasOwnVoters: true, nodeConfig: { cartAcks } })
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
     await cluster.waitFor('all is delivered', settled)
+    await cluster.waitFor('earlier server sets are forgotten', () =>
+      cluster.hosts.every(({ parts }) => parts.members.placements().length === 1),
+    )
     // The next home server misses the last change, unless all three acks were required.
     const [next, third] = othersOf(node) as [Host, Host]
     if (cartAcks < 3) cluster.isolate(next)
@@ -165,7 +169,7 @@ describe.each([1, 2, 3])('--cart-acks %i', (cartAcks) => {
     expect(view.total).toBe(cartAcks > 1 ? 2_000 : 1_000)
     for (const one of cluster.hosts) if (!one.isUp) one.start()
     expect(
-      await cluster.until(() => settled() && cluster.quantities(user).every((quantity) => quantity === 2)),
+      await cluster.until(() => settled() && cluster.quantities(user).slice(0, 3).join() === '2,2,2'),
     ).toBe(true)
     const last = await cluster.findHome(user, next)
     expect((await cluster.run(last.parts.carts.viewAtHome(user))).complete).toBe(true)

@@ -69,8 +69,9 @@ describe('sync', () => {
     )
     // Some users may have been rebalanced meanwhile.
     const stayed = users.filter((user) => home.parts.homes.isHome(user))
-    expect(stayed.filter((user) => !brought.has(user))).toEqual([])
-    expect(brought.size).toBeGreaterThan(0.9 * cartsCount)
+    const isFar = (user: UserId): boolean => cluster.serverSet(user).includes(far)
+    expect(stayed.filter((user) => brought.has(user))).toEqual(stayed.filter(isFar))
+    expect(brought.size).toBeGreaterThan(0.9 * users.filter(isFar).length)
     // A round sends one probe and one batch for up to 100 carts. A second round may overlap with the changes.
     expect(syncs.length).toBeLessThanOrEqual(4)
     const primary = cluster.primary as Host
@@ -88,7 +89,9 @@ describe('sync', () => {
   test('a primary outside the server set keeps no replica', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const user = cluster.guest()
-    await cluster.add(user, cluster.host('n1'))
+    const { home } = await cluster.add(user, cluster.host('n1'))
+    cluster.cut(home, cluster.serverSet(user).find((one) => one !== home) as Host)
+    await cluster.add(user, home)
     const isSynced = (): boolean => cluster.sent.some(({ request }) => request.kind === 'cart-sync')
     expect(await cluster.until(isSynced, 10_000)).toBe(true)
     expect(await cluster.until(settled, 20_000)).toBe(true)

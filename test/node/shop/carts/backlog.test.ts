@@ -1,10 +1,11 @@
-/** A long sync backlog is processed in slices. */
+/** The backlog of carts that some member may lack. */
 
 import { expect, test } from 'vitest'
-import type { CartRow } from '../../../../node/shop/carts/carts-table.ts'
-import { SyncBacklog, type BacklogEntry } from '../../../../node/shop/carts/sync-backlog.ts'
-import type { Clock } from '../../../../node/util/clock.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { CartContext, CartRow } from '../../../../node/shop/carts/carts-table.ts'
+import type { CartWatermark } from '../../../../node/shop/carts/messages.ts'
+import { CartBacklog } from '../../../../node/shop/carts/replication/backlog.ts'
+import type { CartStore } from '../../../../node/shop/carts/store.ts'
+import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 
 test('no event checks the whole backlog in one tick, and all carts are eventually replicated', async () => {
@@ -19,12 +20,19 @@ test('no event checks the whole backlog in one tick, and all carts are eventuall
   for (const host of [n1, n2]) {
     const { local } = host.stores
     const row = { ...local.carts.head(first), ...local.carts.content(first) } as CartRow
-    const delivered = { [n1.id]: row.hash, [n2.id]: row.hash }
-    local.transaction(() => users.forEach((user) => local.carts.put({ ...row, user, delivered })))
-    host.parts.homes.setsChanged.emit()
+    local.transaction(() =>
+      users.forEach((user, index) => local.carts.put({ ...row, user, sequence: 10 + index })),
+    )
+    host.kill()
+    host.start()
   }
   const undelivered = (): number => n1.parts.carts.counts().undelivered + n2.parts.carts.counts().undelivered
-  await cluster.waitFor('all carts wait', () => undelivered() === count)
+  await cluster.waitFor(
+    'all carts wait',
+    () =>
+      undelivered() === count &&
+      n1.parts.carts.counts().underReplicated + n2.parts.carts.counts().underReplicated === 0,
+  )
 
   // Each check of a cart calls this once.
   const { homes } = n1.parts
@@ -43,40 +51,83 @@ test('no event checks the whole backlog in one tick, and all carts are eventuall
   expect(Math.max(...looksByInstant.values())).toBeLessThanOrEqual(400)
 })
 
-test('the backlog keeps its counts without a pass, yields during one, and starves no cart', async () => {
-  let turns = 0
-  const defer = (callback: () => void): void => {
-    turns += 1
+const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
+const intervalMs = 2_000
+
+/** Returns the backlog of member `selfId`, where every cart has the server set a, b, c, and its user id as its number. */
+function createBacklog(selfId: MemberId, home: MemberId | null, cartWatermark?: CartWatermark) {
+  const time = { nowMs: 0, pauses: 0 }
+  const timer = (_delayMs: number, callback: () => void): void => {
+    time.pauses += 1
     callback()
   }
-  const backlog = new SyncBacklog({ monotonicMs: () => 20_000, defer } as Clock)
-  const cart = (sinceMs: number, isOurs = true): BacklogEntry => ({
-    needsProbe: false,
-    isOwned: isOurs,
-    staleSinceMs: sinceMs,
-    underReplicatedSinceMs: sinceMs < 2 ? sinceMs : null,
-    attempts: 0,
-    nextAtMs: 0,
-  })
-  for (let number = 0; number < 12_000; number += 1) backlog.set(`${number}` as UserId, cart(number))
+  const context = {
+    selfId,
+    clock: { monotonicMs: () => time.nowMs, timer },
+    random: { next: () => 0 },
+    nodeConfig: { cartAcks: 2, cartSyncIntervalMs: intervalMs },
+    failureDetector: { lastHeartbeat: () => ({ cartWatermark }) },
+    homes: {
+      serverSet: () => [a, b, c],
+      record: () => home && { home },
+      isResponsibleFor: () => selfId === home,
+    },
+  } as unknown as CartContext
+  const store = { get: (user: string) => ({ hash: 'hash', sequence: Number(user) }) } as unknown as CartStore
+  return { backlog: new CartBacklog(context, store), time }
+}
+const user = (number: number): UserId => `${number}` as UserId
+
+test('the backlog keeps its counts without a sweep, yields during one, and starves no cart', async () => {
+  const { backlog, time } = createBacklog(a, a)
+  for (; time.nowMs < 12_000; time.nowMs += 1) backlog.add(user(time.nowMs), time.nowMs < 2 ? [] : [b])
+  time.nowMs = 20_000
   expect(backlog.counts()).toEqual({
     undelivered: 12_000,
     underReplicated: 2,
     oldestUndeliveredMs: 20_000,
     oldestUnderReplicatedMs: 20_000,
   })
-  backlog.delete('0' as UserId)
-  backlog.set('1' as UserId, cart(1, false))
-  expect(backlog.counts()).toMatchObject({
-    undelivered: 11_998,
-    underReplicated: 0,
-    oldestUnderReplicatedMs: 0,
-  })
-  await backlog.updateAges()
-  expect([turns, backlog.counts().oldestUndeliveredMs]).toEqual([2, 19_998])
-  expect([backlog.hasWaitedSince(0), backlog.hasWaitedSince(1)]).toEqual([false, true])
-  expect([await backlog.takeDue(2), await backlog.takeDue(2)]).toEqual([
-    ['1', '2'],
-    ['3', '4'],
+  backlog.acknowledge(user(0), 'hash', [b, c])
+  backlog.acknowledge(user(1), 'other content', [b, c])
+  expect(await backlog.sweep(2, false)).toEqual({ due: ['1', '2'], sequence: 1 })
+  expect([time.pauses, backlog.counts()]).toMatchObject([
+    2,
+    { undelivered: 11_999, oldestUndeliveredMs: 19_999 },
   ])
+  expect([backlog.hasWaitedSince(0), backlog.hasWaitedSince(1)]).toEqual([false, true])
+  for (const number of [1, 2]) backlog.backOff(user(number))
+  time.nowMs += 60_000
+  expect((await backlog.sweep(2, false)).due).toEqual(['3', '4'])
+})
+
+test('the home server syncs first, then the server set in order, then other nodes', async () => {
+  const findRank = async (self: MemberId, home: MemberId | null): Promise<number> => {
+    const { backlog, time } = createBacklog(self, home)
+    backlog.add(user(1))
+    while ((await backlog.sweep(1, false)).due.length === 0) time.nowMs += 100
+    return Math.floor(time.nowMs / intervalMs)
+  }
+  const ranks = (home: MemberId | null) => Promise.all([a, b, c, d].map((self) => findRank(self, home)))
+  expect(await ranks(b)).toEqual([1, 0, 2, 3])
+  expect(await ranks(null)).toEqual([0, 1, 2, 3])
+  // A home server outside the set may have the only replica of a change.
+  expect(await ranks(d)).toEqual([1, 2, 3, 0])
+})
+
+test('a node outside the server set is no replica, and keeps its entry until it deletes the cart', () => {
+  const { backlog } = createBacklog(d, a)
+  backlog.add(user(1), [b])
+  expect(backlog.counts()).toMatchObject({ undelivered: 1, underReplicated: 1 })
+  backlog.acknowledge(user(1), 'hash', [a, c])
+  expect([backlog.counts().undelivered, backlog.get(user(1))?.holders]).toEqual([0, [d, b, a, c]])
+})
+
+test('a watermark confirms only its own range of its own incarnation', async () => {
+  const { backlog } = createBacklog(b, a, { incarnation: 'second', after: 1, through: 3 })
+  for (const sequence of [1, 2, 3, 4])
+    backlog.add(user(sequence), [a], { member: a, incarnation: 'second', sequence })
+  backlog.add(user(5), [a], { member: a, incarnation: 'first', sequence: 2 })
+  await backlog.sweep(0, false)
+  expect([1, 2, 3, 4, 5].filter((number) => backlog.get(user(number)) !== undefined)).toEqual([1, 4, 5])
 })

@@ -58,7 +58,7 @@ test('a late change is merged from this memberâ€™s replica, not from the guestâ€
     },
   } as unknown as CartContext
   const store = { get: () => cart } as unknown as CartStore
-  const guests = new GuestMerger(context, store, {} as never)
+  const guests = new GuestMerger(context, store, { peek: () => cart.document } as never)
   guests.start()
   guests.check(cart as unknown as StoredCart)
   await scheduler.runFor(3_000)

@@ -1,10 +1,8 @@
 import { expect, test } from 'vitest'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
-import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../../../node/util/ids.ts'
+import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import { slowDisk } from '../../../fixtures/slow-disk.ts'
-import { storedCart } from '../../../fixtures/stored-cart.ts'
 import { user } from '../../../fixtures/stores.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
 
@@ -23,21 +21,15 @@ function createSlowStore(isHome = (of: UserId) => of === user) {
   return { scheduler, local, store, add }
 }
 
-test('a second write-behind reaches the disk while the first is still in flight', async () => {
-  const { scheduler, local, store, add } = createSlowStore()
-  const sell = async (order: string, tag: Tag): Promise<void> => {
-    const id = `o${order.repeat(32)}` as OrderId
-    await store.update(user, ({ document }) => document.markSold(id, [tag]), { isWriteBehind: true })
-  }
-
-  for (const sku of ['A', 'B', 'C']) await add(sku)
-  const { document } = store.get(user) as StoredCart
-  const [first, second] = document.checkout().tags as [Tag, Tag, Tag]
-  await sell('1', first)
+test('the stored sequence number does not pass a change that is still being written', async () => {
+  const { scheduler, store, add } = createSlowStore()
+  await add('A')
+  const edit = { kind: 'add', sku: 'B' as Sku, quantity: 1 } as const
+  const writing = store.update(user, ({ document, writer }) => document.edit(edit, writer))
   await scheduler.runFor(50)
-  await sell('2', second)
-  await add('D')
-  expect(storedCart(local, user)?.contentHash()).toBe(store.get(user)?.hash)
+  expect(store.storedSequence()).toBe(1)
+  await scheduler.settle(writing, 1_000)
+  expect(store.storedSequence()).toBe(2)
 })
 
 test('a cart reads as absent while its deletion is in flight', async () => {

@@ -1,11 +1,12 @@
-/** Each replica of a cart pulls order outcomes itself, and again after a crash. */
+/** An order writes no cart. Each replica looks up the sold entries, and a non-voter pulls them for that purpose. */
 
 import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
-import { cartPushRpc } from '../../../../node/shop/carts/messages.ts'
 import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
+import { noPrimary } from '../../../../node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { storedCart } from '../../../fixtures/stored-cart.ts'
 import { orderId, tag } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { Customer } from './customer.ts'
@@ -19,58 +20,92 @@ async function withLamp(cluster: SimulatedCluster): Promise<Customer> {
   return customer
 }
 
-test('every replica removes the sold entries without replication, and the next change is sent only once', async () => {
-  const cluster = await stockedCluster(3)
-  const customer = await withLamp(cluster)
-  const carried = (): number =>
-    cluster.sent.filter(
-      ({ request }) =>
-        'items' in request && cartPushRpc.request.parse(request).items.some(({ bytes }) => bytes !== null),
-    ).length
-  cluster.sent.length = 0
-  expect((await customer.place('key-1')).order.status).toBe('placed')
-  await cluster.runFor(10_000)
-  expect(carried()).toBe(0)
-  const hashes = cluster.hosts.map(({ stores }) => stores.local.carts.head(customer.user)?.hash)
-  expect(new Set(hashes).size).toBe(1)
-  expect(cluster.quantities(customer.user)).toEqual([0, 0, 0])
-  expect(cluster.areCartsSettled()).toBe(true)
-  await customer.add('SHADE')
-  expect(carried()).toBe(2)
-  expect(cluster.quantities(customer.user)).toEqual([1, 1, 1])
-})
+const isEmpty = (customer: Customer, at: Host): boolean => Object.keys(customer.items(at)).length === 0
 
-test('a crash at any write only causes an outcome to be pulled again', async () => {
-  const cluster = await stockedCluster(3)
-  for (const at of [1, 2, 3, 4, 5])
+test.each(['voters', 'non-voters'])(
+  'an order writes no cart on %s, and the next edit is sent only once',
+  async (role) => {
+    const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voters' })
+    const customer = await withLamp(cluster)
+    const readHeads = () => customer.homes.map(({ stores }) => stores.local.carts.head(customer.user))
+    const countPushes = (): number =>
+      cluster.sent.filter(({ request }) => request.kind === 'cart-push').length
+    const before = readHeads()
+    cluster.sent.length = 0
+    expect((await customer.place('key-1')).order.status).toBe('placed')
+    await cluster.runFor(10_000)
+    expect([countPushes(), readHeads()]).toEqual([0, before])
+    expect(cluster.quantities(customer.user).slice(0, 3)).toEqual([0, 0, 0])
+    await customer.add('SHADE')
+    await cluster.runFor(10_000)
+    expect(countPushes()).toBe(2)
+    // The edit has stored the sale with it.
+    const stored = customer.homes.map(
+      ({ stores }) => storedCart(stores.local, customer.user)?.contents().lines,
+    )
+    expect(stored).toEqual(customer.homes.map(() => [{ sku: 'SHADE', quantity: 1 }]))
+  },
+)
+
+test('a crash of a non-voter at any write only causes an outcome to be pulled again', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
+  for (const at of [1, 2, 3])
     for (const after of [false, true]) {
       const customer = await withLamp(cluster)
       const serving = await cluster.findHome(customer.user, customer.home)
-      const other = cluster.hosts.find((host) => host !== serving && host !== cluster.primary) as Host
-      const { carts } = other.stores.local
-      const before = { hash: carts.head(customer.user)?.hash, mark: carts.soldWatermark() }
+      const other = customer.homes.find((host) => host !== serving) as Host
       other.running.disk.failAtWrite(at, { kind: 'kill', after })
       await customer.place(`key-${at}-${after}`, {}, serving)
-      await cluster.waitFor(`it crashes at write ${at}`, () => !other.isUp)
-      // The watermark is never ahead of the carts.
-      const { carts: left } = other.start().stores.local
-      const isMarked = left.soldWatermark() > before.mark
-      expect(isMarked && left.head(customer.user)?.hash === before.hash).toBe(false)
-      await cluster.waitFor('all copies lost it', () =>
-        cluster.quantities(customer.user).every((quantity) => quantity === 0),
-      )
+      await cluster.until(() => !other.isUp, 5_000)
+      if (other.isUp) other.kill()
+      other.start()
+      expect(await cluster.until(() => customer.homes.every((host) => isEmpty(customer, host)))).toBe(true)
     }
 })
 
-test('anti-entropy repairs a replica that missed an outcome', async () => {
-  const cluster = await stockedCluster(3)
+test('a replica that missed an outcome learns of the sale with the next edit', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
   const customer = await withLamp(cluster)
   const serving = await cluster.findHome(customer.user, customer.home)
-  const other = cluster.hosts.find((host) => host !== serving) as Host
+  const other = customer.homes.find((host) => host !== serving) as Host
   other.parts.carts.applyOrderOutcome = async () => undefined
   await customer.place('key-1', {}, serving)
-  const areEmpty = (): boolean => cluster.quantities(customer.user).every((quantity) => quantity === 0)
-  expect(await cluster.until(areEmpty)).toBe(true)
+  await customer.add('SHADE', 1, serving)
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+  expect(customer.items(other)).toEqual({ SHADE: 1 })
+})
+
+test('a home server that lags behind the log hides what it has sold, even after it reloads the cart', async () => {
+  const cluster = await stockedCluster(3)
+  const customer = await withLamp(cluster)
+  const home = await cluster.findHome(customer.user, customer.home)
+  home.parts.carts.sold.findApplied = () => []
+  home.parts.carts.applyOrderOutcome = async () => undefined
+  await customer.place('key-1', {}, home)
+  // A failed change evicts the cart.
+  await expect(customer.add('NONE', 1, home)).rejects.toMatchObject({ code: 'not-found' })
+  expect(await cluster.run(home.api.carts.view(customer.user))).toMatchObject({ items: [], complete: true })
+})
+
+test('a new home server reports a cart as incomplete until the voters have told it what is sold', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
+  const customer = await withLamp(cluster)
+  await cluster.waitFor('earlier server sets are forgotten', () =>
+    cluster.hosts.every(({ stores }) => stores.shop.members.placements().length === 1),
+  )
+  const home = await cluster.findHome(customer.user, customer.home)
+  const others = customer.homes.filter((host) => host !== home)
+  for (const { parts } of others) parts.carts.applyOrderOutcome = async () => undefined
+  await customer.place('key-1', {}, home)
+  home.kill()
+  for (const { parts } of others) parts.log.query = () => Promise.reject(noPrimary('no quorum'))
+  const view = () => cluster.run((others[0] as Host).api.carts.view(customer.user))
+  expect(await view()).toMatchObject({ total: 1_000, complete: false })
+  for (const { parts } of others) Reflect.deleteProperty(parts.log, 'query')
+  await cluster.waitFor('it is complete', () =>
+    others.some(({ parts }) => parts.homes.isHome(customer.user) && parts.carts.isComplete(customer.user)),
+  )
+  expect(await view()).toMatchObject({ total: 0, complete: true })
 })
 
 test('the outcomes of many large orders are split into messages that fit a frame', async () => {
@@ -96,16 +131,16 @@ test('the outcomes of many large orders are split into messages that fit a frame
 })
 
 test('a corrupt cart does not block the outcomes of other orders', async () => {
-  const cluster = await stockedCluster(3)
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
   cluster.mayLog = /a stored cart is corrupt/
   const customer = await withLamp(cluster)
-  const member = cluster.hosts.find((host) => host !== cluster.primary && host !== customer.home) as Host
+  const member = customer.homes[1] as Host
   member.kill()
-  const { carts } = member.start().stores.local
+  const { carts, sales } = member.start().stores.local
   carts.put({ ...(carts.head(customer.user) as CartHead), state: Buffer.from('damaged') })
   await customer.place('key-1')
   const newest = (cluster.primary as Host).stores.shop.orders.newestIndex()
-  expect(await cluster.until(() => carts.soldWatermark() === newest)).toBe(true)
+  expect(await cluster.until(() => sales.watermark() === newest)).toBe(true)
 })
 
 test.each(['voter', 'non-voter'])(
@@ -120,8 +155,8 @@ test.each(['voter', 'non-voter'])(
     const home = await cluster.findHome(customer.user, customer.home)
     if (role === 'voter') await cluster.makePrimary(home)
     const others = customer.homes.filter((host) => host !== home)
-    // Stop the other members from pulling outcomes.
-    for (const { stores } of others) stores.local.carts.setSoldWatermark(Number.MAX_SAFE_INTEGER)
+    // Make the other members ignore the outcomes that they pull.
+    for (const { parts } of others) parts.carts.applyOrderOutcome = async () => undefined
     expect((await customer.place('key-1', {}, home)).order.status).toBe('placed')
     home.kill()
     const view = await cluster.run((others[0] as Host).api.carts.view(customer.user))
@@ -129,21 +164,20 @@ test.each(['voter', 'non-voter'])(
   },
 )
 
-test('a member that was down gets the sold entries that a takeover found in a merged guest cart', async () => {
-  const cluster = await stockedCluster(3)
-  const guest = await withLamp(cluster)
-  const owner = new Customer(cluster, 3, cluster.account())
-  await cluster.run(owner.home.parts.carts.mergeGuest(guest.user, owner.user))
-  expect((await owner.place('key-1')).order.status).toBe('placed')
-  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
-  // Until every member knows that the others have the cart.
-  await cluster.runFor(10_000)
-  expect(cluster.quantities(guest.user)).toEqual([1, 1, 1])
-  const home = await cluster.findHome(guest.user, guest.home)
-  home.kill()
-  const view = await cluster.run((cluster.up[0] as Host).api.carts.view(guest.user))
-  expect(view.items).toEqual([])
-  await cluster.runFor(10_000)
-  home.start()
-  await cluster.waitFor('all copies agree', () => cluster.quantities(guest.user).join() === '0,0,0')
-})
+test.each(['voter', 'non-voter'])(
+  'a %s that takes over a merged guest cart hides what the account bought',
+  async (role) => {
+    const cluster = await stockedCluster(3, { hasOwnVoters: role === 'non-voter' })
+    const guest = await withLamp(cluster)
+    const owner = new Customer(cluster, 3, cluster.account())
+    await cluster.run(owner.home.parts.carts.mergeGuest(guest.user, owner.user))
+    expect((await owner.place('key-1')).order.status).toBe('placed')
+    for (let takeover = 0; takeover < 2; takeover += 1) {
+      await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+      const home = await cluster.findHome(guest.user, guest.home)
+      home.kill()
+      expect((await cluster.run((cluster.up[0] as Host).api.carts.view(guest.user))).items).toEqual([])
+      await cluster.bringBack(home)
+    }
+  },
+)

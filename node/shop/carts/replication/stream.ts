@@ -1,0 +1,140 @@
+import type { MemberId, UserId } from '../../../util/ids.ts'
+import type { CartContext } from '../carts-table.ts'
+import { cartBatches, type CartAck, type CartTransfer, type CartWatermark } from '../messages.ts'
+import type { Change } from '../store.ts'
+import type { CartBacklog } from './backlog.ts'
+import { pushTimeoutMs, type CartReplicator } from './replicator.ts'
+
+/**
+ * How long edits are collected for a member whose ack no response needs. It is also the most that a slow or failed member
+ * delays a response, because any member's ack counts.
+ */
+const batchDelayMs = 25
+
+/** The edits that wait to be sent to one member, at most one per cart. */
+type Queue = {
+  readonly items: Map<UserId, CartTransfer>
+  readonly acks: PromiseWithResolvers<Map<UserId, CartAck>>
+  isUrgent: boolean
+}
+
+/** Sends this node's edits to their server sets as one numbered stream, and tracks how far every member has it. */
+export class CartStream {
+  readonly #context: CartContext
+  readonly #replicator: CartReplicator
+  readonly #backlog: CartBacklog
+  readonly #queues = new Map<MemberId, Queue>()
+  /** The sequence numbers of the edits that some member has yet to respond to, in ascending order. */
+  readonly #inFlight = new Set<number>()
+  #lastSent = 0
+  #lastFailed = 0
+
+  constructor(context: CartContext, replicator: CartReplicator, backlog: CartBacklog) {
+    this.#context = context
+    this.#replicator = replicator
+    this.#backlog = backlog
+    // The edits so far went to the earlier server sets.
+    context.homes.setsChanged.on(() => (this.#lastFailed = this.#lastSent))
+  }
+
+  /** Returns the range of edits that every member of their server sets has. A failed edit is left to anti-entropy. */
+  watermark(): CartWatermark {
+    const [first = this.#lastSent + 1] = this.#inFlight
+    return { incarnation: this.#context.incarnationId, after: this.#lastFailed, through: first - 1 }
+  }
+
+  /**
+   * Sends a change (null: the whole cart) to the server set, and returns the number of acks, counting this node. Resolves at
+   * `wanted` acks, when all live members have responded, or on timeout. If `wanted` > 1, it also waits for an ack from
+   * another zone where possible, so that an acknowledged change survives the loss of a zone.
+   */
+  push(user: UserId, change: Change | null, wanted: number): Promise<number> {
+    const { clock, homes, selfId } = this.#context
+    const item = this.#replicator.createItem(user, change)
+    const others = homes.serverSet(user).filter((member) => member !== selfId)
+    const live = this.#rank(others.filter((member) => !homes.lookup.isKnownDead(member)))
+    if (item === null || live.length === 0) return Promise.resolve(1)
+    // An edit that skips a dead member gets no number, so that the watermark keeps confirming the other carts.
+    if (change !== null && change.sequence > this.#lastSent && live.length === others.length) {
+      item.sequence = this.#lastSent = change.sequence
+      this.#inFlight.add(change.sequence)
+    }
+    const { promise, resolve, reject } = Promise.withResolvers<number>()
+    const waiting = new Set(live)
+    let acks = 1
+    let needsOtherZone = wanted > 1
+    const cancel = clock.timer(pushTimeoutMs, () => resolve(acks))
+    const onResponse = (member: MemberId, isStored: boolean): void => {
+      waiting.delete(member)
+      if (isStored) acks += 1
+      if (isStored && this.#isInOtherZone(member)) needsOtherZone = false
+      if (waiting.size === 0) this.#finish(item, acks > others.length)
+      const awaitsZone = needsOtherZone && waiting.values().some((other) => this.#isInOtherZone(other))
+      if (waiting.size > 0 && (acks < wanted || awaitsZone)) return
+      cancel()
+      resolve(acks)
+    }
+    live.forEach((member, rank) => {
+      this.#deliver(member, item, rank < wanted - 1).then((isStored) => onResponse(member, isStored), reject)
+    })
+    if (wanted <= 1) resolve(acks)
+    return promise
+  }
+
+  #finish({ user, sequence }: CartTransfer, isEverywhere: boolean): void {
+    if (isEverywhere) this.#backlog.renew(user)
+    if (sequence === undefined) return
+    this.#inFlight.delete(sequence)
+    if (!isEverywhere) this.#lastFailed = Math.max(this.#lastFailed, sequence)
+  }
+
+  #isInOtherZone(member: MemberId): boolean {
+    const { members, selfId } = this.#context
+    return members.get(member)?.zone !== members.get(selfId)?.zone
+  }
+
+  /**
+   * Sorts members by preference for the acks that a response needs: other zones first, then clockwise from this node in the
+   * ring of ids. Each node so has one partner for most carts, which makes batches larger and spreads the load evenly.
+   */
+  #rank(members: MemberId[]): MemberId[] {
+    const { selfId } = this.#context
+    const group = (member: MemberId): number =>
+      (this.#isInOtherZone(member) ? 0 : 2) + Number(member < selfId)
+    return members.sort((one, other) => group(one) - group(other) || (one < other ? -1 : 1))
+  }
+
+  /** Sends an item, and then the full state if the member lacks earlier edits. Returns whether it stored the content. */
+  async #deliver(member: MemberId, item: CartTransfer, isUrgent: boolean): Promise<boolean> {
+    const ack = (await this.#enqueue(member, item, isUrgent)).get(item.user)
+    const full = ack?.needFull === true ? this.#replicator.createItem(item.user, null) : null
+    const last = full === null ? ack : (await this.#enqueue(member, full, true)).get(item.user)
+    return last?.needFull === false
+  }
+
+  #enqueue(member: MemberId, item: CartTransfer, isUrgent: boolean): Promise<Map<UserId, CartAck>> {
+    const { clock } = this.#context
+    const earlier = this.#queues.get(member)
+    // An ack names only the user, so a message must not hold two edits of one cart.
+    if (earlier?.items.has(item.user) === true) this.#flush(member, earlier)
+    const queue = this.#queues.getOrInsertComputed(member, createQueue)
+    queue.items.set(item.user, item)
+    if (isUrgent && !queue.isUrgent) clock.defer(() => this.#flush(member, queue))
+    else if (queue.items.size === 1) clock.timer(batchDelayMs, () => this.#flush(member, queue))
+    queue.isUrgent ||= isUrgent
+    return queue.acks.promise
+  }
+
+  #flush(member: MemberId, queue: Queue): void {
+    if (this.#queues.get(member) !== queue) return
+    this.#queues.delete(member)
+    const sent = Array.from(cartBatches(queue.items.values()), (batch) =>
+      this.#replicator.send(member, batch),
+    )
+    queue.acks.resolve(Promise.all(sent).then((acks) => new Map(acks.flat().map((ack) => [ack.user, ack]))))
+  }
+}
+
+function createQueue(): Queue {
+  return { items: new Map(), acks: Promise.withResolvers(), isUrgent: false }
+}

@@ -1,0 +1,47 @@
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
+import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import type { Sale } from './sold-entries.ts'
+
+/** Table `cart_sales`: the sold entries of the carts that a non-voter stores. Its rows are deleted with their cart. */
+export class SalesTable {
+  readonly #connection: Connection
+  readonly #meta: Meta
+
+  constructor(connection: Connection, meta: Meta) {
+    this.#connection = connection
+    this.#meta = meta
+  }
+
+  /** Returns the log index through which this node has stored the sales. */
+  watermark(): LogIndex {
+    // Before 0.8.0, sales were written into the carts themselves, through `sold_watermark`.
+    return Math.max(this.#meta.get('sales_watermark', 0), this.#meta.get('sold_watermark', 0))
+  }
+
+  setWatermark(index: LogIndex): void {
+    this.#meta.set('sales_watermark', index)
+  }
+
+  /** Returns the sales of these entries of the user's cart. */
+  find(user: UserId, tags: readonly Tag[]): Sale[] {
+    const sql = `SELECT "order", tag FROM json_each(?) CROSS JOIN cart_sales ON user = ? AND tag = value`
+    const rows = this.#connection.all<{ order: OrderId; tag: Tag }>(sql, JSON.stringify(tags), user)
+    return toSales(rows)
+  }
+
+  put(user: UserId, sales: readonly Sale[]): void {
+    const sql = 'INSERT OR IGNORE INTO cart_sales (user, tag, "order") VALUES (?, ?, ?)'
+    for (const { order, tags } of sales) for (const tag of tags) this.#connection.run(sql, user, tag, order)
+  }
+
+  delete(user: UserId): void {
+    this.#connection.run('DELETE FROM cart_sales WHERE user = ?', user)
+  }
+}
+
+/** Groups sold entries by order. */
+export function toSales(entries: readonly { readonly order: OrderId; readonly tag: Tag }[]): Sale[] {
+  const byOrder = Map.groupBy(entries, ({ order }) => order)
+  return Array.from(byOrder, ([order, sold]) => ({ order, tags: sold.map(({ tag }) => tag) }))
+}

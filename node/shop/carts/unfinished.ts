@@ -1,0 +1,65 @@
+import { Emitter } from '../../util/emitter.ts'
+import type { UserId } from '../../util/ids.ts'
+import { repeatingTask } from '../../util/timing.ts'
+import type { CartContext } from './carts-table.ts'
+import { inBackground, inPages } from './scans.ts'
+import type { CartStore } from './store.ts'
+import type { StoredCart } from './stored-cart.ts'
+
+/** After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it. */
+const pendingIntervals = 2
+
+/** Finds the carts that need more work: those with a pending order or its contact, and guests' carts after a login. */
+export class UnfinishedCarts {
+  readonly #context: CartContext
+  readonly #store: CartStore
+  /** User whose cart has a pending order intent → monotonic time at which this node first saw one there. */
+  readonly #pendingSinceMs = new Map<UserId, number>()
+  /** Emitted for an unfinished cart that this node is responsible for. */
+  readonly found = new Emitter<[cart: StoredCart]>()
+  /** Emitted periodically while a cart has an order intent that should have had its outcome by now. */
+  readonly overdue = new Emitter<[user: UserId]>()
+
+  constructor(context: CartContext, store: CartStore) {
+    this.#context = context
+    this.#store = store
+  }
+
+  start(): void {
+    const { failureDetector, homes, nodeConfig } = this.#context
+    const scan = (): void => inBackground(this.#context, this.#scan())
+    failureDetector.changed.on((_member, alive) => {
+      if (!alive) scan()
+    })
+    homes.setsChanged.on(scan)
+    scan()
+    const errorMessage = 'failed to report the pending orders in carts; retrying'
+    repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.#reportOverdue(), errorMessage)
+  }
+
+  /** Examines a cart whose content or home server may have changed. */
+  check(user: UserId): void {
+    const { clock, homes } = this.#context
+    const cart = this.#store.get(user)
+    if (cart?.isUnfinished !== true) return void this.#pendingSinceMs.delete(user)
+    if (cart.document.pendingIntents().length === 0) this.#pendingSinceMs.delete(user)
+    else this.#pendingSinceMs.getOrInsert(user, clock.monotonicMs())
+    if (homes.isResponsibleFor(user)) this.found.emit(cart)
+  }
+
+  async #scan(): Promise<void> {
+    const { clock, stores } = this.#context
+    for await (const users of inPages(clock, stores.local.carts.unfinished()))
+      for (const user of users) this.check(user)
+  }
+
+  async #reportOverdue(): Promise<void> {
+    const { clock, nodeConfig } = this.#context
+    const overdueMs = clock.monotonicMs() - pendingIntervals * nodeConfig.cartSyncIntervalMs
+    for await (const users of inPages(clock, this.#pendingSinceMs.keys()))
+      for (const user of users) {
+        if (this.#store.get(user) === null) this.#pendingSinceMs.delete(user)
+        if ((this.#pendingSinceMs.get(user) ?? Infinity) <= overdueMs) this.overdue.emit(user)
+      }
+  }
+}

@@ -1,0 +1,164 @@
+/** A home server's edits travel as one numbered stream, and one watermark confirms them. */
+
+import { expect, test } from 'vitest'
+import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
+import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
+import { cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
+import type { CartBacklog } from '../../../../node/shop/carts/replication/backlog.ts'
+import type { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
+import { CartStream } from '../../../../node/shop/carts/replication/stream.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
+
+/** Several rounds of anti-entropy on every member. */
+const quietMs = 15_000
+
+/** Returns the replicated carts in the messages since the last call. */
+function takeItems(cluster: SimulatedCluster): CartTransfer[] {
+  const sent = cluster.sent
+    .splice(0)
+    .filter(({ request }) => ['cart-push', 'cart-sync'].includes(request.kind))
+  return sent.flatMap(({ request }) => cartPushRpc.request.parse(request).items)
+}
+
+async function createCarts(cluster: SimulatedCluster, count: number): Promise<UserId[]> {
+  const users = Array.from({ length: count }, () => cluster.guest())
+  for (const user of users) await cluster.add(user, cluster.host('n1'))
+  await cluster.runFor(quietMs)
+  takeItems(cluster)
+  return users
+}
+
+test.each([3, 5])(
+  'on %i nodes an edit is sent once to each replica, and nobody asks about it',
+  async (nodes) => {
+    const cluster = await stockedCluster(nodes)
+    const users = await createCarts(cluster, 10)
+    for (let round = 0; round < 10; round += 1) {
+      for (const user of users) await cluster.add(user, cluster.host('n2'))
+      await cluster.runFor(700)
+    }
+    await cluster.runFor(quietMs)
+    const items = takeItems(cluster)
+    expect([items.length, items.filter(({ before }) => before !== null).length]).toEqual([200, 200])
+    expect(cluster.areCartsSettled()).toBe(true)
+  },
+)
+
+test('the member whose ack no response needs gets many edits in one message', async () => {
+  const cluster = await stockedCluster(3)
+  const users = await createCarts(cluster, 30)
+  const home = cluster.host('n1')
+  const served = users.filter((user) => home.parts.homes.isHome(user))
+  for (const user of served) await cluster.add(user, home)
+  await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
+  const pushes = cluster.sent.filter(({ request }) => request.kind === 'cart-push')
+  const [fewer, more] = [...Map.groupBy(pushes, ({ to }) => to).values()]
+    .map(({ length }) => length)
+    .sort((a, b) => a - b)
+  expect(more).toBe(served.length)
+  expect(fewer).toBeLessThan(served.length)
+})
+
+test('a cart that changes without pause does not count as overdue', async () => {
+  const cluster = await stockedCluster(3)
+  const [user] = (await createCarts(cluster, 1)) as [UserId]
+  const home = await cluster.findHome(user, cluster.host('n1'))
+  for (const endMs = cluster.nowMs + 5_000; cluster.nowMs < endMs; await cluster.runFor(10))
+    await cluster.add(user, home)
+  expect(home.parts.carts.counts().oldestUndeliveredMs).toBeLessThan(2_500)
+  expect(takeItems(cluster).filter(({ bytes }) => bytes === null)).toEqual([])
+})
+
+test('a member that missed an edit gets the whole cart before its ack counts', async () => {
+  const cluster = await stockedCluster(3, { nodeConfig: { cartSyncIntervalMs: 600_000 } })
+  const [user] = (await createCarts(cluster, 1)) as [UserId]
+  const home = await cluster.findHome(user, cluster.host('n1'))
+  const [stale, other] = cluster.hosts.filter((host) => host !== home) as [Host, Host]
+  stale.kill()
+  await cluster.add(user, home)
+  // After the restart the home server writes under a new Yjs client id, so Yjs would see no gap.
+  home.kill()
+  home.start()
+  await cluster.run(home.api.carts.view(user))
+  await cluster.bringBack(stale)
+  other.kill()
+  expect((await cluster.add(user, home)).acks).toBe(2)
+  expect(stale.parts.carts.localView(user)?.total).toBe(3_000)
+})
+
+test('a restarted node asks only about the carts above its stored watermark', async () => {
+  const cluster = await stockedCluster(3)
+  const [user] = (await createCarts(cluster, 20)) as [UserId]
+  const home = await cluster.findHome(user, cluster.host('n1'))
+  const others = cluster.hosts.filter((host) => host !== home)
+  for (const other of others) other.kill()
+  await cluster.add(user, home)
+  await cluster.runFor(quietMs)
+  home.kill()
+  takeItems(cluster)
+  for (const host of cluster.hosts) host.start()
+  await cluster.runFor(quietMs)
+  expect(cluster.quantities(user)).toEqual([2, 2, 2])
+  expect(new Set(takeItems(cluster).map((item) => item.user))).toEqual(new Set([user]))
+})
+
+test('after a run of release 0.7, a node asks about the carts which that release had not delivered', async () => {
+  const cluster = await stockedCluster(3)
+  const [delivered, undelivered] = (await createCarts(cluster, 2)) as [UserId, UserId]
+  const node = cluster.host('n2')
+  const { connections, local } = node.stores
+  const hash = local.carts.head(delivered)?.hash
+  const acks = JSON.stringify(Object.fromEntries(cluster.hosts.map(({ id }) => [id, hash])))
+  connections.local.run('UPDATE carts SET delivered = ? WHERE user = ?', acks, delivered)
+  connections.local.run(`UPDATE meta SET value = json_set(value, '$.starts', 0) WHERE key = 'cart_watermark'`)
+  node.kill()
+  node.start()
+  await cluster.runFor(quietMs)
+  expect(new Set(takeItems(cluster).map(({ user }) => user))).toEqual(new Set([undelivered]))
+})
+
+test('a node that restarts during a hand-off still brings its carts to the new member', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await createCarts(cluster, 5)
+  const first = cluster.host('n1')
+  const second = cluster.addHost()
+  second.start().replica.parts.homes.isInSet = () => false
+  await cluster.runFor(quietMs)
+  expect(second.stores.local.carts.count()).toBe(0)
+  for (const host of [first, second]) host.kill()
+  for (const host of [first, second]) host.start()
+  await cluster.waitFor('it has all carts', () => second.stores.local.carts.count() === users.length)
+})
+
+test('many large concurrent edits are split into messages that fit a frame', async () => {
+  const scheduler = new Scheduler()
+  const messages: (readonly CartTransfer[])[] = []
+  const bytes = new Uint8Array(100_000).toBase64()
+  const replicator = {
+    createItem: (user: UserId) => ({ user, bytes }),
+    send: async (member: string, items: readonly CartTransfer[]) => {
+      messages.push(items)
+      return items.map(({ user }) => ({ user, member, needFull: false }))
+    },
+  } as unknown as CartReplicator
+  const context = {
+    selfId: 'me',
+    clock: new SimClock(scheduler),
+    members: { get: () => null },
+    homes: {
+      serverSet: () => ['me', 'other'],
+      setsChanged: { on: () => undefined },
+      lookup: { isKnownDead: () => false },
+    },
+  } as unknown as CartContext
+  const stream = new CartStream(context, replicator, { renew: () => undefined } as unknown as CartBacklog)
+
+  const users = Array.from({ length: 150 }, (_, number) => `user ${number}` as UserId)
+  const pushes = Promise.all(users.map((user) => stream.push(user, null, 2)))
+  expect(await scheduler.settle(pushes, 1_000)).toEqual(users.map(() => 2))
+  expect(messages.flat().map(({ user }) => user)).toEqual(users)
+  for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
+})

@@ -29,6 +29,7 @@ const projects: readonly Project[] = [
   {
     name: 'isolated',
     globs: [
+      'node/core/sqlite/costs.test.ts',
       'node/core/sqlite/flush.test.ts',
       'node/process/idle-gc.test.ts',
       'node/core/raft/mutants.test.ts',

@@ -117,6 +117,19 @@ describe.for(files)('$file', ({ name, file }) => {
   })
 })
 
+test('no write is acknowledged after the database file was overwritten by an older copy', async () => {
+  const node = await startNode()
+  const { local } = node.stores.connections
+  const older = readFileSync(local.file)
+  local.run("INSERT INTO meta VALUES ('newer', '1')")
+  local.one('PRAGMA wal_checkpoint(TRUNCATE)')
+  await write(node, 'local')
+  const changedAtMs = statSync(local.file).ctimeMs
+  do writeFileSync(local.file, older)
+  while (statSync(local.file).ctimeMs === changedAtMs)
+  await expect(write(node, 'local')).rejects.toThrow(CorruptDatabaseError)
+})
+
 const directoryLosses: { [how: string]: (directory: string) => void } = {
   removed: (directory) => rmSync(directory, { recursive: true }),
   moved: (directory) => renameSync(directory, `${directory}.old`),

@@ -80,7 +80,7 @@ export class AssignmentStore {
   /** Records activity of the user, in memory only. */
   touch(user: UserId): void {
     const known = this.#entry(user)
-    if (known !== null) known.row = { ...known.row, lastActiveAtMs: this.#clusterTime.nowMs() }
+    if (known !== null) known.row.lastActiveAtMs = this.#clusterTime.nowMs()
   }
 
   /** Persists the activity time of each given user whose row on disk is too old. */

@@ -15,8 +15,11 @@ const retryDelayMs = 100
 /** The maximum number of attempts per request, in case each fails at once. Normally the deadline comes first. */
 const attemptsMax = 20
 
+type FindOptions = { readonly isExcluded: (member: MemberId) => boolean }
+
 type Homes = {
-  find(user: UserId, options: { isExcluded: (member: MemberId) => boolean }): Promise<{ home: MemberId }>
+  findCached(user: UserId, options: FindOptions): { home: MemberId } | null
+  find(user: UserId, options: FindOptions): Promise<{ home: MemberId }>
   learn(user: UserId, error: SoukError): Promise<void>
 }
 
@@ -84,9 +87,13 @@ export class HomeClient {
       isUnknown: false,
       reason: null,
     }
+    const options: FindOptions = {
+      isExcluded: (member) => state.failed.has(member) || this.#probe.isUnresponsive(member),
+    }
     for (let attempt = 0; attempt < attemptsMax && this.#remainingMs(state) > 0; attempt += 1) {
-      const home = await this.#find(state)
+      const home = this.#homes.findCached(state.request.user, options)?.home ?? (await this.#find(state, options))
       if (home === null) continue
+      state.unreachableSinceMs = null
       if (state.isSent) this.#context.metrics.add('requests_repeated_total')
       state.isSent = true
       try {
@@ -105,14 +112,10 @@ export class HomeClient {
   }
 
   /** Returns the home server, or null if there is none yet and the caller should retry. */
-  async #find(state: RetryState): Promise<MemberId | null> {
+  async #find(state: RetryState, options: FindOptions): Promise<MemberId | null> {
     const { clock } = this.#context
-    const isExcluded = (member: MemberId): boolean =>
-      state.failed.has(member) || this.#probe.isUnresponsive(member)
     try {
-      const { home } = await this.#homes.find(state.request.user, { isExcluded })
-      state.unreachableSinceMs = null
-      return home
+      return (await this.#homes.find(state.request.user, options)).home
     } catch (error) {
       if (!isSoukError(error)) throw error
       // No home server is left to try, and one reported `disk-full` or `behind`, so fail with that error now.
@@ -126,11 +129,11 @@ export class HomeClient {
     }
   }
 
-  async #send(home: MemberId, state: RetryState): Promise<unknown> {
+  #send(home: MemberId, state: RetryState): Promise<unknown> {
     const { selfId, rpc, metrics, random } = this.#context
     const { request } = state
     if (home === selfId)
-      return await rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
+      return rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     metrics.add('requests_passed_on_total')
     // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
     if (state.kind === 'unkeyed') {
@@ -138,7 +141,7 @@ export class HomeClient {
       state.kind = 'keyed'
     }
     const response = rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
-    return await this.#probe.whileResponsive(home, response)
+    return this.#probe.whileResponsive(home, response)
   }
 
   /** Returns if the request may be retried. Otherwise throws the error for the client. */

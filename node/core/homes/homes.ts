@@ -172,11 +172,11 @@ export class Homes {
     const { failureDetector, selfId } = this.#context
     const home = this.record(user)?.home
     const set = this.serverSet(user)
-    const candidates = home !== undefined && set.includes(home) ? [home, ...set] : set
     // Right after startup, assume that members without a heartbeat are alive.
     const mayLive = (member: MemberId): boolean =>
       failureDetector.alive(member) || (failureDetector.get(member) === null && !failureDetector.isWarmedUp())
-    return candidates.find(mayLive) === selfId
+    if (home !== undefined && set.includes(home) && mayLive(home)) return home === selfId
+    return set.find(mayLive) === selfId
   }
 
   /**
@@ -241,11 +241,11 @@ export class Homes {
    * @throws `no-home` if no member of the server set can serve.
    */
   async find(user: UserId, options: FindOptions = {}): Promise<HomeAssignment> {
+    const cached = this.findCached(user, options)
+    if (cached !== null) return cached
     // Serve no user while the other members reject this node: it could not replicate the changes that it accepted.
     const refusal = this.#context.members.refusal()
     if (refusal !== null) throw noHome(refusal)
-    const cached = this.#findLocally(user, options)
-    if (cached !== null) return cached
     const running = this.#searches.get(user)
     const found = running === undefined ? null : await running
     if (found !== null && options.isExcluded?.(found.home) !== true) return found
@@ -258,7 +258,9 @@ export class Homes {
     }
   }
 
-  #findLocally(user: UserId, { isExcluded, mustConfirm = false }: FindOptions): HomeAssignment | null {
+  /** Returns the known assignment if `find` would accept it without asking other members, otherwise null. */
+  findCached(user: UserId, { isExcluded, mustConfirm = false }: FindOptions): HomeAssignment | null {
+    if (this.#context.members.refusal() !== null) return null
     const record = this.record(user)
     if (record === null || isExcluded?.(record.home) === true) return null
     if (mustConfirm && record.home !== this.#context.selfId) return null

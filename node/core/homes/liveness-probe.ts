@@ -35,15 +35,17 @@ export class LivenessProbe {
   }
 
   /** Awaits `response`. @throws `outcome-unknown` as soon as the member fails a ping. */
-  async whileResponsive<T>(member: MemberId, response: Promise<T>): Promise<T> {
+  whileResponsive<T>(member: MemberId, response: Promise<T>): Promise<T> {
     const { waiting } = this.#watched.get(member) ?? this.#watch(member)
-    return await new Promise<T>((resolve, reject) => {
+    return new Promise<T>((resolve, reject) => {
       const giveUp = (): void => {
         waiting.delete(giveUp)
         reject(new SoukError('outcome-unknown', 'the member is unresponsive'))
       }
       waiting.add(giveUp)
-      response.then(resolve, reject).finally(() => waiting.delete(giveUp))
+      const stopWaiting = (): boolean => waiting.delete(giveUp)
+      response.then(resolve, reject)
+      response.then(stopWaiting, stopWaiting)
     })
   }
 

@@ -80,9 +80,13 @@ export class Rebalancer {
     const { clusterTime, nodeConfig, selfId } = this.#context
     const idleSinceMs = clusterTime.nowMs() - nodeConfig.idleAfterMs
     const isIdle = (row: AssignmentRow): boolean => row.lastActiveAtMs <= idleSinceMs
-    const visiting = visitors.flatMap((user) => this.#homes.assignments.get(user) ?? [])
     // Read this node's load once per pass, because counting its users is a database query.
     const own = this.#homes.getLoad(selfId)
+    if (!this.#mayHaveTarget(own)) {
+      this.#isBalancing = false
+      return
+    }
+    const visiting = visitors.flatMap((user) => this.#homes.assignments.get(user) ?? [])
     let moved = 0
     let isUneven: boolean | null = null
     for (const row of this.#shuffled([...visiting, ...rows.filter(isIdle)])) {
@@ -99,6 +103,14 @@ export class Rebalancer {
     }
     // If there was no user to consider (`isUneven` is null), the balance is unknown, so keep the previous state.
     this.#isBalancing = isUneven ?? this.#isBalancing
+  }
+
+  /** Returns whether any member has so much less load that users could move to it. */
+  #mayHaveTarget(own: Load): boolean {
+    const hasMore = this.#isBalancing ? shouldContinueRebalancing : shouldStartRebalancing
+    const { members, selfId } = this.#context
+    const loads = members.list().flatMap(({ id }) => (id === selfId ? [] : this.#homes.getLoad(id)))
+    return loads.some((load) => hasMore(own, load) || isMuchBusier(own, load))
   }
 
   /**

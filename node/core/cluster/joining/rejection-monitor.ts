@@ -8,6 +8,8 @@ import type { Dependencies } from '../dependencies.ts'
  */
 const gracePeriodMs = 15_000
 const pollIntervalMs = 1_000
+/** How long a connection to a member is taken for granted, so that not every request lists the connections. */
+const recheckAfterMs = 100
 
 type RejectionMonitorOptions = Dependencies<'transport'> & {
   readonly members: () => readonly { readonly id: MemberId }[]
@@ -32,6 +34,7 @@ export class RejectionMonitor {
   refusal(): string | null {
     const { selfId, transport, members, clock } = this.#options
     const nowMs = clock.monotonicMs()
+    if (nowMs - this.#acceptedAtMs < recheckAfterMs) return null
     const others = members().filter(({ id }) => id !== selfId)
     const connected = new Set(transport.connected().map(({ id }) => id))
     if (others.some(({ id }) => connected.has(id))) this.#acceptedAtMs = nowMs

@@ -91,7 +91,8 @@ export class HomeClient {
       isExcluded: (member) => state.failed.has(member) || this.#probe.isUnresponsive(member),
     }
     for (let attempt = 0; attempt < attemptsMax && this.#remainingMs(state) > 0; attempt += 1) {
-      const home = this.#homes.findCached(state.request.user, options)?.home ?? (await this.#find(state, options))
+      const home =
+        this.#homes.findCached(state.request.user, options)?.home ?? (await this.#find(state, options))
       if (home === null) continue
       state.unreachableSinceMs = null
       if (state.isSent) this.#context.metrics.add('requests_repeated_total')
@@ -132,8 +133,7 @@ export class HomeClient {
   #send(home: MemberId, state: RetryState): Promise<unknown> {
     const { selfId, rpc, metrics, random } = this.#context
     const { request } = state
-    if (home === selfId)
-      return rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
+    if (home === selfId) return rpc.request(home, state.rpc, request, { timeoutMs: this.#remainingMs(state) })
     metrics.add('requests_passed_on_total')
     // A forwarded write may have to be retried elsewhere, so it needs an idempotency key.
     if (state.kind === 'unkeyed') {

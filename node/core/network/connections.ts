@@ -112,6 +112,7 @@ export class ConnectionTracker {
   }
 
   #close(connection: Connection, reason: string): void {
+    for (const link of this.#entries.get(connection)?.links.values() ?? []) link.flush()
     connection
       .close({ signal: AbortSignal.timeout(closeTimeoutMs) })
       .catch(() => this.#abort(connection, reason))

@@ -153,41 +153,41 @@ function toBytes(frame: Frame): Buffer | null {
 export class FrameReader {
   /** The current frame size limit, raised when the handshake completes. */
   sizeBytesMax = handshakeFrameSizeBytesMax
-  #chunks: Uint8Array[] = []
+  #chunks: Buffer[] = []
+  /** Where the unread bytes begin in the first chunk. */
+  #offset = 0
   #bufferedBytes = 0
 
   push(bytes: Uint8Array): void {
-    this.#chunks.push(bytes)
+    this.#chunks.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))
     this.#bufferedBytes += bytes.byteLength
   }
 
   /** Returns the text of the next complete frame, or null. @throws `too-large`, after which the stream is unusable. */
   next(): string | null {
     if (this.#bufferedBytes < lengthSizeBytes) return null
-    const sizeBytes = this.#peek(lengthSizeBytes).readUInt32BE(0)
+    const sizeBytes = this.#peek(lengthSizeBytes).readUInt32BE(this.#offset)
     if (sizeBytes > this.sizeBytesMax)
       throw new SoukError('too-large', `a frame has ${sizeBytes} bytes; the limit is ${this.sizeBytesMax}`)
     if (this.#bufferedBytes < lengthSizeBytes + sizeBytes) return null
-    const frame = this.#peek(lengthSizeBytes + sizeBytes)
-    const text = frame.toString('utf8', lengthSizeBytes, lengthSizeBytes + sizeBytes)
-    this.#drop(lengthSizeBytes + sizeBytes)
-    return text
-  }
-
-  /** Returns a buffer that starts with the first `sizeBytes` bytes. Copies only if they span several chunks. */
-  #peek(sizeBytes: number): Buffer {
-    let first = this.#chunks[0] as Uint8Array
-    if (first.byteLength < sizeBytes) {
-      first = Buffer.concat(this.#chunks)
-      this.#chunks = [first]
+    const chunk = this.#peek(lengthSizeBytes + sizeBytes)
+    const start = this.#offset + lengthSizeBytes
+    this.#bufferedBytes -= lengthSizeBytes + sizeBytes
+    this.#offset = start + sizeBytes
+    if (this.#offset === chunk.length) {
+      this.#chunks.shift()
+      this.#offset = 0
     }
-    return Buffer.from(first.buffer, first.byteOffset, first.byteLength)
+    return chunk.toString('utf8', start, start + sizeBytes)
   }
 
-  #drop(sizeBytes: number): void {
-    const first = this.#chunks[0] as Uint8Array
-    this.#bufferedBytes -= sizeBytes
-    if (first.byteLength === sizeBytes) this.#chunks.shift()
-    else this.#chunks[0] = first.subarray(sizeBytes)
+  /** Returns the first chunk, with at least `sizeBytes` unread bytes. Copies only if they span several chunks. */
+  #peek(sizeBytes: number): Buffer {
+    const first = this.#chunks[0] as Buffer
+    if (first.length - this.#offset >= sizeBytes) return first
+    const joined = Buffer.concat(this.#chunks.with(0, first.subarray(this.#offset)))
+    this.#chunks = [joined]
+    this.#offset = 0
+    return joined
   }
 }

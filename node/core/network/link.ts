@@ -13,7 +13,7 @@ export type PipeResult = 'queued' | 'full' | 'too-large'
 /** The frame channel underneath a `Link`: a libp2p stream, a relay circuit or a simulation. */
 export interface Pipe {
   send(frame: Frame): PipeResult
-  /** Writes queued frames now instead of at the end of the current tick. */
+  /** Writes queued frames now, without waiting for more. */
   flush(): void
   /** Raises the frame size limit, which is low until the handshake has accepted the peer. */
   trusted(): void
@@ -120,7 +120,7 @@ export class Link {
     return this.#pipe.send(frame)
   }
 
-  /** Writes queued frames now instead of at the end of the current tick. */
+  /** Writes queued frames now, without waiting for more. */
   flush(): void {
     if (!this.#closed) this.#pipe.flush()
   }

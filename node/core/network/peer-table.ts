@@ -343,7 +343,7 @@ export class PeerTable {
       this.throttled.log('info', { peer: to }, 'a slow peer’s send queue is full; dropping Raft messages')
   }
 
-  /** Writes the frames queued on the peer's `main` stream now, instead of at the end of this event loop turn. */
+  /** Writes the frames queued on the peer's `main` stream now, without waiting for more. */
   flush(to: MemberId): void {
     this.openLink(to, 'main')?.flush()
   }

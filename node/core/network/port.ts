@@ -76,7 +76,7 @@ export interface Transport {
   setHello(hello: Omit<Hello, 'knows'>): void
   /** Sends a Raft message without blocking. It may be lost, and is dropped if the peer's queue is full. */
   send(to: MemberId, message: RaftMessage): void
-  /** Writes the peer's queued frames now instead of at the end of the current tick. */
+  /** Writes the peer's queued frames now, without waiting for more. */
   flush(to: MemberId): void
   /**
    * Sends an RPC and resolves with its response.

@@ -1,5 +1,6 @@
 import type { Stream, StreamMessageEvent } from '@libp2p/interface'
 import type { MemberId } from '../../util/ids.ts'
+import { afterBurst } from '../../util/timing.ts'
 import {
   frameSizeBytesMax,
   FrameReader,
@@ -45,7 +46,7 @@ type StreamPipeOptions = {
   abort: (reason: string) => void
 }
 
-/** Carries a link's frames over one libp2p stream, with bounded queues and one batched write per tick. */
+/** Carries a link's frames over one libp2p stream, with bounded queues and one write per burst of frames. */
 export class StreamPipe implements Pipe {
   readonly #options: StreamPipeOptions
   readonly #stream: Stream
@@ -132,7 +133,7 @@ export class StreamPipe implements Pipe {
   #scheduleFlush(): void {
     if (this.#flushScheduled || this.#closing) return
     this.#flushScheduled = true
-    this.#options.table.clock.defer(() => {
+    afterBurst(this.#options.table.clock, () => {
       this.#flushScheduled = false
       this.flush()
     })

@@ -119,7 +119,9 @@ function isAtRest(last: WalIndex, now: WalIndex): boolean {
 /** Returns whether the database file changed without a legitimate writer. */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true
-  return isAtRest(last.index, now.index) && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
+  return (
+    isAtRest(last.index, now.index) && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
+  )
 }
 
 /** The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after SQLite has. */
@@ -161,7 +163,12 @@ export class DatabaseFiles {
     const { stats } = this.#database
     const last = this.#last
     const isUntouched = last?.stats.ctimeNs === stats.ctimeNs && last.stats.size === stats.size
-    if (trustsTimestamps && isUntouched && isAtRest(last.index, index) && this.#isWalIntact(last.index, index)) {
+    if (
+      trustsTimestamps &&
+      isUntouched &&
+      isAtRest(last.index, index) &&
+      this.#isWalIntact(last.index, index)
+    ) {
       this.#last = { ...last, index }
       return null
     }

@@ -1,5 +1,6 @@
 import type { CancelTimer } from '../../util/clock.ts'
 import type { Environment } from '../../util/environment.ts'
+import { afterBurst } from '../../util/timing.ts'
 import type { Connection } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
@@ -12,7 +13,7 @@ type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unk
 
 type Database = Pick<Connection, 'transaction' | 'flushed'>
 
-/** Batches the writes that arrive during an fsync into one transaction. */
+/** Batches the writes that arrive together, or during an fsync, into one transaction. */
 export class GroupCommit {
   readonly #context: Pick<Environment, 'clock' | 'metrics'>
   readonly #local: Database
@@ -38,7 +39,7 @@ export class GroupCommit {
   write(work: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject })
-      if (this.#waiting.length === 1) this.#context.clock.defer(() => this.#flush())
+      if (this.#waiting.length === 1 && !this.#isFlushing) this.#flushSoon()
     })
   }
 
@@ -51,6 +52,10 @@ export class GroupCommit {
       this.#later.push({ work, resolve })
       this.#flushAfter(deferredWriteDelayMs)
     })
+  }
+
+  #flushSoon(): void {
+    afterBurst(this.#context.clock, () => this.#flush())
   }
 
   #flushAfter(delayMs: number): void {
@@ -88,7 +93,8 @@ export class GroupCommit {
         metrics.observe('local_flush_duration_seconds', clock.monotonicMs() - startMs)
         for (const { resolve } of later) resolve()
         for (const { resolve } of batch) resolve()
-        this.#flush()
+        if (this.#waiting.length > 0) this.#flushSoon()
+        else if (this.#later.length > 0) this.#flushAfter(deferredWriteDelayMs)
       },
       // Reject the batch without retrying: the node treats a failed fsync as fatal.
       (error: unknown) => this.#fail(batch, error),

@@ -9,6 +9,7 @@ import { ping } from '../../../../node/core/network/patches/yamux.ts'
 import { systemClock } from '../../../../node/process/system.ts'
 import type { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
+import { yieldToEventLoop } from '../../../../node/util/timing.ts'
 import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import { RawPeer, type RawLane } from './raw-peer.ts'
 import { largeGossip, mesh, type TestNode } from './transport-fixture.ts'
@@ -88,6 +89,26 @@ test('a message is sent in a single write', async () => {
   // One request and one response each, plus possible pings.
   expect(writes.mock.calls.length).toBeGreaterThanOrEqual(2 * requests)
   expect(writes.mock.calls.length).toBeLessThan(2 * requests * 1.2)
+})
+
+test('messages of successive event loop iterations share a write', async () => {
+  const clock = { ...systemClock(), monotonicMs: () => 0 }
+  const [one, other] = [await fixture.node({ clock }), await fixture.node({ clock })]
+  one.transport.setPeers([{ id: other.id, p2p: other.p2p }])
+  await fixture.until(
+    () => [one, other].every(({ transport }) => transport.connected().length === 1),
+    'connected',
+  )
+  other.handlers.respond = async () => ({ index: 1 })
+  const writes = vi.spyOn(Socket.prototype, 'write')
+  const responses: Promise<unknown>[] = []
+  for (let count = 0; count < 100; count += 1) {
+    responses.push(one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 5_000 }))
+    await yieldToEventLoop(clock)
+  }
+  await Promise.all(responses)
+  // A write per iteration would make 200.
+  expect(writes.mock.calls.length).toBeLessThan(80)
 })
 
 test('decoding an incomplete message throws no exception', async () => {

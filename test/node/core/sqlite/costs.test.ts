@@ -42,7 +42,8 @@ test('a group commit compiles no pragma, and checks the files with seven system 
 const durableWrites: { [name: string]: (connection: Connection) => void } = {
   'a statement': (connection) => void connection.run(insert),
   'a transaction': (connection) => void connection.transaction(() => connection.run(insert)),
-  'a transaction around an unflushed one': (connection) => connection.transaction(() => writeUnflushed(connection)),
+  'a transaction around an unflushed one': (connection) =>
+    connection.transaction(() => writeUnflushed(connection)),
   'a flush': (connection) => connection.flush(),
 }
 

@@ -10,12 +10,13 @@ function createFixture() {
   const turns: (() => void)[] = []
   const timers = new Set<() => void>()
   const transactions: string[][] = []
+  let nowMs = 0
   let isFull = false
   let disk = Promise.resolve()
   let open: string[] = []
   const clock = {
     isStopped: false,
-    monotonicMs: () => 0,
+    monotonicMs: () => nowMs,
     wallMs: () => 0,
     timer: (_delayMs: number, callback: () => void) => {
       timers.add(callback)
@@ -33,6 +34,7 @@ function createFixture() {
     },
     flushed: async (): Promise<void> => await disk,
   }
+  const endTurn = (): void => turns.splice(0).forEach((turn) => turn())
   const commit = new GroupCommit({ clock, metrics: new Metrics() }, database, () => undefined)
   return {
     commit,
@@ -46,7 +48,12 @@ function createFixture() {
       disk = promise
       return resolve
     },
-    endTurn: () => turns.splice(0).forEach((turn) => turn()),
+    endTurn,
+    /** Runs event loop iterations until nothing is deferred. */
+    endBurst: () => {
+      while (turns.length > 0) endTurn()
+    },
+    advance: (delayMs: number) => void (nowMs += delayMs),
     fireTimers: () =>
       [...timers].forEach((timer) => {
         timers.delete(timer)
@@ -56,41 +63,75 @@ function createFixture() {
 }
 
 test('writes during an fsync share the next transaction, and resolve only once it is durable', async () => {
-  const { commit, put, endTurn, holdDisk, transactions } = createFixture()
+  const { commit, put, endBurst, holdDisk, transactions } = createFixture()
   const done: string[] = []
   const write = (name: string): Promise<unknown> => commit.write(put(name)).then(() => done.push(name))
   const release = holdDisk()
   const written = [write('first')]
-  endTurn()
+  endBurst()
   written.push(write('second'))
-  endTurn()
+  endBurst()
   written.push(write('third'))
-  endTurn()
+  endBurst()
   expect([transactions, done]).toEqual([[['first']], []])
   release()
+  await written[0]
+  endBurst()
   await Promise.all(written)
   expect(transactions).toEqual([['first'], ['second', 'third']])
   expect(done).toEqual(['first', 'second', 'third'])
 })
 
+test('writes of successive event loop iterations share a transaction, and wait for no timer', async () => {
+  const { commit, put, endTurn, transactions, timers } = createFixture()
+  const written = ['a', 'b', 'c', 'd'].map((name) => {
+    const write = commit.write(put(name))
+    endTurn()
+    return write
+  })
+  expect([transactions, timers.size]).toEqual([[['a', 'b', 'c', 'd']], 0])
+  await Promise.all(written)
+})
+
+test('a write waits for only one slice of a long task', async () => {
+  const { commit, put, endTurn, advance, transactions } = createFixture()
+  const written = commit.write(put('a'))
+  advance(10)
+  endTurn()
+  expect(transactions).toEqual([['a']])
+  await written
+})
+
 describe('deferred writes', () => {
+  test('get their transaction even if their delay ends during an fsync', async () => {
+    const { commit, put, endBurst, fireTimers, transactions } = createFixture()
+    const first = commit.write(put('edit'))
+    endBurst()
+    const later = commit.writeLater(put('cart'))
+    fireTimers()
+    await first
+    fireTimers()
+    await later
+    expect(transactions).toEqual([['edit'], ['cart']])
+  })
+
   test('join the next transaction, and come first in it', async () => {
-    const { commit, put, endTurn, transactions, timers } = createFixture()
+    const { commit, put, endBurst, transactions, timers } = createFixture()
     const written = [
       commit.writeLater(put('cart')),
       commit.writeLater(put('mark')),
       commit.write(put('edit')),
     ]
-    endTurn()
+    endBurst()
     await Promise.all(written)
     expect(transactions).toEqual([['cart', 'mark', 'edit']])
     expect(timers.size).toBe(0)
   })
 
   test('share a transaction of their own when nothing else is written', async () => {
-    const { commit, put, endTurn, fireTimers, transactions } = createFixture()
+    const { commit, put, endBurst, fireTimers, transactions } = createFixture()
     const written = [commit.writeLater(put('cart')), commit.writeLater(put('mark'))]
-    endTurn()
+    endBurst()
     expect(transactions).toEqual([])
     fireTimers()
     await Promise.all(written)
@@ -98,11 +139,11 @@ describe('deferred writes', () => {
   })
 
   test('survive a full disk, in order and ahead of later writes', async () => {
-    const { commit, put, endTurn, fireTimers, fill, transactions } = createFixture()
+    const { commit, put, endBurst, fireTimers, fill, transactions } = createFixture()
     fill(true)
     const cart = commit.writeLater(put('cart'))
     const refused = commit.write(put('lost'))
-    endTurn()
+    endBurst()
     await expect(refused).rejects.toMatchObject({ code: 'disk-full' })
     fireTimers()
     fill(false)

@@ -74,7 +74,7 @@ export class CartService {
     this.#context = context
     this.#store = new CartStore(context)
     this.#merged = new MergedNotices(context.clock)
-    this.sold = new SoldEntries(context)
+    this.sold = new SoldEntries(context, this.#store)
     this.#backlog = new CartBacklog(context, this.#store)
     this.#replicator = new CartReplicator(context, this.#store, this.#backlog)
     this.#stream = new CartStream(context, this.#replicator, this.#backlog)
@@ -337,9 +337,9 @@ export class CartService {
 
   /** Records that entries of the user's cart are sold, if this node stores it. Writes no cart. */
   recordSales(user: UserId, sales: readonly Sale[]): void {
-    if (this.#store.get(user) === null) return
     this.sold.record(user, sales)
-    if (this.#context.homes.isHome(user)) this.changed.emit(user, () => this.#buildHomeView(user, false))
+    if (this.#store.get(user) !== null && this.#context.homes.isHome(user))
+      this.changed.emit(user, () => this.#buildHomeView(user, false))
   }
 
   /** Permanently deletes this node's cart and home assignment of an erased user. */

@@ -1,13 +1,12 @@
 import type { CartDocument, OrderOutcome } from '../../../crdt/cart.ts'
 import type { OrderId, Tag } from '../../util/ids.ts'
-import { toSales } from './sales-table.ts'
-import type { Sale } from './sold-entries.ts'
+import { findSales, type Sale } from './sold-entries.ts'
 
 /** Returns the sales that an order's outcome reveals: its own, or those for which it was refused. */
 export function getSales(order: OrderId, outcome: OrderOutcome): Sale[] {
   if (outcome.status === 'placed') return [{ order, tags: [...outcome.tags] }]
-  const sold = outcome.status === 'refused' ? Object.entries(outcome.soldTags ?? {}) : []
-  return toSales(sold.map(([tag, by]) => ({ order: by, tag: tag as Tag })))
+  const sold = outcome.status === 'refused' ? (outcome.soldTags ?? {}) : {}
+  return findSales(Object.keys(sold) as Tag[], (tag) => sold[tag] ?? null)
 }
 
 /** Returns whether the document has an intent of the order and lacks this outcome. */

@@ -23,11 +23,10 @@ export class SalesTable {
     this.#meta.set('sales_watermark', index)
   }
 
-  /** Returns the sales of these entries of the user's cart. */
-  find(user: UserId, tags: readonly Tag[]): Sale[] {
-    const sql = `SELECT "order", tag FROM json_each(?) CROSS JOIN cart_sales ON user = ? AND tag = value`
-    const rows = this.#connection.all<{ order: OrderId; tag: Tag }>(sql, JSON.stringify(tags), user)
-    return toSales(rows)
+  /** Returns the order that bought an entry of the user's cart, or null. */
+  soldTo(user: UserId, tag: Tag): OrderId | null {
+    const sql = 'SELECT "order" FROM cart_sales WHERE user = ? AND tag = ?'
+    return this.#connection.one<{ order: OrderId }>(sql, user, tag)?.order ?? null
   }
 
   put(user: UserId, sales: readonly Sale[]): void {
@@ -38,10 +37,4 @@ export class SalesTable {
   delete(user: UserId): void {
     this.#connection.run('DELETE FROM cart_sales WHERE user = ?', user)
   }
-}
-
-/** Groups sold entries by order. */
-export function toSales(entries: readonly { readonly order: OrderId; readonly tag: Tag }[]): Sale[] {
-  const byOrder = Map.groupBy(entries, ({ order }) => order)
-  return Array.from(byOrder, ([order, sold]) => ({ order, tags: sold.map(({ tag }) => tag) }))
 }

@@ -8,11 +8,12 @@ import type { CartDocument } from '../../../crdt/cart.ts'
 import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
-import type { Tag, UserId } from '../../util/ids.ts'
+import type { OrderId, Tag, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
 import { activeCartsMax } from './activation.ts'
 import type { CartContext } from './carts-table.ts'
+import type { CartStore } from './store.ts'
 
 /**
  * Longest wait for the voters to report which cart entries are sold. It allows for a quick election, but is bounded because
@@ -30,15 +31,26 @@ export const salesQuery = query('sold-entries', {
 /** An order with the tags of cart entries that it bought. */
 export type Sale = z.infer<typeof salesQuery.response>[number]
 
+/** Groups the sold ones among these entries by order. `soldTo` returns the order that bought an entry, or null. */
+export function findSales(tags: readonly Tag[], soldTo: (tag: Tag) => OrderId | null): Sale[] {
+  return [...Map.groupBy(tags, soldTo)].flatMap(([order, sold]) =>
+    order === null ? [] : [{ order, tags: sold }],
+  )
+}
+
 /** Knows which cart entries are sold: a voter from the state machine, and a non-voter from its own table in `local.db`. */
 export class SoldEntries {
   readonly #context: CartContext
+  readonly #store: CartStore
   /** Sales that the tables may not have yet, because this node learned of them from another. */
   readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
-  /** Returns the sales of these entries that this node has applied from the log. The orders module sets it. */
-  findApplied: (tags: readonly Tag[]) => readonly Sale[] = () => []
+  /** Per loaded document, the entries that were found unsold. Any order's outcome resets it. */
+  #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
+  /** Returns the order that bought an entry, as far as this node has applied the log. The orders module sets it. */
+  findApplied: (tag: Tag) => OrderId | null = () => null
 
-  constructor(context: CartContext) {
+  constructor(context: CartContext, store: CartStore) {
+    this.#store = store
     this.#context = context
   }
 
@@ -48,25 +60,31 @@ export class SoldEntries {
 
   /** Marks the sold entries in the user's loaded document. */
   mark(user: UserId, document: CartDocument): void {
+    const unsold = this.#unsold.get(document)
     const { tags } = document.checkout()
-    if (tags.length === 0) return
-    const stored = this.#appliesLog()
-      ? this.findApplied(tags)
-      : this.#context.stores.local.sales.find(user, tags)
+    const unknown = tags.filter((tag) => unsold?.has(tag) !== true)
+    if (unknown.length === 0) return
+    const recent = new Map(
+      this.#recent.get(user)?.flatMap((sale) => sale.tags.map((tag) => [tag, sale.order])),
+    )
+    const { sales } = this.#context.stores.local
+    const findStored = this.#appliesLog() ? this.findApplied : (tag: Tag) => sales.soldTo(user, tag)
     try {
-      for (const sale of stored.concat(this.#recent.get(user) ?? [])) {
-        const visible = new Set(sale.tags).intersection(new Set(tags))
-        if (visible.size > 0) document.markSold(sale.order, [...visible])
-      }
+      for (const sale of findSales(unknown, (tag) => recent.get(tag) ?? findStored(tag)))
+        document.markSold(sale.order, sale.tags)
+      this.#unsold.set(document, new Set(document.checkout().tags))
     } catch (error) {
       // A document at its size limit keeps showing the entries. The log refuses to sell them again.
       if (!isSoukError(error) || error.code !== 'too-large') throw error
     }
   }
 
-  /** Records sales of entries in the user's cart. A non-voter also writes them, with the next group commit. */
+  /** Records sales of entries in the user's cart, if this node stores it. A non-voter writes them in the next group commit. */
   record(user: UserId, sales: readonly Sale[]): void {
     if (sales.length === 0) return
+    // The entries may also be in another user's cart, because a login copies them.
+    this.#unsold = new WeakMap()
+    if (this.#store.get(user) === null) return
     const { homes, stores } = this.#context
     const earlier = this.#recent
       .peek(user)

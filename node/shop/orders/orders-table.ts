@@ -6,8 +6,7 @@ import type { Core } from '../../core/wiring.ts'
 import { emptyDigest } from '../../util/digest.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
-import { toSales, type SalesTable } from '../carts/sales-table.ts'
-import type { Sale } from '../carts/sold-entries.ts'
+import type { SalesTable } from '../carts/sales-table.ts'
 import { countOrders, readPage, toOrder, type OrderRow } from './order-pages.ts'
 import {
   countedMax,
@@ -203,13 +202,6 @@ export class OrderTable {
   soldTo(tag: Tag): OrderId | null {
     const sql = 'SELECT o.id FROM sold JOIN orders o USING (decided_index) WHERE tag = ?'
     return this.#connection.one<{ id: OrderId }>(sql, tag)?.id ?? null
-  }
-
-  /** Returns the orders that bought any of these cart entries, each with those that it bought. */
-  findSales(tags: readonly Tag[]): Sale[] {
-    const sql = `SELECT o.id AS "order", tag FROM json_each(?) CROSS JOIN sold ON tag = value
-      CROSS JOIN orders o USING (decided_index)`
-    return toSales(this.#connection.all<{ order: OrderId; tag: Tag }>(sql, JSON.stringify(tags)))
   }
 
   /** Returns the tags of the cart entries that an order bought. */

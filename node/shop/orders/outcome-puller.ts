@@ -6,7 +6,7 @@ import { batches } from '../../util/batches.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import type { CartService } from '../carts/carts.ts'
-import { salesQuery } from '../carts/sold-entries.ts'
+import { findSales, salesQuery } from '../carts/sold-entries.ts'
 import { toOrderOutcome } from './checkout.ts'
 import { orderOutcomeChanges } from './messages.ts'
 import type { OrderUpdate } from './order.ts'
@@ -41,8 +41,8 @@ export function followOrderOutcomes(
       logger.error({ order, code, reason }, 'failed to apply an order outcome to a cart')
     }
   }
-  carts.sold.findApplied = (tags) => orders.findSales(tags)
-  log.handleQuery(salesQuery, ({ tags }) => orders.findSales(tags))
+  carts.sold.findApplied = (tag) => orders.soldTo(tag)
+  log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
   const appliesLog = (): boolean => stores.shop.replicationMode() === 'log'
   // A voter looks up sales in the rows that it has applied, so it stores a watermark only while it is ahead of them.
   let watermark = Math.max(stores.local.sales.watermark(), appliesLog() ? orders.newestIndex() : 0)

@@ -79,7 +79,7 @@ test('a home server that lags behind the log hides what it has sold, even after 
   const cluster = await stockedCluster(3)
   const customer = await withLamp(cluster)
   const home = await cluster.findHome(customer.user, customer.home)
-  home.parts.carts.sold.findApplied = () => []
+  home.parts.carts.sold.findApplied = () => null
   home.parts.carts.applyOrderOutcome = async () => undefined
   await customer.place('key-1', {}, home)
   // A failed change evicts the cart.

@@ -41,7 +41,7 @@ const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)
 
 const numberDigits = 6
 
-type UpdateRow = { json: string; changed_index: number; tags: string }
+type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
 const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (decided_index)`
@@ -248,19 +248,11 @@ export class OrderTable {
   }
 
   updatesSince(afterIndex: LogIndex, limit: number): OrderUpdate[] {
-    const sql =
-      'SELECT json, changed_index, tags FROM orders WHERE changed_index > ? ORDER BY changed_index LIMIT ?'
-    return this.#connection.all<UpdateRow>(sql, afterIndex, limit).map((row) => {
-      const order = JSON.parse(row.json) as OrderRecord
-      return {
-        index: row.changed_index,
-        user: order.user,
-        order: order.id,
-        status: order.status as OrderUpdate['status'],
-        reason: order.reason ?? null,
-        tags: JSON.parse(row.tags) as Tag[],
-      }
-    })
+    const sql = `SELECT changed_index AS "index", user, id AS "order", status, tags,
+      iif(status = 'refused', json ->> '$.reason', NULL) AS reason
+      FROM orders WHERE changed_index > ? ORDER BY changed_index LIMIT ?`
+    const rows = this.#connection.all<UpdateRow>(sql, afterIndex, limit)
+    return rows.map((row) => ({ ...row, tags: JSON.parse(row.tags) as Tag[] }))
   }
 
   /** Returns the log index of the latest change to any order. */

@@ -43,7 +43,7 @@ export const cartViewSchema = z.object({
   total: z.number(),
   currency: currencySchema,
   hash: text(),
-  /** False if acknowledged changes may be missing, because a new home server could not yet read a quorum of replicas. */
+  /** False if acknowledged changes may be missing or sold entries shown, because a new home server reached no quorum yet. */
   complete: z.boolean(),
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
   /** True if the cart shows no trace of an order, which saves asking the voters for one. Releases before 0.8 omit it. */

@@ -7,8 +7,10 @@ import { Homes } from '../../../node/core/homes/homes.ts'
 import * as homeSelection from '../../../node/core/homes/selection.ts'
 import * as clusterTime from '../../../node/core/log/cluster-time.ts'
 import { LocalDatabase } from '../../../node/core/state/local.ts'
+import { CartBacklog } from '../../../node/shop/carts/replication/backlog.ts'
 import { CartStream } from '../../../node/shop/carts/replication/stream.ts'
 import { Takeover } from '../../../node/shop/carts/replication/takeover.ts'
+import { SoldEntries } from '../../../node/shop/carts/sold-entries.ts'
 import { dayMs } from '../../../node/util/ids.ts'
 import { checkCarts, checkTakeover } from '../checkers/client-checks.ts'
 import { findCartDivergence } from '../checkers/convergence.ts'
@@ -24,7 +26,7 @@ import {
   type ScriptedSimulation,
 } from './simulation.ts'
 
-/** Longer than the interval at which nodes delete expired guests. */
+/** Longer than the interval at which nodes delete expired guests, and than several rounds of anti-entropy. */
 const sweepMs = 15_000
 /** Several times the number of edits after which a cart is compacted. */
 const editsMax = 1_000
@@ -149,6 +151,54 @@ const replicaMissesCompaction: Scenario = {
   },
 }
 
+/** Adds to a cart while one member is cut off, and lets heartbeats and anti-entropy run. Returns the other two members. */
+async function missOneChange(simulation: ScriptedSimulation): Promise<{ home: Host; holder: Host }> {
+  const home = simulation.primary
+  await createReplicatedCart(simulation, home)
+  const stale = simulation.otherThan(home)
+  simulation.isolate(stale)
+  await simulation.addToCart()
+  await simulation.cluster.runFor(sweepMs)
+  return { home, holder: simulation.otherThan(home, stale) }
+}
+
+async function healAndCheckReplicas({ cluster, user }: ScriptedSimulation): Promise<void> {
+  cluster.network.heal()
+  await cluster.runFor(sweepMs)
+  const divergence = findCartDivergence(cluster, [user])
+  if (divergence !== null) cluster.violation(`P6: ${divergence}`)
+}
+
+/** The home server dies after a member missed a change, so the other replica has to deliver it. */
+const replicaDeliversChange: Scenario = {
+  async run(simulation) {
+    const { home } = await missOneChange(simulation)
+    home.kill()
+    await healAndCheckReplicas(simulation)
+  },
+}
+
+/** Both nodes that have a change restart before the third member is back. */
+const restartBeforeDelivery: Scenario = {
+  async run(simulation) {
+    for (const host of Object.values(await missOneChange(simulation))) {
+      host.kill()
+      host.start()
+    }
+    await healAndCheckReplicas(simulation)
+  },
+}
+
+/** The shopper orders the cart, and reads it again. */
+const readAfterOrder: Scenario = {
+  async run(simulation) {
+    await createReplicatedCart(simulation, simulation.primary)
+    const place = await simulation.beginCheckout()
+    await simulation.finish(place('key'))
+    await checkCarts(simulation.cluster, [simulation.shopper], stepLimitMs)
+  },
+}
+
 const lostAtTakeover = /P5: shopper sees .* epoch 2 1 of SKU-0, at least 2 were acknowledged/
 const lostInTheEnd = /P5: .* of SKU-0, at least \d were acknowledged/
 
@@ -176,6 +226,28 @@ export const cartMutants: readonly Mutant[] = [
     scenario: powerCutAfterChange,
     violation: lostInTheEnd,
     apply: () => mutate(LocalDatabase.prototype, 'flushed', async () => undefined),
+  },
+  {
+    name: 'the watermark confirms an edit that a member did not get',
+    scenario: replicaDeliversChange,
+    violation: /P6: replicas of the cart/,
+    apply: () => mutate(CartStream.prototype, 'watermark', (watermark) => ({ ...watermark(), after: 0 })),
+  },
+  {
+    name: 'the stored watermark passes the carts in the backlog',
+    scenario: restartBeforeDelivery,
+    violation: /P6: replicas of the cart/,
+    apply: () =>
+      mutate(CartBacklog.prototype, 'sweep', async (sweep, ...values) => ({
+        ...(await sweep(...values)),
+        sequence: Infinity,
+      })),
+  },
+  {
+    name: 'sold entries are not looked up',
+    scenario: readAfterOrder,
+    violation: /P[46]: .* 1 of SKU-0, at most 0 can be there/,
+    apply: () => mutate(SoldEntries.prototype, 'mark', () => undefined),
   },
   {
     name: 'a takeover does not pull the cart from the other replicas',

@@ -1,7 +1,7 @@
 /** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
 
 import { createHash } from 'node:crypto'
-import { IncomingMessage, type IncomingHttpHeaders } from 'node:http'
+import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError } from '../../node/util/errors.ts'
@@ -188,29 +188,13 @@ async function readChunked(context: Context, sizeBytesMax: number): Promise<Buff
 async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
   checkContentLength(context, sizeBytesMax)
   try {
-    const bytes = takeBufferedBody(context) ?? Buffer.from(await context.req.raw.arrayBuffer())
+    const bytes = Buffer.from(await context.req.raw.arrayBuffer())
     if (bytes.length > sizeBytesMax) throw tooLarge(sizeBytesMax)
     if (bytes.length > 0) rejectEncoded(context)
     return bytes
   } catch (error) {
     throw mapConnectionReset(error)
   }
-}
-
-/**
- * Returns the body if all of it is in the buffer of Node's request, otherwise null. It nearly always is, because
- * `BodyBuffer` waits for it. `arrayBuffer` would listen for the stream's events, and copy the bytes.
- */
-function takeBufferedBody(context: Context): Buffer | null {
-  const incoming = getIncoming(context)
-  if (!(incoming instanceof IncomingMessage) || incoming.destroyed) return null
-  const sizeBytes = incoming.readableLength
-  if (sizeBytes === 0 || sizeBytes !== Number(incoming.headers['content-length'])) return null
-  // Without a size, `read` returns only the first chunk.
-  const bytes = incoming.read(sizeBytes) as Buffer
-  // Let the stream end. Hono's adapter would otherwise set timers to drain it.
-  incoming.resume()
-  return bytes
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })

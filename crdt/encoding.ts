@@ -1,5 +1,5 @@
 import { SoukError } from '../node/util/errors.ts'
-import { sha256Hex } from './hash.ts'
+import { sha256 } from './hash.ts'
 import { lineagePattern } from './names.ts'
 import { cartDocumentSizeBytesMax } from './types.ts'
 
@@ -39,22 +39,13 @@ export function tooLarge(): SoukError {
   return new SoukError('too-large', `a cart document has at most ${cartDocumentSizeBytesMax} bytes`)
 }
 
-/** Returns a frame's checksum in hexadecimal. */
-function checksum(head: Uint8Array, update: Uint8Array): string {
-  return sha256Hex(Buffer.concat([head, update])).slice(0, 2 * checksumSizeBytes)
-}
-
-/** Returns the same memory as a plain `Uint8Array`. */
-function toView(buffer: Buffer): Uint8Array {
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength)
+function checksum(head: Uint8Array, update: Uint8Array): Buffer {
+  return sha256(Buffer.concat([head, update])).subarray(0, checksumSizeBytes)
 }
 
 /** Encodes a frame with its checksum. */
 export function encodeFrame(frame: Frame): Uint8Array {
-  const headSizeBytes = fixedSizeBytes + frame.lineage.length
-  // Takes a small frame from Node.js's buffer pool, which saves a native allocation. Every byte is written below.
-  const buffer = Buffer.allocUnsafe(headSizeBytes + checksumSizeBytes + frame.update.byteLength)
-  const head = buffer.subarray(0, headSizeBytes)
+  const head = Buffer.alloc(fixedSizeBytes + frame.lineage.length)
   head[0] = magic
   head[1] = versionYjs1
   head[2] = frame.kind === 'full' ? 0 : 1
@@ -62,9 +53,7 @@ export function encodeFrame(frame: Frame): Uint8Array {
   head.writeUInt32BE(frame.restSizeBytes, 7)
   head[11] = frame.lineage.length
   head.write(frame.lineage, fixedSizeBytes, 'ascii')
-  buffer.write(checksum(head, frame.update), headSizeBytes, 'hex')
-  buffer.set(frame.update, headSizeBytes + checksumSizeBytes)
-  return toView(buffer)
+  return new Uint8Array(Buffer.concat([head, checksum(head, frame.update), frame.update]))
 }
 
 /**
@@ -77,7 +66,7 @@ export function peekLineage(bytes: Uint8Array): string | null {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1', fixedSizeBytes, end)
 }
 
-/** Decodes a frame and verifies its checksum. The update shares the memory of `bytes`. @throws `too-large`, `invalid-request` */
+/** Decodes a frame and verifies its checksum. @throws `too-large`, `invalid-request` */
 export function decodeFrame(bytes: Uint8Array): Frame {
   if (bytes.byteLength > cartDocumentSizeBytesMax) throw tooLarge()
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
@@ -90,8 +79,9 @@ export function decodeFrame(bytes: Uint8Array): Frame {
   const lineage = head.toString('latin1', fixedSizeBytes)
   if (!lineagePattern.test(lineage)) throw invalidDocument('lineage')
   const update = buffer.subarray(headSizeBytes + checksumSizeBytes)
-  if (checksum(head, update) !== buffer.toString('hex', headSizeBytes, headSizeBytes + checksumSizeBytes))
+  if (!checksum(head, update).equals(buffer.subarray(headSizeBytes, headSizeBytes + checksumSizeBytes))) {
     throw invalidDocument('damaged')
+  }
   const generation = buffer.readUInt32BE(3)
   if (generation > generationMax) throw invalidDocument('generation')
   return {
@@ -99,6 +89,6 @@ export function decodeFrame(bytes: Uint8Array): Frame {
     generation,
     lineage,
     restSizeBytes: buffer.readUInt32BE(7),
-    update: toView(update),
+    update: new Uint8Array(update),
   }
 }

@@ -1,6 +1,5 @@
 import { hash } from 'node:crypto'
 import type { UserId } from '../node/util/ids.ts'
-import { LruMap } from '../node/util/lru.ts'
 import type { CartEdit, RequestKey } from './types.ts'
 
 /** The length of the `writer` part of a cart entry's id, `writer.counter`. Its 72 bits avoid collisions. */
@@ -9,11 +8,6 @@ export const writerLength = 12
 export const keyHashLength = 16
 /** The length of a cart edit's hash. 48 bits suffice to tell apart edits sent with the same idempotency key. */
 export const editHashLength = 8
-
-/** The most cached hashes of edits. Together they take about 2 MB. */
-const editHashesMax = 10_000
-/** Every replica checks an edit's hash, and shoppers make the same few edits to popular products. */
-const editHashes = new LruMap<string, string>(editHashesMax)
 
 function hashText(purpose: string, parts: readonly (string | number)[], length: number): string {
   return sha256Base64(JSON.stringify([purpose, ...parts])).slice(0, length)
@@ -32,12 +26,7 @@ export function writerId(user: UserId, incarnation: string, nonce: number | stri
 export function hashEdit(edit: CartEdit): string {
   const sku = edit.kind === 'clear' ? '' : edit.sku
   const quantity = edit.kind === 'add' || edit.kind === 'set' ? edit.quantity : 0
-  const name = `${edit.kind} ${quantity} ${sku}`
-  const cached = editHashes.get(name)
-  if (cached !== undefined) return cached
-  const computed = hashText('operation', [edit.kind, sku, quantity], editHashLength)
-  editHashes.set(name, computed)
-  return computed
+  return hashText('operation', [edit.kind, sku, quantity], editHashLength)
 }
 
 /** Hashes an Idempotency-Key and its edit. Keys are scoped to the user. */
@@ -53,11 +42,6 @@ export function newLineage(random: Uint8Array): string {
 /** Returns the SHA-256 of the bytes. */
 export function sha256(bytes: Uint8Array): Buffer {
   return hash('sha256', bytes, 'buffer')
-}
-
-/** Returns the SHA-256 of the bytes in hexadecimal. A string is cheaper to allocate than the buffer of `sha256`. */
-export function sha256Hex(bytes: Uint8Array): string {
-  return hash('sha256', bytes, 'hex')
 }
 
 /** Returns the SHA-256 of the text in base64url. */

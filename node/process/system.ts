@@ -210,18 +210,15 @@ export function systemLogger(options: { level: LogLevel; base: object; to?: Dest
     options.to ?? standardOutput(),
   )
   let errorCount = 0
-  // Every request reads the level, and pino looks its name up each time.
-  let { level } = options
   return {
     get errorCount() {
       return errorCount
     },
     get level() {
-      return level
+      return logger.level as LogLevel
     },
-    set level(next) {
-      logger.level = next
-      level = next
+    set level(level) {
+      logger.level = level
     },
     debug: (data, message) => logger.debug(data, message),
     info: (data, message) => logger.info(data, message),

@@ -61,14 +61,8 @@ export function notApplicable(failure: Error): ApplyOutcome {
 /** The last instant with a four-digit year. Clamping to it keeps a wrong clock from making a command throw. */
 const instantMaxMs = 253_402_300_799_999
 
-/** The second that was formatted last. Under load, most timestamps share it, and formatting is slow. */
-let lastSecond = { startMs: 0, text: '1970-01-01T00:00:00' }
-
 /** Formats a command's timestamp as RFC 3339 in UTC, with milliseconds. */
 export function formatInstant(atMs: number): string {
-  const wholeMs = Math.floor(Math.min(atMs, instantMaxMs))
-  const startMs = Math.floor(wholeMs / 1_000) * 1_000
-  if (startMs !== lastSecond.startMs)
-    lastSecond = { startMs, text: Temporal.Instant.fromEpochMilliseconds(startMs).toString().slice(0, -1) }
-  return `${lastSecond.text}.${String(wholeMs - startMs).padStart(3, '0')}Z`
+  const instant = Temporal.Instant.fromEpochMilliseconds(Math.floor(Math.min(atMs, instantMaxMs)))
+  return instant.toString({ fractionalSecondDigits: 3 })
 }

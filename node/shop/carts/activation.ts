@@ -50,8 +50,8 @@ export class CartActivation {
       this.#active.set(user, { complete: true, epoch: 1 })
   }
 
-  /** Marks a cart as incomplete after local corruption, until a quorum read has repaired it. */
-  markCorrupt(user: UserId): void {
+  /** Marks an active cart as incomplete until its next quorum read. */
+  markIncomplete(user: UserId): void {
     const active = this.#active.peek(user)
     if (active === undefined) return
     this.#active.set(user, { ...active, complete: false })

@@ -116,7 +116,7 @@ export class CartService {
     context.stores.shop.replaced.on(() => this.#activation.deactivateAll())
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => {
-      this.#activation.markCorrupt(user)
+      this.#activation.markIncomplete(user)
       // Schedule the repair for a later tick, because corruption is reported in the middle of reading the cart.
       context.clock.defer(() => this.#backlog.add(user))
     })
@@ -314,6 +314,8 @@ export class CartService {
       // Tell the shopper about merged items, except during a new home server's first quorum read, in which the whole cart
       // arrives by merges.
       if (this.#activation.isActive(user)) this.#merged.add(user, merged)
+      // A non-voter has no record of sales from before it stored the cart, so it must ask the voters about new entries.
+      if (merged.length > 0 && !this.sold.appliesLog()) this.#activation.markIncomplete(user)
     }
     this.changed.emit(user, () => this.#buildHomeView(user, false))
   }

@@ -54,7 +54,7 @@ export class SoldEntries {
     this.#context = context
   }
 
-  #appliesLog(): boolean {
+  appliesLog(): boolean {
     return this.#context.stores.shop.replicationMode() === 'log'
   }
 
@@ -68,7 +68,7 @@ export class SoldEntries {
       this.#recent.get(user)?.flatMap((sale) => sale.tags.map((tag) => [tag, sale.order])),
     )
     const { sales } = this.#context.stores.local
-    const findStored = this.#appliesLog() ? this.findApplied : (tag: Tag) => sales.soldTo(user, tag)
+    const findStored = this.appliesLog() ? this.findApplied : (tag: Tag) => sales.soldTo(user, tag)
     try {
       for (const sale of findSales(unknown, (tag) => recent.get(tag) ?? findStored(tag)))
         document.markSold(sale.order, sale.tags)
@@ -90,12 +90,12 @@ export class SoldEntries {
       .peek(user)
       ?.filter(({ order }) => sales.every((sale) => sale.order !== order))
     this.#recent.set(user, [...(earlier ?? []), ...sales].slice(-recentSalesMax))
-    if (!this.#appliesLog()) void homes.commit.writeLater(() => stores.local.sales.put(user, sales))
+    if (!this.appliesLog()) void homes.commit.writeLater(() => stores.local.sales.put(user, sales))
   }
 
   /** Resolves when the recorded sales are durable on a non-voter. A voter gets them back from the log. */
   async flush(): Promise<void> {
-    if (!this.#appliesLog()) await this.#context.homes.commit.write(() => undefined)
+    if (!this.appliesLog()) await this.#context.homes.commit.write(() => undefined)
   }
 
   /**

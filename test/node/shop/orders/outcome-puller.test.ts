@@ -181,3 +181,24 @@ test.each(['voter', 'non-voter'])(
     }
   },
 )
+
+test('a non-voter hides sold entries that reach it only after it has taken the cart over', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
+  await cluster.waitFor('earlier server sets are forgotten', () =>
+    cluster.hosts.every(({ stores }) => stores.shop.members.placements().length === 1),
+  )
+  const customer = new Customer(cluster, 3)
+  const home = await cluster.findHome(customer.user, customer.home)
+  const others = customer.homes.filter((host) => host !== home) as [Host, Host]
+  for (const other of others) other.kill()
+  await customer.add('LAMP', 1, home)
+  expect((await customer.place('key-1', {}, home)).order.status).toBe('placed')
+  home.kill()
+  for (const other of others) await cluster.bringBack(other)
+  await cluster.runFor(5_000)
+  const view = () => cluster.run(others[0].api.carts.view(customer.user))
+  expect(await view()).toMatchObject({ items: [], complete: true })
+  await cluster.bringBack(home)
+  await cluster.runFor(15_000)
+  expect(await view()).toMatchObject({ items: [], complete: true })
+})

@@ -100,6 +100,14 @@ export class CartBacklog {
     if (entry?.hash === hash) this.#put(user, { ...entry, holders: union(entry.holders, members) })
   }
 
+  /** Records that `member` lacks the cart's current content. If that is known already, the backoff continues. */
+  revoke(user: UserId, member: MemberId): void {
+    const holders = this.getHolders(user)
+    if (this.#entries.get(user)?.origin === null && !holders.includes(member)) return
+    const others = holders.filter((holder) => holder !== member)
+    this.add(user, others)
+  }
+
   /** Resets the age and the deadline of a cart that a stream is delivering. */
   renew(user: UserId, origin: Origin | null = null): void {
     const entry = this.#entries.get(user)

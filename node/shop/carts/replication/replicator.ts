@@ -109,10 +109,7 @@ export class CartReplicator {
       const [, needFull] = await Promise.all([this.#adopt(user, record), this.#mergeItem(item)])
       // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
       if (this.#store.get(user)?.hash !== hash) {
-        this.#backlog.add(
-          user,
-          this.#backlog.getHolders(user).filter((member) => member !== holders[0]),
-        )
+        this.#backlog.revoke(user, holders[0] ?? from)
         return { user, member: selfId, needFull }
       }
       this.#backlog.acknowledge(user, hash, holders)

@@ -162,3 +162,19 @@ test('many large concurrent edits are split into messages that fit a frame', asy
   expect(messages.flat().map(({ user }) => user)).toEqual(users)
   for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
 })
+
+test('members back off from a cart that one of them cannot store', async () => {
+  const cluster = await stockedCluster(3)
+  const [user] = (await createCarts(cluster, 1)) as [UserId]
+  const home = await cluster.findHome(user, cluster.host('n1'))
+  const full = cluster.hosts.find((host) => host !== home) as Host
+  full.running.disk.fill(['local'])
+  await cluster.add(user, home)
+  await cluster.runFor(120_000)
+  takeItems(cluster)
+  await cluster.runFor(60_000)
+  expect(takeItems(cluster).length).toBeLessThan(40)
+  full.running.disk.fill([])
+  await cluster.runFor(90_000)
+  expect(cluster.quantities(user)).toEqual([2, 2, 2])
+})

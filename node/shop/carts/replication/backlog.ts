@@ -112,7 +112,8 @@ export class CartBacklog {
   renew(user: UserId, origin: Origin | null = null): void {
     const entry = this.#entries.get(user)
     if (entry === undefined) return
-    this.#entries.delete(user)
+    // An under-replicated replica keeps its deadline: it blocks hand-offs, and no watermark catches up with constant edits.
+    if (origin === null || !this.#anyUnderReplicated.has(user)) this.#entries.delete(user)
     this.#undelivered.delete(user)
     this.add(user, entry.holders, origin)
   }

@@ -178,3 +178,16 @@ test('members back off from a cart that one of them cannot store', async () => {
   await cluster.runFor(90_000)
   expect(cluster.quantities(user)).toEqual([2, 2, 2])
 })
+
+test('a cart that changes without pause does not block a hand-off with three acks', async () => {
+  const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
+  await cluster.runFor(quietMs)
+  const user = cluster.findGuestWithServerSet('n1')
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  const startsMs = cluster.hosts.map(({ running }) => running.clock.monotonicMs())
+  for (const endMs = cluster.nowMs + 20_000; cluster.nowMs < endMs; await cluster.runFor(200))
+    await cluster.add(user, home)
+  const isBlocking = ({ parts }: Host, index: number): boolean =>
+    parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
+  expect(cluster.hosts.map(isBlocking)).toEqual([false, false, false])
+})

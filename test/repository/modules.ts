@@ -136,7 +136,6 @@ export const pureFiles = [
   'shop/backup/scheduler-choice',
   'shop/carts/guest-expiry',
   'shop/carts/pricing',
-  'shop/carts/replication/sync-plan',
   'shop/catalog/apply-broadcast',
   'shop/catalog/canonical',
   'shop/catalog/diff',

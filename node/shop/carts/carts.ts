@@ -24,7 +24,8 @@ import { CartBacklog, type BacklogCounts } from './replication/backlog.ts'
 import { CartReplicator } from './replication/replicator.ts'
 import { CartStream } from './replication/stream.ts'
 import { Takeover, pullWaitMs } from './replication/takeover.ts'
-import { SoldEntries, type Sale } from './sold-entries.ts'
+import type { Sale } from './sales-table.ts'
+import { SoldEntries } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
 import { UnfinishedCarts } from './unfinished.ts'
 import { buildCartView } from './view.ts'
@@ -364,8 +365,8 @@ export class CartService {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
     const hasAllChanges = await this.#takeover.pull(user)
-    const visible = this.peek(user)?.checkout().tags ?? []
-    return (await this.sold.fetch(user, visible, untilMs - clock.monotonicMs())) && hasAllChanges
+    const readTags = () => this.peek(user)?.checkout().tags ?? []
+    return (await this.sold.fetch(user, readTags, untilMs - clock.monotonicMs())) && hasAllChanges
   }
 
   /** Pushes a cart to the live members of its server set, after this node has read it from a quorum as its home server. */

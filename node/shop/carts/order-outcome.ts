@@ -1,6 +1,7 @@
 import type { CartDocument, OrderOutcome } from '../../../crdt/cart.ts'
 import type { OrderId, Tag } from '../../util/ids.ts'
-import { findSales, type Sale } from './sold-entries.ts'
+import type { Sale } from './sales-table.ts'
+import { findSales } from './sold-entries.ts'
 
 /** Returns the sales that an order's outcome reveals: its own, or those for which it was refused. */
 export function getSales(order: OrderId, outcome: OrderOutcome): Sale[] {

@@ -1,7 +1,9 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
-import type { Sale } from './sold-entries.ts'
+
+/** An order with the tags of cart entries that it bought. */
+export type Sale = { readonly order: OrderId; readonly tags: Tag[] }
 
 /** Table `cart_sales`: the sold entries of the carts that a non-voter stores. Its rows are deleted with their cart. */
 export class SalesTable {

@@ -13,6 +13,7 @@ import { LruMap } from '../../util/lru.ts'
 import { noPrimary, withTimeout } from '../../util/timing.ts'
 import { activeCartsMax } from './activation.ts'
 import type { CartContext } from './carts-table.ts'
+import type { Sale } from './sales-table.ts'
 import type { CartStore } from './store.ts'
 
 /**
@@ -28,8 +29,6 @@ export const salesQuery = query('sold-entries', {
   request: z.object({ tags: z.array(tagSchema) }),
   response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
 })
-/** An order with the tags of cart entries that it bought. */
-export type Sale = z.infer<typeof salesQuery.response>[number]
 
 /** Groups the sold ones among these entries by order. `soldTo` returns the order that bought an entry, or null. */
 export function findSales(tags: readonly Tag[], soldTo: (tag: Tag) => OrderId | null): Sale[] {
@@ -44,16 +43,18 @@ export class SoldEntries {
   readonly #store: CartStore
   /** Sales that the tables may not have yet, because this node learned of them from another. */
   readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
-  /** Per loaded document, the entries that were found unsold. Any order's outcome resets it. */
+  /** Per loaded document, the entries that were found unsold. Any sale or applied log entry resets it. */
   #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
   /** Returns the order that bought an entry, as far as this node has applied the log. The orders module sets it. */
   findApplied: (tag: Tag) => OrderId | null = () => null
 
   constructor(context: CartContext, store: CartStore) {
-    this.#store = store
     this.#context = context
+    this.#store = store
+    context.raftDriver.applied.on(() => (this.#unsold = new WeakMap()))
   }
 
+  /** Returns whether this node looks up sales in its state machine. */
   appliesLog(): boolean {
     return this.#context.stores.shop.replicationMode() === 'log'
   }
@@ -68,7 +69,9 @@ export class SoldEntries {
       this.#recent.get(user)?.flatMap((sale) => sale.tags.map((tag) => [tag, sale.order])),
     )
     const { sales } = this.#context.stores.local
-    const findStored = this.appliesLog() ? this.findApplied : (tag: Tag) => sales.soldTo(user, tag)
+    // A former voter still has its applied rows, until it installs a catalog snapshot.
+    const findStored = (tag: Tag) =>
+      this.findApplied(tag) ?? (this.appliesLog() ? null : sales.soldTo(user, tag))
     try {
       for (const sale of findSales(unknown, (tag) => recent.get(tag) ?? findStored(tag)))
         document.markSold(sale.order, sale.tags)
@@ -99,11 +102,12 @@ export class SoldEntries {
   }
 
   /**
-   * Records the sales of these entries of the user's cart, by a linearizable read. Returns false if no quorum responds
-   * within `leftMs` (at most 500 ms).
+   * Records the sales of the visible entries of the user's cart, by a linearizable read. Returns false if no quorum responds
+   * within `leftMs` (at most 500 ms), or if the cart gets other entries meanwhile.
    */
-  async fetch(user: UserId, tags: readonly Tag[], leftMs: number): Promise<boolean> {
+  async fetch(user: UserId, readTags: () => readonly Tag[], leftMs: number): Promise<boolean> {
     const { clock, log, logger } = this.#context
+    const tags = readTags()
     const timeoutMs = Math.min(leftMs, timeoutMaxMs)
     if (tags.length === 0 || timeoutMs <= 0) return tags.length === 0
     try {
@@ -112,7 +116,7 @@ export class SoldEntries {
         user,
         await withTimeout(clock, sales, timeoutMs, () => noPrimary('no voter responded in time')),
       )
-      return true
+      return new Set(readTags()).isSubsetOf(new Set(tags))
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ code: error.code }, 'failed to check a cart for sold entries')

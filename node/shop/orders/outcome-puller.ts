@@ -43,22 +43,23 @@ export function followOrderOutcomes(
   }
   carts.sold.findApplied = (tag) => orders.soldTo(tag)
   log.handleQuery(salesQuery, ({ tags }) => findSales(tags, (tag) => orders.soldTo(tag)))
-  const appliesLog = (): boolean => stores.shop.replicationMode() === 'log'
-  // A voter looks up sales in the rows that it has applied, so it stores a watermark only while it is ahead of them.
-  let watermark = Math.max(stores.local.sales.watermark(), appliesLog() ? orders.newestIndex() : 0)
+  // A voter looks up sales in its own rows, so its watermark needs no disk. If it becomes a non-voter, it pulls the sales
+  // after the stored one.
+  let voterWatermark = orders.newestIndex()
   changes.follow(orderOutcomeChanges, {
     newestIndex: () => orders.newestIndex(),
-    watermark: () => watermark,
+    watermark: () => Math.max(stores.local.sales.watermark(), carts.sold.appliesLog() ? voterWatermark : 0),
     request: (afterIndex) => ({ afterIndex, limit: outcomesPerPageMax }),
     since: ({ afterIndex, limit }) => readPage(orders, afterIndex, limit),
     store: async ({ items, throughIndex }) => {
       await Promise.all(items.map(applyOutcome))
       if (clock.isStopped) return
       onApplied(items)
-      // Save the watermark only with or after this page's sales, so that a crash can't skip an outcome.
-      if (!appliesLog() || throughIndex > orders.newestIndex())
+      // Save the watermark only with or after this page's sales, so that a crash can't skip an outcome. A voter saves it
+      // only while it is ahead of its rows, which tells `souk recover` what this node lacks.
+      if (!carts.sold.appliesLog() || throughIndex > orders.newestIndex())
         await homes.commit.writeLater(() => stores.local.sales.setWatermark(throughIndex))
-      watermark = throughIndex
+      voterWatermark = throughIndex
     },
   })
 }

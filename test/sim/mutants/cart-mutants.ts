@@ -155,6 +155,8 @@ const replicaMissesCompaction: Scenario = {
 async function missOneChange(simulation: ScriptedSimulation): Promise<{ home: Host; holder: Host }> {
   const home = simulation.primary
   await createReplicatedCart(simulation, home)
+  // Let every backlog drain, or the member would find the difference by a probe of its own.
+  await simulation.cluster.runFor(sweepMs)
   const stale = simulation.otherThan(home)
   simulation.isolate(stale)
   await simulation.addToCart()

@@ -13,7 +13,7 @@ type Entry = {
   readonly set: readonly MemberId[]
   readonly home: MemberId | undefined
   readonly isResponsible: boolean
-  /** The members known to have this content, starting with this node. */
+  /** The members known to have this content or a newer one, starting with this node. */
   readonly holders: readonly MemberId[]
   /** Set if another member's watermark can confirm the content. */
   readonly origin: Origin | null

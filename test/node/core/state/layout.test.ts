@@ -13,6 +13,8 @@ import {
 } from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { localMigrations } from '../../../../node/shop/schema/local.ts'
+import { shopMigrations } from '../../../../node/shop/schema/shop.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'
 
 const createNotes = { additive: 'CREATE TABLE notes (id INTEGER PRIMARY KEY)' }
@@ -54,8 +56,7 @@ const totals = defineModule({
 })
 
 function openShopWithTotals() {
-  const { shop, local } = application.layout.schemas
-  const baseline = { shop: shop.migrations, local: local.migrations }
+  const baseline = { shop: shopMigrations, local: localMigrations }
   const modules = [...application.modules, totals] as const
   const extended = defineApplication({ modules, baseline, digestPrefix: application.digestPrefix })
   return openStores({ memory: {} }, { ...options(), application: extended })

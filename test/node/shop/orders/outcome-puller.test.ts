@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { frameSizeBytesMax } from '../../../../node/core/network/frames.ts'
 import type { CartHead } from '../../../../node/shop/carts/carts-table.ts'
 import { orderOutcomesRpc } from '../../../../node/shop/orders/messages.ts'
+import type { Tag } from '../../../../node/util/ids.ts'
 import { noPrimary } from '../../../../node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
@@ -201,4 +202,19 @@ test('a non-voter hides sold entries that reach it only after it has taken the c
   await cluster.bringBack(home)
   await cluster.runFor(15_000)
   expect(await view()).toMatchObject({ items: [], complete: true })
+})
+
+test('a voter that becomes a non-voter pulls the sales that it used to look up', async () => {
+  const cluster = await stockedCluster(3)
+  const customer = await withLamp(cluster)
+  const { order } = await customer.place('key-1')
+  const voter = cluster.hosts.find((host) => host !== cluster.primary) as Host
+  const [sold] = (cluster.primary as Host).stores.shop.orders.getSoldTags(order.id) as [Tag]
+  await cluster.runFor(1_000)
+  expect(voter.stores.local.sales.soldTo(customer.user, sold)).toBeNull()
+  await cluster.run(voter.api.cluster.patchMember(voter.name, { eligible: false }))
+  await cluster.waitFor(
+    'it has the sale',
+    () => voter.stores.local.sales.soldTo(customer.user, sold) === order.id,
+  )
 })

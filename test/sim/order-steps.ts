@@ -107,12 +107,12 @@ class CrashSweep {
       (response) => (result.response = response),
       () => (result.failed = true),
     )
-    const isOver = (): boolean => result.response !== null && this.#reached(round) === 'over'
+    const isOver = (): boolean => this.#reached(round, result) === 'over'
     if (after === 'event') await this.#step(at)
     else if (at > 0) await this.cluster.until(() => !first.isUp || isOver(), settleLimitMs)
     const wasOver = after === 'event' ? isOver() : first.isUp && at > 0
     firstDisk.clearFaults()
-    this.seen.get(victim)?.add(this.#reached(round))
+    this.seen.get(victim)?.add(this.#reached(round, result))
     const killed = new Set(victim === 'both' ? [round.home, round.primary] : [first])
     for (const host of killed) host.kill()
     await this.cluster.runFor(downMs)
@@ -178,12 +178,12 @@ class CrashSweep {
   }
 
   /** Returns the step that the order has reached, from the disks of running and crashed nodes. */
-  #reached({ user, id, home, incarnations }: Round): Step {
+  #reached({ user, id, home, incarnations }: Round, { response }: PlaceResult): Step {
     const isOf = (intent: { id: OrderId }): boolean => intent.id === id
     const cart = storedCart(incarnations.home.stores.local, user)
     const inOutbox = incarnations.home.stores.local.outbox.get(id) !== null
-    const { lines, ordering } = cart?.contents() ?? { lines: [], ordering: [] }
-    const isSettled = lines.length + ordering.length === 0
+    const isApplied = incarnations.home.stores.shop.orders.get(id) !== null
+    const isSettled = response !== null && isApplied && cart?.pendingIntents().length === 0
     const isDecided = incarnations.primary.stores.shop.orders.get(id) !== null
     if (isDecided && isSettled && !inOutbox) return 'over'
     if (isDecided) return 'decided at the primary'

@@ -3,7 +3,7 @@
  * through its descriptors, and every commit succeeds. File formats: https://www.sqlite.org/walformat.html
  */
 
-import { closeSync, fstatSync, openSync, readSync, statSync, type BigIntStats } from 'node:fs'
+import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs'
 import { endianness } from 'node:os'
 import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'
 
@@ -11,17 +11,10 @@ import { CorruptDatabaseError, UnlinkedFileError } from '../../util/errors.ts'
 export class OpenFile {
   readonly path: string
   readonly #descriptor: number
-  #stats: BigIntStats
 
   constructor(path: string) {
     this.path = path
     this.#descriptor = openSync(path, 'r')
-    this.#stats = fstatSync(this.#descriptor, { bigint: true })
-  }
-
-  /** The file's status when `findLoss` last found the file. */
-  get stats(): BigIntStats {
-    return this.#stats
   }
 
   /** Returns an error if the path no longer refers to this file, otherwise null. */
@@ -30,10 +23,9 @@ export class OpenFile {
       const found = statSync(this.path, { bigint: true, throwIfNoEntry: false })
       if (found === undefined)
         return new UnlinkedFileError(this.path, 'was deleted or moved while the node ran')
-      if (found.dev !== this.#stats.dev || found.ino !== this.#stats.ino)
-        return new UnlinkedFileError(this.path, 'was replaced while the node ran')
-      this.#stats = found
-      return null
+      const own = fstatSync(this.#descriptor, { bigint: true })
+      const isSame = found.dev === own.dev && found.ino === own.ino
+      return isSame ? null : new UnlinkedFileError(this.path, 'was replaced while the node ran')
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
       return new UnlinkedFileError(this.path, `can't be reached (${code})`, error)
@@ -98,30 +90,20 @@ function parseWalIndex(bytes: Buffer): WalIndex | null {
   }
 }
 
-type Observation = {
-  readonly index: WalIndex
-  readonly stats: BigIntStats
-  readonly sample: Buffer
-  readonly sizeBytes: number
-}
+type Observation = { readonly index: WalIndex; readonly sample: Buffer; readonly sizeBytes: number }
 
 /**
- * Returns whether the database file had no legitimate writer between two readings. A checkpoint raises `backfillAttempted`
- * before it writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts the WAL, which changes `salt`.
+ * Returns whether the database file changed without a legitimate writer. A checkpoint raises `backfillAttempted` before it
+ * writes, and `backfilled` after. Erasing deleted rows (`Wiper`) first restarts the WAL, which changes `salt`.
  */
-function isAtRest(last: WalIndex, now: WalIndex): boolean {
-  const { salt, backfilled } = last
-  const isAtBackfilled = (index: WalIndex): boolean =>
-    index.backfilled === backfilled && index.backfillAttempted === backfilled
-  return now.salt.equals(salt) && isAtBackfilled(last) && isAtBackfilled(now)
-}
-
-/** Returns whether the database file changed without a legitimate writer. */
 function isOverwritten(last: Observation, now: Observation): boolean {
   if (!now.sample.subarray(0, magic.length).equals(magic)) return true
-  return (
-    isAtRest(last.index, now.index) && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
+  const { salt, backfilled } = last.index
+  const isAtRest = [last.index, now.index].every(
+    (index) =>
+      index.salt.equals(salt) && index.backfilled === backfilled && index.backfillAttempted === backfilled,
   )
+  return isAtRest && (now.sizeBytes < last.sizeBytes || !now.sample.equals(last.sample))
 }
 
 /** The three files of a database in WAL mode. Create this after SQLite has opened them, and close it after SQLite has. */
@@ -135,18 +117,14 @@ export class DatabaseFiles {
     this.#database = new OpenFile(path)
     this.#wal = new OpenFile(`${path}-wal`)
     this.#walIndex = new OpenFile(`${path}-shm`)
-    this.#findOverwrite(false)
+    this.#findOverwrite()
   }
 
-  /**
-   * Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls.
-   * With `trustsTimestamps`, it reads the database file only if its size or change time is new. That can miss an overwrite
-   * in the same clock tick as a checkpoint, which the next call without the option finds.
-   */
-  findFailure({ trustsTimestamps = false } = {}): UnlinkedFileError | CorruptDatabaseError | null {
+  /** Returns an error if a restart would lose committed data, otherwise null. It makes a constant number of system calls. */
+  findFailure(): UnlinkedFileError | CorruptDatabaseError | null {
     const loss = this.#database.findLoss() ?? this.#wal.findLoss() ?? this.#walIndex.findLoss()
     if (loss !== null) return loss
-    const file = this.#findOverwrite(trustsTimestamps)
+    const file = this.#findOverwrite()
     return file && new CorruptDatabaseError(file.path, 'was truncated or overwritten while the node ran')
   }
 
@@ -155,30 +133,17 @@ export class DatabaseFiles {
   }
 
   /** Returns the file that another process overwrote, or null. It compares contents, so a `touch` is harmless. */
-  #findOverwrite(trustsTimestamps: boolean): OpenFile | null {
+  #findOverwrite(): OpenFile | null {
     const header = this.#walIndex.read(0, walIndexSizeBytes)
     if (header.length < walIndexSizeBytes) return this.#walIndex
     const index = parseWalIndex(header)
     if (index === null) return null
-    const { stats } = this.#database
-    const last = this.#last
-    const isUntouched = last?.stats.ctimeNs === stats.ctimeNs && last.stats.size === stats.size
-    if (
-      trustsTimestamps &&
-      isUntouched &&
-      isAtRest(last.index, index) &&
-      this.#isWalIntact(last.index, index)
-    ) {
-      this.#last = { ...last, index }
-      return null
-    }
     const now = {
       index,
-      stats,
       sample: this.#database.read(0, sampleSizeBytes),
       sizeBytes: this.#database.sizeBytes(),
     }
-    const file = this.#compare(last ?? now, now)
+    const file = this.#compare(this.#last ?? now, now)
     // If the `-shm` header changed, the reads above may be inconsistent. Report nothing until the next call.
     if (!header.equals(this.#walIndex.read(0, walIndexSizeBytes))) return null
     if (file === null) this.#last = now
@@ -186,15 +151,12 @@ export class DatabaseFiles {
   }
 
   #compare(last: Observation, now: Observation): OpenFile | null {
-    if (!this.#isWalIntact(last.index, now.index)) return this.#wal
-    return isOverwritten(last, now) ? this.#database : null
-  }
-
-  #isWalIntact(last: WalIndex, now: WalIndex): boolean {
+    const { index } = now
     // Check an old frame as well as the newest. If another process truncated the WAL, SQLite keeps writing at its old
     // offset, so new frames look intact while the earlier ones read as zeros.
-    const lastFrames = last.salt.equals(now.salt) ? last.frames : 0
-    return this.#hasFrames(now, [lastFrames || 1, now.frames])
+    const lastFrames = last.index.salt.equals(index.salt) ? last.index.frames : 0
+    if (!this.#hasFrames(index, [lastFrames || 1, index.frames])) return this.#wal
+    return isOverwritten(last, now) ? this.#database : null
   }
 
   /** Checks that the header of the write-ahead log and the given frames, counted from 1, have the current salt. */

@@ -124,9 +124,7 @@ test('no write is acknowledged after the database file was overwritten by an old
   local.run("INSERT INTO meta VALUES ('newer', '1')")
   local.one('PRAGMA wal_checkpoint(TRUNCATE)')
   await write(node, 'local')
-  const changedAtMs = statSync(local.file).ctimeMs
-  do writeFileSync(local.file, older)
-  while (statSync(local.file).ctimeMs === changedAtMs)
+  writeFileSync(local.file, older)
   await expect(write(node, 'local')).rejects.toThrow(CorruptDatabaseError)
 })
 

@@ -121,7 +121,9 @@ function setRetryTimer(core: RaftState): void {
  */
 export function peerGone(core: RaftState, member: MemberId): void {
   if (core.role === 'primary') {
+    // If a firewall rejects the link, the member believes the same of this node, and votes without waiting for the lease.
     core.progress.get(member)?.gone()
+    core.lease.suspend()
     return
   }
   if (member !== core.primary) return

@@ -49,6 +49,11 @@ export class Lease {
     this.#untilMs = Math.max(this.#untilMs, confirmed.sentAtMs + this.#leaseMs)
   }
 
+  /** Ends the lease until `confirm` shows that a quorum still supports it. */
+  suspend(): void {
+    this.#untilMs = -Infinity
+  }
+
   /** Gives up the primary's lease. Only heartbeats sent after this call can renew it. */
   drop(): void {
     this.#untilMs = -Infinity

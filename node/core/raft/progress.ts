@@ -44,8 +44,9 @@ export class Progress {
     return this.contacted && tick - this.lastContactTick < withinTicks
   }
 
-  /** Marks the member as down until it replies again. */
+  /** Marks the member as down until it replies again. Its acknowledged rounds no longer count. */
   gone(): void {
+    this.ackedRound = 0
     this.contacted = false
     this.lastContactTick = -Infinity
   }

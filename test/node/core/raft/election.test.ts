@@ -213,6 +213,21 @@ describe('fast failover', () => {
     expect(solo.raft.primary).toBe('n2')
   })
 
+  test('the lease does not rest on a voter that is reported gone', () => {
+    const solo = new Solo({ config: three })
+    solo.becomePrimary('n2')
+    const reply = { kind: 'heartbeat-reply', term: 1, round: 1, lastIndex: 1 } as const
+    solo.receive('n2', reply)
+    const untilMs = solo.raft.leaseUntilMs
+    expect(untilMs).toBeGreaterThan(solo.nowMs)
+    solo.step(gone('n3'))
+    expect(solo.raft.leaseUntilMs).toBe(untilMs)
+    solo.step(gone('n2'))
+    expect(solo.raft.leaseUntilMs).toBe(-Infinity)
+    solo.receive('n3', reply)
+    expect(solo.raft.leaseUntilMs).toBe(untilMs)
+  })
+
   test('campaigns back off on a flapping link', () => {
     const solo = new Solo({ config: three })
     const waits: number[] = []

@@ -109,7 +109,6 @@ export class Client {
     user: UserId,
     work: (api: NodeApi) => Promise<T>,
   ): Promise<Operation<T> & { servedBy: ServedBy }> {
-    let servedBy: ServedBy = null
     let isRepeated = false
     const attempts: { readonly incarnation: SimIncarnation; endedAtMs: number | null }[] = []
     const operation = await this.callAnyNode(async (api, _host, incarnation) => {
@@ -124,8 +123,9 @@ export class Client {
         const isSame = before?.epoch === after?.epoch && before?.home === after?.home
         const node =
           after === null ? null : (this.#cluster.hosts.find(({ id }) => id === after.home)?.name ?? null)
-        servedBy = isSame && after !== null && node !== null ? { node, epoch: after.epoch } : null
-        return value
+        const servedBy = isSame && after !== null && node !== null ? { node, epoch: after.epoch } : null
+        // Keep it with the value, because the two attempts of a hedged request may reach different home servers.
+        return { value, servedBy }
       } finally {
         isRepeated ||= metrics.value('requests_repeated_total') > repeats
         attempt.endedAtMs = this.#cluster.nowMs
@@ -134,7 +134,10 @@ export class Client {
     const isOver = ({ incarnation, endedAtMs }: (typeof attempts)[number]): boolean =>
       !incarnation.alive || (endedAtMs !== null && this.#cluster.nowMs > endedAtMs + forwardedLifetimeMs)
     const ended = (): boolean => operation.ended() && attempts.every(isOver)
-    return { ...operation, ended, sole: operation.sole && !isRepeated, servedBy }
+    const sole = operation.sole && !isRepeated
+    if (operation.outcome.kind !== 'done') return { outcome: operation.outcome, ended, sole, servedBy: null }
+    const { value, servedBy } = operation.outcome.value
+    return { outcome: { kind: 'done', value }, ended, sole, servedBy }
   }
 
   #pickHosts(): Host[] {

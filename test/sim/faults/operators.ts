@@ -88,6 +88,12 @@ export class Operators {
     return newestMembers(this.#scene.cluster)
   }
 
+  /** Returns the version of `#members`. It decreases when the nodes with the newest list are down. */
+  #membersVersion(): number {
+    const running = this.#scene.cluster.incarnations()
+    return Math.max(0, ...running.map(({ incarnation }) => incarnation.replica.parts.members.version()))
+  }
+
   #hasEnoughEligibleWithout(host: Host): boolean {
     const eligible = this.#members().filter((member) => member.eligible)
     return eligible.length > eligibleMin || eligible.every(({ node }) => node !== host.name)
@@ -288,15 +294,21 @@ export class Operators {
   /** Retries the removal until it succeeds. Returns false if the cluster refuses it. */
   async #removeWithRetry(host: Host): Promise<boolean> {
     const { cluster } = this.#scene
+    const listedInVersion = this.#membersVersion()
     for (;;) {
       const incarnation = this.#scene.pickHost()?.incarnation ?? null
-      const result = incarnation === null ? 'again' : await this.#requestRemoval(incarnation, host)
+      const result =
+        incarnation === null ? 'again' : await this.#requestRemoval(incarnation, host, listedInVersion)
       if (result !== 'again') return result === 'done'
       await cluster.sleep(retryDelayMs)
     }
   }
 
-  #requestRemoval(incarnation: SimIncarnation, host: Host): Promise<'done' | 'refused' | 'again'> {
+  #requestRemoval(
+    incarnation: SimIncarnation,
+    host: Host,
+    listedInVersion: number,
+  ): Promise<'done' | 'refused' | 'again'> {
     return new Promise((resolve) => {
       incarnation.onEnd(() => resolve('again'))
       incarnation.clock.run(() => {
@@ -309,8 +321,8 @@ export class Operators {
           (error: unknown) => {
             if (!isSoukError(error) || 'awaitedBy' in error.data) return resolve('again')
             // Either an earlier attempt succeeded, or a lagging node does not know the member yet.
-            const isListed = this.#members().some(({ id }) => id === host.id)
-            if (error.code === 'not-found') return resolve(isListed ? 'again' : 'done')
+            const isGone = !this.#isListed(host) && this.#membersVersion() > listedInVersion
+            if (error.code === 'not-found') return resolve(isGone ? 'done' : 'again')
             const isRefused = error.code === 'conflict' || error.code === 'needs-confirmation'
             resolve(isRefused ? 'refused' : 'again')
           },

@@ -62,14 +62,13 @@ export class StoredWatermark {
   }
 
   #findHolders(user: UserId): MemberId[] {
-    const { homes, members, stores } = this.#context
+    const { homes, members } = this.#context
     const row = this.#row
     const isBelow =
       row !== null &&
       members.placements().some(({ since }) => since === row.placement) &&
       (this.#store.get(user)?.sequence ?? Infinity) <= row.sequence
-    const stored = row === null ? stores.local.carts.legacyHolders(user) : []
-    const holders = this.#backlog.get(user)?.holders ?? (isBelow ? homes.serverSet(user) : stored)
+    const holders = this.#backlog.get(user)?.holders ?? (isBelow ? homes.serverSet(user) : [])
     // A member that has been outside the server set may have deleted its replica.
     return holders.filter((member) => homes.earlierSets(user).every((set) => set.includes(member)))
   }

@@ -105,19 +105,16 @@ test('a restarted node asks only about the carts above its stored watermark', as
   expect(new Set(takeItems(cluster).map((item) => item.user))).toEqual(new Set([user]))
 })
 
-test('after a run of release 0.7, a node asks about the carts which that release had not delivered', async () => {
+test('a node asks about all carts if its last run did not renew the watermark', async () => {
   const cluster = await stockedCluster(3)
-  const [delivered, undelivered] = (await createCarts(cluster, 2)) as [UserId, UserId]
+  const users = await createCarts(cluster, 2)
   const node = cluster.host('n2')
-  const { connections, local } = node.stores
-  const hash = local.carts.head(delivered)?.hash
-  const acks = JSON.stringify(Object.fromEntries(cluster.hosts.map(({ id }) => [id, hash])))
-  connections.local.run('UPDATE carts SET delivered = ? WHERE user = ?', acks, delivered)
-  connections.local.run(`UPDATE meta SET value = json_set(value, '$.starts', 0) WHERE key = 'cart_watermark'`)
+  const sql = `UPDATE meta SET value = json_set(value, '$.starts', 0) WHERE key = 'cart_watermark'`
+  node.stores.connections.local.run(sql)
   node.kill()
   node.start()
   await cluster.runFor(quietMs)
-  expect(new Set(takeItems(cluster).map(({ user }) => user))).toEqual(new Set([undelivered]))
+  expect(new Set(takeItems(cluster).map(({ user }) => user))).toEqual(new Set(users))
 })
 
 test('a node that restarts during a hand-off still brings its carts to the new member', async () => {

@@ -11,6 +11,8 @@ export type ClusterOptions = {
   readonly nodes: number
   /** Whether to turn the rate limits off, for load that no shopper would be allowed to cause. */
   readonly disablesBudgets?: boolean
+  /** More environment variables for the launcher and the nodes. */
+  readonly env?: { readonly [name: string]: string }
 }
 
 /** The result of {@link Cluster.measure}. CPU time and written bytes are per operation, summed over all nodes. */
@@ -32,19 +34,19 @@ const tickMs = 10
 /** The nodes of one commit, and a client for them. */
 export class Cluster {
   readonly http = new HttpClient()
-  readonly #launcher: TestCluster
+  readonly launcher: TestCluster
   readonly #close: (keep: boolean) => Promise<void>
   #nodes: ClusterInfo['nodes'] = []
   #seed = 1
 
   private constructor({ cluster, close }: Awaited<ReturnType<typeof prepareCluster>>) {
-    this.#launcher = cluster
+    this.launcher = cluster
     this.#close = close
   }
 
   /** Reserves ports and a directory for the Souk in `root`. A watchdog kills the nodes if this process dies. */
-  static async prepare(root: string, { disablesBudgets = false }: ClusterOptions): Promise<Cluster> {
-    const prepared = await prepareCluster({ env: { SOUK_DISABLE_BUDGETS: String(disablesBudgets) } })
+  static async prepare(root: string, { disablesBudgets = false, env }: ClusterOptions): Promise<Cluster> {
+    const prepared = await prepareCluster({ env: { ...env, SOUK_DISABLE_BUDGETS: String(disablesBudgets) } })
     prepared.cluster.release = root
     return new Cluster(prepared)
   }
@@ -57,7 +59,7 @@ export class Cluster {
 
   /** Runs a command of the launcher, such as `launch('start', 'n1')`. */
   async launch(...args: string[]): Promise<void> {
-    this.#nodes = (await this.#launcher.command(...args)).nodes
+    this.#nodes = (await this.launcher.command(...args)).nodes
   }
 
   get urls(): string[] {
@@ -65,7 +67,7 @@ export class Cluster {
   }
 
   get adminHeaders(): { authorization: string } {
-    return this.#launcher.adminHeaders()
+    return this.launcher.adminHeaders()
   }
 
   /** Returns the URL of a random node. Every cluster draws the same sequence. */

@@ -55,12 +55,13 @@ class Connection {
     const end = this.#received.indexOf(headEnd)
     if (end < 0) return
     const head = this.#received.slice(0, end)
-    const length = Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1])
+    const status = Number(head.split(' ', 2)[1])
+    const length = status === 204 ? 0 : Number(/\r\ncontent-length: (\d+)/i.exec(head)?.[1])
     if (Number.isNaN(length)) return void this.socket.destroy(new Error('a response has no Content-Length'))
     if (this.#received.length < end + headEnd.length + length) return
     const body = this.#received.slice(end + headEnd.length)
     this.#received = ''
-    this.#pending?.resolve({ status: Number(head.split(' ', 2)[1]), head, body })
+    this.#pending?.resolve({ status, head, body })
     this.#pending = null
   }
 }

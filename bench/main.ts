@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { join } from 'node:path'
 import { UsageError } from '../node/process/command-line.ts'
+import { runLarge, type LargeOptions } from './large/run.ts'
 import { parseOptions, usage, type Options } from './options.ts'
 import { evaluate, renderTable, replaceTable } from './report.ts'
 import { runScenario, type Pair, type Scenario } from './scenario.ts'
@@ -15,23 +16,33 @@ function describeRun(): string {
   return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}`
 }
 
+function publish(name: string, table: string, head: Tree, { writesReport }: Options): void {
+  console.log(`${table}\n`)
+  const path = join(head.root, 'docs/measurements.md')
+  if (writesReport) writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))
+}
+
+async function measureLarge(large: LargeOptions, options: Options): Promise<string[]> {
+  const head = findHead()
+  const { text, missed } = await runLarge(head.root, large)
+  publish('large', `${text}\n\n<sub>${head.name}, ${describeRun()}</sub>`, head, options)
+  return options.isQuick ? [] : missed.map((figure) => `large missed an aim: ${figure}`)
+}
+
 /** Runs a scenario and reports it at once, so that an interrupted run keeps it. Returns the missed aims. */
 async function measure(name: string, scenario: Scenario, { base, head }: Pair<Tree>, options: Options) {
   const samples = await runScenario(scenario, { base: base.root, head: head.root }, options.isQuick)
   const judged = evaluate(scenario.figures, samples, base.name)
   const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
   const table = renderTable(rows, { base: base.name, head: head.name }, describeRun())
-  console.log(`${table}\n`)
-  if (options.writesReport) {
-    const path = join(head.root, 'docs/measurements.md')
-    writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))
-  }
+  publish(name, table, head, options)
   return rows.filter(({ aim }) => aim?.isMet === false).map(({ figure }) => figure.name)
 }
 
 /** Runs the chosen scenarios, and returns a line for each failure and missed aim. */
 async function measureAll(options: Options): Promise<string[]> {
   if (process.platform !== 'linux') throw new UsageError('the benchmarks read /proc, so they need Linux')
+  if (options.large !== undefined) return await measureLarge(options.large, options)
   const trees = { base: findBase(options.against), head: findHead() }
   const problems: string[] = []
   for (const [name, scenario] of scenarios) {

@@ -1,10 +1,16 @@
 import { formatFlagHelp, splitCommandLine, UsageError, type FlagTable } from '../node/process/command-line.ts'
+import { phases } from './large/phases.ts'
+import type { LargeOptions } from './large/run.ts'
 import { scenarios } from './scenarios.ts'
 
 const flags = {
   against: { value: 'COMMIT', help: 'the commit to compare with, or a directory that holds another Souk' },
   'print-only': { help: 'leave docs/measurements.md unchanged' },
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
+  orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },
+  phases: { value: 'A,B', help: 'with large: run only these phases; implies --print-only' },
+  limit: { value: 'SECONDS', help: 'with large: how long to observe exports and moving carts (default 60)' },
+  profile: { help: 'with large: print the call stacks of the longest turns; implies --print-only' },
   help: { help: 'print this help', short: 'h' },
 } as const satisfies FlagTable
 
@@ -12,9 +18,13 @@ const names = [...scenarios.keys()]
 
 /** The help text of `npm run bench`. */
 export const usage = `usage: npm run bench -- --against COMMIT [SCENARIO…]
+       npm run bench -- large
 
 Measures this tree and another side by side, and updates the tables of docs/measurements.md.
 Scenarios (default all): ${names.join(', ')}
+
+large measures only this tree, on a shop with a million orders.
+Its phases: ${Object.keys(phases).join(', ')}
 
 ${formatFlagHelp(flags).join('\n')}
 
@@ -26,12 +36,51 @@ export type Options = {
   readonly names: readonly string[]
   readonly isQuick: boolean
   readonly writesReport: boolean
+  /** Set if `large` runs instead of the scenarios. */
+  readonly large?: LargeOptions
+}
+
+type Values = ReturnType<typeof splitCommandLine<typeof flags>>['values']
+
+function parseCount(flag: string, text: string, min: number): number {
+  if (!/^\d{1,9}$/.test(text) || Number(text) < min)
+    throw new UsageError(`--${flag} must be a whole number from ${min}`)
+  return Number(text)
+}
+
+function parseLarge(values: Values): Options {
+  const { quick = false, profile = false } = values
+  const { orders = quick ? '2000' : '1000000', limit = quick ? '6' : '60' } = values
+  const chosen = values.phases?.split(',') ?? Object.keys(phases)
+  const unknown = chosen.find((name) => !Object.hasOwn(phases, name))
+  if (unknown !== undefined) throw new UsageError(`unknown phase ${unknown}`)
+  if (chosen.includes('removal') && !chosen.includes('join'))
+    throw new UsageError('the phase removal needs join')
+  const isWhole = !quick && !profile && values.orders === undefined && values.phases === undefined
+  const limitMs = 1_000 * parseCount('limit', limit, 1)
+  const large = { orders: parseCount('orders', orders, 1_000), phases: chosen, limitMs, isProfiled: profile }
+  return {
+    against: '',
+    names: [],
+    isQuick: quick,
+    writesReport: isWhole && values['print-only'] !== true,
+    large,
+  }
 }
 
 /** Parses the arguments. Returns null if they ask for help. @throws UsageError */
 export function parseOptions(args: readonly string[]): Options | null {
   const { values, positionals } = splitCommandLine(flags, args)
   if (values.help === true) return null
+  if (positionals.includes('large')) {
+    if (positionals.length > 1 || values.against !== undefined)
+      throw new UsageError('large runs alone, without --against')
+    return parseLarge(values)
+  }
+  const misplaced = (['orders', 'phases', 'limit', 'profile'] as const).find(
+    (flag) => values[flag] !== undefined,
+  )
+  if (misplaced !== undefined) throw new UsageError(`--${misplaced} is only valid with large`)
   const unknown = positionals.find((name) => !names.includes(name))
   if (unknown !== undefined)
     throw new UsageError(`unknown scenario ${unknown}; there are ${names.join(', ')}`)

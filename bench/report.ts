@@ -15,12 +15,14 @@ const release050 = ['fd7d9a9', '0.5.0']
 
 const numberFormat = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 })
 
-function formatValue(value: number, unit: string): string {
+/** Formats a value with three significant digits and its unit. */
+export function formatValue(value: number, unit: string): string {
   if (!Number.isFinite(value)) return 'n/a'
   return `${numberFormat.format(value)}${unit === '' || unit.startsWith('/') ? '' : ' '}${unit}`
 }
 
-function judge(bound: Bound, value: number, prefix: string, unit: string): Row['aim'] {
+/** Returns the text of an aim, which begins with `prefix`, and whether `value` meets it. */
+export function judge(bound: Bound, value: number, prefix: string, unit: string): Row['aim'] {
   return 'min' in bound
     ? { text: `${prefix}≥ ${formatValue(bound.min, unit)}`, isMet: value >= bound.min }
     : { text: `${prefix}≤ ${formatValue(bound.max, unit)}`, isMet: value <= bound.max }

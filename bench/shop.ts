@@ -11,7 +11,8 @@ import { median, sum } from './statistics.ts'
 export type Guest = { readonly token: string; home: string; quantity: number }
 
 const skus = Array.from({ length: 20 }, (_, number) => `SKU-${number}`)
-const words =
+/** The words of the products' texts. */
+export const words =
   'amber brass cedar denim ember fleece glass hazel ivory jute khaki linen maple nylon olive pearl quartz rattan slate teak umber velvet walnut yarn zinc'.split(
     ' ',
   )

@@ -25,6 +25,12 @@ test.each(['--quick', '--print-only'])('%s leaves the report unchanged', (flag) 
   expect(parse(`--against HEAD ${flag}`)?.writesReport).toBe(false)
 })
 
+test('large needs no other tree, and only a whole run writes the report', () => {
+  expect(parse('large')).toMatchObject({ names: [], writesReport: true, large: { orders: 1_000_000 } })
+  for (const flag of ['--quick', '--print-only', '--profile', '--orders 5000', '--phases join,removal'])
+    expect(parse(`large ${flag}`)?.writesReport).toBe(false)
+})
+
 test('--help needs no other argument', () => {
   expect(parse('--help')).toBeNull()
 })
@@ -34,6 +40,10 @@ test.each([
   ['--against=', /--against COMMIT is missing/],
   ['--against', /--against.* missing/],
   ['--against HEAD carts', /unknown scenario carts; there are additions, orders/],
+  ['large orders', /large runs alone/],
+  ['large --phases removal', /removal needs join/],
+  ['large --orders many', /--orders must be a whole number/],
+  ['--against HEAD --profile', /--profile is only valid with large/],
   ['--against HEAD --rounds 3', /Unknown option '--rounds'/],
 ])('rejects "%s"', (line, message) => {
   expect(() => parse(line)).toThrow(UsageError)

@@ -89,7 +89,7 @@ describe('docs/measurements.md', () => {
 
   test('has a table for each scenario, and no other', () => {
     const names = [...document.matchAll(/<!-- bench: (\w+) -->/g)].map(([, name]) => name)
-    expect(names).toEqual([...scenarios.keys()])
+    expect(names).toEqual([...scenarios.keys(), 'large'])
   })
 
   test.each([...scenarios.keys()])('gets a new table for %s, and keeps everything else', (name) => {

@@ -1,0 +1,197 @@
+/** What is done to the large shop while shoppers buy. */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import { dayMs } from '../../node/util/ids.ts'
+import type { Cluster } from '../cluster.ts'
+import { cycle } from '../shop.ts'
+import type { BuiltShop } from './build.ts'
+import { createOrder } from './rows.ts'
+import { readLines, type ProbeSample } from './samples.ts'
+import type { Shoppers } from './shoppers.ts'
+import type { Staff } from './staff.ts'
+
+/** The figures that single phases measure. */
+export type Figures = {
+  guestsPerSecond?: number
+  cartsPerSecond?: number
+  restartSeconds?: number
+  mainCpuPercent?: number
+  cpuPercent?: number
+}
+
+/** What a phase works with. Work that takes minutes at full size is observed for `limitMs`. */
+export type Run = {
+  readonly cluster: Cluster
+  readonly built: BuiltShop
+  readonly shoppers: Shoppers
+  readonly staff: Staff
+  readonly probes: string
+  readonly limitMs: number
+  readonly figures: Figures
+}
+
+/** A row of the report. `run` resolves to false if its work was cut off at the limit. */
+type Phase = { readonly askedElections?: number; readonly run: (run: Run) => Promise<boolean> }
+
+const pollMs = 250
+/** The timeout of work that must complete. */
+const timeoutMs = 600_000
+/** The number of an early order of a guest, who placed no other. */
+const oldOrder = 7
+
+/** Polls until `isDone`. Returns false if `limitMs` passes first. */
+async function observe(limitMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
+  for (const endMs = performance.now() + limitMs; performance.now() < endMs; await sleep(pollMs))
+    if (await isDone()) return true
+  return false
+}
+
+/** Polls a count until it reaches `target`. Returns its growth per second, from when it first grew if that was observed. */
+async function observeRate(limitMs: number, target: number, read: () => Promise<number>) {
+  const first = { count: await read(), atMs: performance.now() }
+  let count = first.count
+  const isDone = await observe(limitMs, async () => {
+    count = await read()
+    if (count === first.count && count < target) first.atMs = performance.now()
+    return count >= target
+  })
+  return { isDone, perSecond: (1_000 * (count - first.count)) / (performance.now() - first.atMs) }
+}
+
+async function readMetric({ http }: Cluster, url: string, name: string): Promise<number> {
+  const { body } = await http.expect(200, url, '/metrics')
+  return Number(new RegExp(`^souk_${name}(?:{.*})? (.+)$`, 'm').exec(body)?.[1])
+}
+
+async function findSecondary(cluster: Cluster): Promise<{ node: string; url: string }> {
+  const [view] = await cluster.views()
+  const found = view?.members.find(({ voter, primary }) => voter && !primary)
+  if (found === undefined) throw new Error('the cluster has no other voter than the primary')
+  return found
+}
+
+async function expireGuests({ cluster, built, limitMs, figures }: Run): Promise<boolean> {
+  const read = () => readMetric(cluster, cycle(cluster.urls, 2), 'guests_deleted_total')
+  const { isDone, perSecond } = await observeRate(limitMs / 2, built.size.expiredGuests, read)
+  // A small shop's guests may be gone before the first poll.
+  if (perSecond > 0 || !isDone) figures.guestsPerSecond = perSecond
+  return isDone
+}
+
+async function openPages({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
+  const { id, user } = createOrder(oldOrder, size, nowMs)
+  const pages = [
+    'orders products products?q=amber products?sort=price products/product-1 new history import search?q=amber',
+    `orders/${id} shop pages synonyms keys webhooks erasures`,
+  ].flatMap((names) => names.split(' ').map((name) => `/admin/${name}`))
+  const api = ['events', 'orders', 'products', 'history', `carts/${user}`].map((name) => `/api/admin/${name}`)
+  const others = ['/admin', '/cluster', '/metrics', '/sitemap.xml', '/sitemap.xml?page=1', '/?q=ambr', '/']
+  for (const path of [...pages, ...api, ...others]) await staff.open(path)
+  return true
+}
+
+async function filterOrders({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
+  const toDate = (days: number): string => new Date(nowMs - days * dayMs).toISOString().slice(0, 10)
+  const filters = Object.entries({
+    status: ['placed', 'paid', 'shipped', 'cancelled', 'refunded', 'refused'],
+    payment: ['paid', 'refund-due', 'refunded'],
+    open: ['any', 'unpaid', 'paid'],
+    q: ['amber', 'nowhere'],
+    user: [createOrder(oldOrder + 1, size, nowMs).user],
+    from: [toDate(200)],
+    to: [toDate(100)],
+    sort: ['oldest'],
+  }).map(([name, values]) => values.map((value) => `${name}=${value}`))
+  for (const [position, ones] of filters.entries())
+    for (const one of ones)
+      for (const other of ['', ...filters.slice(position + 1).flat()])
+        await staff.open(`/admin/orders?${one}&${other}`)
+  return true
+}
+
+async function searchOrders({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
+  const { id, number, contact } = createOrder(oldOrder, size, nowMs)
+  for (const q of [contact?.name, contact?.email, number])
+    for (const page of ['search', 'orders'])
+      await staff.open(`/admin/${page}?q=${encodeURIComponent(q ?? '')}`, { expected: id })
+  return true
+}
+
+async function exportAll({ staff, limitMs }: Run): Promise<boolean> {
+  const downloads = ['export', 'accounts/export', 'orders/export']
+  const areDone = await Promise.all(downloads.map((name) => staff.download(`/api/admin/${name}`, limitMs)))
+  return !areDone.includes(false)
+}
+
+async function erase({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
+  const email = createOrder(oldOrder + 1, size, nowMs).contact?.email
+  await staff.open('/api/admin/erasures', { json: { email } })
+  return true
+}
+
+async function restart({ cluster, shoppers, probes, limitMs, figures }: Run): Promise<boolean> {
+  const { node, url } = await findSecondary(cluster)
+  await shoppers.sendTo(cluster.urls.filter((other) => other !== url))
+  await cluster.launch('stop', node)
+  const stoppedAtMs = Date.now()
+  await cluster.launch('start', node)
+  const readyAtMs = Date.now()
+  figures.restartSeconds = (readyAtMs - stoppedAtMs) / 1_000
+  // The node gets no visits yet, so that its CPU time is that of the start.
+  await sleep(limitMs / 3)
+  const samples = readLines<ProbeSample>(probes, `${node}.jsonl`).filter(({ atMs }) => atMs > readyAtMs)
+  const grow = (key: 'atMs' | 'cpuMs' | 'mainCpuMs'): number =>
+    (samples.at(-1)?.[key] ?? 0) - (samples[0]?.[key] ?? 0)
+  figures.mainCpuPercent = (100 * grow('mainCpuMs')) / grow('atMs')
+  figures.cpuPercent = (100 * grow('cpuMs')) / grow('atMs')
+  await shoppers.sendTo(cluster.urls)
+  return true
+}
+
+async function changePrimary({ staff, limitMs }: Run): Promise<boolean> {
+  await staff.open('/api/admin/cluster/primary', { json: {} })
+  await sleep(limitMs / 20)
+  return true
+}
+
+async function join({ cluster, shoppers, built: { size }, limitMs, figures }: Run): Promise<boolean> {
+  await cluster.launch('add')
+  await shoppers.sendTo(cluster.urls)
+  const read = () => readMetric(cluster, cycle(cluster.urls, 3), 'carts_held')
+  // The fourth member is in three quarters of the server sets, give or take chance.
+  const { isDone, perSecond } = await observeRate(limitMs, 0.72 * (size.carts - size.expiredGuests), read)
+  figures.cartsPerSecond = perSecond
+  return isDone
+}
+
+/** Removes a voter, so that the member that joined needs a full snapshot and the rest of the carts. */
+async function remove({ cluster, shoppers, limitMs }: Run): Promise<boolean> {
+  const { node, url } = await findSecondary(cluster)
+  const others = cluster.urls.filter((other) => other !== url)
+  await shoppers.sendTo(others)
+  const startedMs = performance.now()
+  const request = { method: 'DELETE', headers: cluster.adminHeaders }
+  const path = `/api/admin/cluster/members/${node}?confirm=one-disk`
+  const isRemoved = async () => (await cluster.http.send(cycle(others, 0), path, request)).status === 204
+  const isReplaced = async () =>
+    (await cluster.views()).every((view) => view.node === node || view.orders !== null)
+  if (!(await observe(timeoutMs, isRemoved)) || !(await observe(timeoutMs, isReplaced)))
+    throw new Error(`${node} was not replaced as a voter`)
+  const isHandedOff = async () => (await cluster.views()).some((view) => view.node === node && view.settled)
+  return await observe(Math.max(pollMs, startedMs + limitMs - performance.now()), isHandedOff)
+}
+
+/** The phases by name, in the order in which they run. `removal` needs `join`. */
+export const phases: { readonly [name: string]: Phase } = {
+  expiry: { run: expireGuests },
+  pages: { run: openPages },
+  filters: { run: filterOrders },
+  search: { run: searchOrders },
+  exports: { run: exportAll },
+  backup: { run: ({ staff }) => staff.download('/api/admin/backup') },
+  erasure: { run: erase },
+  restart: { run: restart },
+  primary: { run: changePrimary, askedElections: 1 },
+  join: { run: join },
+  removal: { run: remove },
+}

@@ -1,0 +1,52 @@
+import type { Cluster } from '../cluster.ts'
+import { cycle } from '../shop.ts'
+
+/** The timeout of a request that must complete. */
+const timeoutMs = 600_000
+
+/** An administrator, who uses the nodes in turn. It streams responses, which the benchmarks' own client can't. */
+export class Staff {
+  /** A line for each request that failed, or that lacked what it should have found. */
+  readonly failures: string[] = []
+  readonly #cluster: Cluster
+  #count = 0
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster
+  }
+
+  /** Requests a page, or with `json` posts to the API. The response must contain `expected`. */
+  async open(
+    path: string,
+    { expected = '', json }: { expected?: string; json?: object } = {},
+  ): Promise<void> {
+    const request = json === undefined ? {} : { method: 'POST', body: JSON.stringify(json) }
+    const response = await this.#fetch(path, { ...request, signal: AbortSignal.timeout(timeoutMs) })
+    const text = await response.text()
+    if (!response.ok) this.failures.push(`${path} responded with ${response.status}: ${text.slice(0, 300)}`)
+    else if (!text.includes(expected)) this.failures.push(`${path} did not find ${expected}`)
+  }
+
+  /** Downloads and discards a file. Returns false if it was cut off after `limitMs`. */
+  async download(path: string, limitMs = timeoutMs): Promise<boolean> {
+    const signal = AbortSignal.timeout(limitMs)
+    try {
+      const response = await this.#fetch(path, { signal })
+      if (!response.ok) this.failures.push(`${path} responded with ${response.status}`)
+      await response.body?.pipeTo(new WritableStream())
+    } catch (error) {
+      if (!signal.aborted) this.failures.push(`${path} failed: ${String(error)}`)
+    }
+    return !signal.aborted
+  }
+
+  #fetch(path: string, request: RequestInit): Promise<Response> {
+    const { urls, adminHeaders } = this.#cluster
+    const cookie = `souk_admin=${adminHeaders.authorization.replace('Bearer ', '')}`
+    const headers = path.startsWith('/api/')
+      ? { ...adminHeaders, 'content-type': 'application/json' }
+      : { cookie }
+    this.#count += 1
+    return fetch(cycle(urls, this.#count) + path, { ...request, headers })
+  }
+}

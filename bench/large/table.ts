@@ -1,0 +1,89 @@
+/** Judges the run of the large shop by its aims, and renders it. */
+
+import { formatValue, judge } from '../report.ts'
+import type { Figure } from '../scenario.ts'
+import { sum } from '../statistics.ts'
+import type { Figures } from './phases.ts'
+import { turnMsMax, type ProbeSample } from './samples.ts'
+
+/** What happened in a phase, between two wall-clock times. */
+export type PhaseResult = {
+  readonly name: string
+  readonly fromMs: number
+  readonly toMs: number
+  readonly isComplete: boolean
+  readonly unaskedElections: number
+  readonly failedVisits: number
+  readonly failedStaffRequests: number
+  readonly samples: readonly ProbeSample[]
+}
+
+const figures = {
+  turnMs: { name: 'longest turn', unit: 'ms', value: { max: turnMsMax } },
+  memoryMib: { name: 'peak memory of a node', unit: 'MiB', value: { max: 500 } },
+  unaskedElections: { name: 'unasked elections', unit: '', value: { max: 0 } },
+  failedVisits: { name: 'failed requests of shoppers', unit: '', value: { max: 0 } },
+  failedStaffRequests: { name: 'failed requests and searches of staff', unit: '', value: { max: 0 } },
+  loggedErrors: { name: 'errors in the logs, such as damaged or diverged rows', unit: '', value: { max: 0 } },
+  cartsPerSecond: { name: 'carts to the new member', unit: '/s', value: { min: 2_000 } },
+  guestsPerSecond: { name: 'expired guests that a node deletes', unit: '/s' },
+  restartSeconds: { name: 'from a start until the node is ready', unit: 's' },
+  mainCpuPercent: { name: 'CPU after that, main thread', unit: '% of a core' },
+  cpuPercent: { name: 'CPU after that, all threads', unit: '% of a core' },
+} as const satisfies { readonly [key: string]: Figure }
+
+function findMax(
+  samples: readonly ProbeSample[],
+  key: 'turnMs' | 'turnCpuMs' | 'wallMs' | 'memoryMib',
+): number {
+  return samples.reduce((max, sample) => Math.max(max, sample[key]), 0)
+}
+
+/** Renders a phase as a row of the first table. */
+export function renderPhase(result: PhaseResult): string {
+  const { name, fromMs, toMs, isComplete, samples } = result
+  const turnMs = findMax(samples, 'turnMs')
+  const cells = [
+    name,
+    `${formatValue((toMs - fromMs) / 1_000, 's')}${isComplete ? '' : ', cut off'}`,
+    `${formatValue(turnMs, 'ms')} (${samples.find((sample) => sample.turnMs === turnMs)?.node ?? 'no node'})`,
+    formatValue(findMax(samples, 'turnCpuMs'), 'ms'),
+    formatValue(findMax(samples, 'wallMs'), 'ms'),
+    formatValue(findMax(samples, 'memoryMib'), 'MiB'),
+    result.unaskedElections,
+    result.failedVisits + result.failedStaffRequests,
+  ]
+  return `| ${cells.join(' | ')} |`
+}
+
+/** Returns the Markdown tables of the phases and of the figures, and the names of the figures that missed their aims. */
+export function renderTables(results: readonly PhaseResult[], measured: Figures & { loggedErrors: number }) {
+  const samples = results.flatMap((result) => result.samples)
+  const values: { readonly [key: string]: number | undefined } = {
+    ...measured,
+    turnMs: findMax(samples, 'turnMs'),
+    memoryMib: findMax(samples, 'memoryMib'),
+    unaskedElections: sum(results.map((result) => result.unaskedElections)),
+    failedVisits: sum(results.map((result) => result.failedVisits)),
+    failedStaffRequests: sum(results.map((result) => result.failedStaffRequests)),
+  }
+  const missed: string[] = []
+  const rows = Object.entries<Figure>(figures).flatMap(([key, { name, unit, value: bound }]) => {
+    const value = values[key]
+    if (value === undefined) return []
+    const aim = bound === undefined ? null : judge(bound, value, '', unit)
+    if (aim?.isMet === false) missed.push(name)
+    const verdict = aim === null ? ['', ''] : [aim.text, aim.isMet ? 'yes' : '**no**']
+    return [`| ${[name, formatValue(value, unit), ...verdict].join(' | ')} |`]
+  })
+  const lines = [
+    '| phase | duration | longest turn | in CPU time | with waits for a core | memory | unasked elections | failed requests |',
+    '|---|--:|--:|--:|--:|--:|--:|--:|',
+    ...results.map(renderPhase),
+    '',
+    '| | measured | aim | met |',
+    '|---|--:|---|---|',
+    ...rows,
+  ]
+  return { text: lines.join('\n'), missed }
+}

@@ -283,7 +283,7 @@ export class FailureDetector {
     this.announce()
     const nowMs = this.#options.clock.monotonicMs()
     // If this process stalled, extend each peer's heartbeat deadline by the stall, so that none is wrongly marked dead.
-    const intervalMs = this.#intervalMs()
+    const intervalMs = this.intervalMs()
     const stalledMs = Math.max(0, nowMs - this.#heartbeatDueMs - intervalMs)
     this.#heartbeatDueMs = nowMs + intervalMs
     for (const [id, seen] of this.#peers) {
@@ -295,7 +295,8 @@ export class FailureDetector {
     this.#options.clock.timer(alignedDelayMs(this.#options.clock, intervalMs), () => this.#tick())
   }
 
-  #intervalMs(): number {
+  /** Returns the time between two heartbeats of a member. */
+  intervalMs(): number {
     return heartbeatIntervalMs * Math.max(1, this.#options.members.list().length / membersAtFullRate)
   }
 }

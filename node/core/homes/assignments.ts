@@ -37,6 +37,17 @@ export class AssignmentStore {
     return this.get(user)?.record ?? null
   }
 
+  /** Like `record`, but caches nothing, so that a scan does not displace the active users. */
+  peek(user: UserId): HomeAssignment | null {
+    return (this.#cache.peek(user)?.row ?? this.#local.records.get(user))?.record ?? null
+  }
+
+  /** Stores an assignment to another member, unless the user has one. Call it within a transaction. Caches nothing. */
+  insert(user: UserId, record: HomeAssignment): void {
+    if (this.peek(user) === null)
+      this.#local.records.put({ user, record, lastActiveAtMs: this.#clusterTime.nowMs() })
+  }
+
   /** Returns whether this node knows no assignment at all. */
   isEmpty(): boolean {
     return this.#cache.size === 0 && this.#local.records.page(null, 1).length === 0
@@ -97,7 +108,11 @@ export class AssignmentStore {
 
   async forget(user: UserId): Promise<void> {
     this.#cache.delete(user)
-    await this.#commit.write(() => this.#local.records.delete(user))
+    await this.#commit.write(() => {
+      this.#local.records.delete(user)
+      // A read may have cached the row again meanwhile.
+      if (this.#cache.peek(user)?.writing === 0) this.#cache.delete(user)
+    })
   }
 
   page(after: UserId | null, limit: number): AssignmentRow[] {

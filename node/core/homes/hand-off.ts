@@ -31,13 +31,18 @@ export class HandOffTracker {
   }
 
   /**
-   * Forgets the server sets from when this node was the only member, provided that it has served no user. While those sets
-   * are kept, every quorum read needs a response from this node, and fails if it is down.
+   * Forgets the server sets from when this node was the only member, provided that it has served and restored no user. While
+   * those sets are kept, every quorum read needs a response from this node, and fails if it is down.
    */
   #dropFounderPlacements(): void {
     const { log, members, selfId } = this.#context
     const first = members.placements().findLast((list) => list.members.some(({ id }) => id !== selfId))
-    if (first !== undefined && log.isPrimary() && this.#homes.assignments.isEmpty())
+    if (
+      first !== undefined &&
+      log.isPrimary() &&
+      this.#homes.assignments.isEmpty() &&
+      this.#homes.data.isEmpty()
+    )
       this.#proposeSettled(first.since)
   }
 

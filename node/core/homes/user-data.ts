@@ -13,6 +13,8 @@ export type UserData = {
   transfer(user: UserId, to: MemberId): Promise<boolean>
   /** Returns whether some user data on this node has had too few replicas ever since `atMs`. */
   hasWaitedSince(atMs: number): boolean
+  /** Returns whether this node stores no user's data. */
+  isEmpty(): boolean
 }
 
 /** The hooks of an application that keeps no data at home servers. */
@@ -23,4 +25,5 @@ export const noUserData: UserData = {
   deactivateAll: () => undefined,
   transfer: async () => true,
   hasWaitedSince: () => false,
+  isEmpty: () => true,
 }

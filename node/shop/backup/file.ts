@@ -45,8 +45,8 @@ export const summarySchema = shopContentsSchema.extend({
   pictures: count.default(0),
   /** Number of referenced images that no member could provide. */
   missingImages: count.default(0),
-  /** Always 0 since 0.8.0. Earlier releases apply the order outcomes after this log index to restored carts. */
-  settledIndex: count,
+  /** Unused. Written as 0, because release 0.8 requires it. */
+  settledIndex: count.optional(),
   /** Members whose carts could not be fetched. */
   unreached: z.array(nodeNameSchema),
 })

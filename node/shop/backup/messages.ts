@@ -51,8 +51,8 @@ export const backupCartsRpc = rpc('backup-carts', {
     carts: z.array(cartCopySchema),
     /** The page is complete up to this user. Null: complete up to `until`. */
     through: userIdSchema.nullable(),
-    /** Always 0. Release 0.7 applies the order outcomes after this log index to restored carts. */
-    settledIndex: index,
+    /** Unused. Sent as 0, because release 0.8 requires it. */
+    settledIndex: index.optional(),
   }),
 })
 

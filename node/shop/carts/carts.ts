@@ -19,11 +19,9 @@ import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './
 import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
 import { CartRedactor } from './redaction.ts'
-import { CartAntiEntropy } from './replication/anti-entropy.ts'
-import { CartBacklog, type BacklogCounts } from './replication/backlog.ts'
-import { CartReplicator } from './replication/replicator.ts'
-import { CartStream } from './replication/stream.ts'
-import { Takeover, pullWaitMs } from './replication/takeover.ts'
+import type { BacklogCounts } from './replication/backlog.ts'
+import { CartReplication } from './replication/replication.ts'
+import { pullWaitMs } from './replication/takeover.ts'
 import type { Sale } from './sales-table.ts'
 import { SoldEntries } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
@@ -48,14 +46,10 @@ function hasEffect(document: CartDocument, change: CartChange): boolean {
 export class CartService {
   readonly #context: CartContext
   readonly #store: CartStore
-  readonly #takeover: Takeover
-  readonly #backlog: CartBacklog
-  readonly #replicator: CartReplicator
-  readonly #stream: CartStream
+  readonly #replication: CartReplication
   readonly #unfinished: UnfinishedCarts
   readonly sold: SoldEntries
   readonly #activation: CartActivation
-  readonly #antiEntropy: CartAntiEntropy
   readonly #guests: GuestMerger
   readonly #redactor: CartRedactor
   /** Emitted when a cart changes on its home server. `view` is lazy, so unwatched carts are not priced. */
@@ -76,13 +70,9 @@ export class CartService {
     this.#store = new CartStore(context)
     this.#merged = new MergedNotices(context.clock)
     this.sold = new SoldEntries(context, this.#store)
-    this.#backlog = new CartBacklog(context, this.#store)
-    this.#replicator = new CartReplicator(context, this.#store, this.#backlog)
-    this.#stream = new CartStream(context, this.#replicator, this.#backlog)
-    this.#antiEntropy = new CartAntiEntropy(context, this.#store, this.#replicator, this.#backlog)
+    this.#replication = new CartReplication(context, this.#store)
     this.#unfinished = new UnfinishedCarts(context, this.#store)
     this.#redactor = new CartRedactor(context, this.#store)
-    this.#takeover = new Takeover(context, this.#replicator)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
       mutate: (user, work) => this.mutate(user, work),
@@ -106,32 +96,32 @@ export class CartService {
   #connect(): void {
     const context = this.#context
     this.#activation.activated.on((user) => this.#onActivated(user))
-    this.#replicator.reassigned.on((user) => this.#onReassigned(user))
+    this.#replication.replicator.reassigned.on((user) => this.#onReassigned(user))
+    this.#replication.replicator.inserted.on((user, isUnfinished) => {
+      this.#activation.markIncomplete(user)
+      if (isUnfinished) this.#unfinished.check(user)
+    })
     this.#unfinished.found.on((cart) => {
       this.#guests.check(cart)
       this.#redactor.check(cart)
     })
     this.#unfinished.overdue.on((user) => this.#reportPendingIntents(user))
-    this.#store.deleted.on((user) => this.#backlog.reevaluate(user))
+    // The node may get a handed-off cart back at the same epoch, and must then read it from a quorum again.
+    this.#store.deleted.on((user) => this.#activation.deactivate(user))
     // A voter that becomes a non-voter loses the table of sold entries, so it must check its carts with the voters again.
     context.stores.shop.replaced.on(() => this.#activation.deactivateAll())
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
-    this.#store.corrupted.on((user) => {
-      this.#activation.markIncomplete(user)
-      // Schedule the repair for a later tick, because corruption is reported in the middle of reading the cart.
-      context.clock.defer(() => this.#backlog.add(user))
-    })
+    this.#store.corrupted.on((user) => this.#activation.markIncomplete(user))
     context.fields.provide(cartsHeartbeat, () => {
       const { held, undelivered, underReplicated, ...ages } = this.counts()
       const counts = { carts: held, undeliveredCarts: undelivered, underReplicatedCarts: underReplicated }
-      return { ...counts, ...ages, cartWatermark: this.#stream.watermark() }
+      return { ...counts, ...ages, cartWatermark: this.#replication.stream.watermark(), knowsCartRelay: true }
     })
     const data = { kind: 'carts', label: 'carts', handOff: 'push' } as const
     context.replication.register(data, {
       backlog: () => {
         const counts = this.counts()
-        const pending = Math.max(counts.undelivered, counts.underReplicated)
-        return { pending, isBehind: this.#backlog.isBehind() }
+        return this.#replication.report(Math.max(counts.undelivered, counts.underReplicated))
       },
     })
     context.homes.attach({
@@ -139,13 +129,14 @@ export class CartService {
       activateNew: (user) => this.#activation.activateNew(user),
       deactivate: (user) => this.#onDeactivated(user),
       deactivateAll: () => this.#activation.deactivateAll(),
-      transfer: (user, to) => this.#transfer(user, to),
-      hasWaitedSince: (atMs) => this.#backlog.hasWaitedSince(atMs),
+      transfer: (user, to) => this.#replication.transfer(user, to),
+      hasWaitedSince: (atMs) => this.#replication.hasWaitedSince(atMs),
+      isEmpty: () => context.stores.local.carts.count() === 0,
     })
   }
 
   start(): void {
-    this.#antiEntropy.start()
+    this.#replication.start()
     this.#unfinished.start()
     this.#guests.start()
     this.#redactor.start()
@@ -155,7 +146,7 @@ export class CartService {
 
   /** Returns the number of stored carts (`held`), and how many carts this node has yet to replicate. */
   counts(): BacklogCounts & { held: number } {
-    const counts = this.#backlog.counts()
+    const counts = this.#replication.counts()
     // A guest's cart that has yet to be merged into an account's cart counts as undelivered too.
     const undelivered = counts.undelivered + this.#guests.pendingCount
     return { ...counts, undelivered, held: this.#context.stores.local.carts.count() }
@@ -296,18 +287,11 @@ export class CartService {
    * Waits until `--cart-acks` replicas, or all reachable ones, have the cart, and returns their number. If `change` is null
    * (a retried request), sends the cart only if too few replicas have it.
    */
-  async replicate(user: UserId, change: Change | null): Promise<number> {
-    const wanted = this.#context.nodeConfig.cartAcks
-    if (change !== null) return await this.#stream.push(user, change, wanted)
-    // The cart was never stored, so there is nothing to replicate.
-    if (this.#store.get(user) === null) return wanted
-    const holders = this.#backlog.getHolders(user)
-    const acks = this.#context.homes.serverSet(user).filter((member) => holders.includes(member)).length
-    return acks >= wanted ? acks : await this.#stream.push(user, null, wanted)
+  replicate(user: UserId, change: Change | null): Promise<number> {
+    return this.#replication.replicate(user, change)
   }
 
   #onChanged(user: UserId, merged: readonly CartLine[] | undefined): void {
-    this.#backlog.add(user)
     this.#unfinished.check(user)
     if (!this.#context.homes.isHome(user)) return
     if (merged !== undefined) {
@@ -364,7 +348,7 @@ export class CartService {
   async #fetch(user: UserId): Promise<boolean> {
     const { clock } = this.#context
     const untilMs = clock.monotonicMs() + pullWaitMs
-    const hasAllChanges = await this.#takeover.pull(user)
+    const hasAllChanges = await this.#replication.takeover.pull(user)
     const readTags = () => this.peek(user)?.checkout().tags ?? []
     return (await this.sold.fetch(user, readTags, untilMs - clock.monotonicMs())) && hasAllChanges
   }
@@ -375,7 +359,7 @@ export class CartService {
     if (this.#store.get(user) === null) return
     this.#reportPendingIntents(user)
     // Push even if all replicas are current: the push carries the assignment, which fences the previous home server.
-    this.#stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
+    this.#replication.stream.push(user, null, Number.POSITIVE_INFINITY).catch((error: unknown) => {
       this.#context.logger.warn({ reason: String(error) }, 'failed to replicate an activated cart')
     })
   }
@@ -388,12 +372,7 @@ export class CartService {
   }
 
   #onReassigned(user: UserId): void {
-    this.#backlog.reevaluate(user)
+    this.#replication.backlog.reevaluate(user)
     this.#unfinished.check(user)
-  }
-
-  async #transfer(user: UserId, to: MemberId): Promise<boolean> {
-    const item = this.#backlog.getHolders(user).includes(to) ? null : this.#replicator.createItem(user, null)
-    return item === null || (await this.#replicator.send(to, [item]))[0]?.needFull === false
   }
 }

@@ -4,7 +4,7 @@ import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest, type MemberId, type UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import { repeatingTask } from '../../util/timing.ts'
+import { pause, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { firstRetainedDay } from './guest-expiry.ts'
 import { guestMergeRpc } from './messages.ts'
@@ -25,8 +25,9 @@ const awaitingAccountsMax = 10_000
 const awaitTimeoutMs = 600_000
 /** Attempts to fetch a guest's cart while its home server keeps changing. */
 const fetchRoundsMax = 3
-/** Expired guests deleted per transaction (about 10 ms). One batch per interval deletes four million a day. */
-const sweepBatchSize = 500
+/** Expired guests deleted per transaction, a few milliseconds of work. */
+const sweepBatchSize = 200
+const sweepPauseMs = 10
 const sweepIntervalMs = 10_000
 
 type MergeRequest = RequestOf<typeof guestMergeRpc>
@@ -225,12 +226,16 @@ export class GuestMerger {
 
   /** Deletes the carts and home assignments of guests past the grace period. */
   async #sweep(): Promise<void> {
-    const { stores, clusterTime, nodeConfig, metrics } = this.#context
+    const { clock, clusterTime, homes, metrics, nodeConfig, stores } = this.#context
     const day = firstRetainedDay(clusterTime.persistedMs(), nodeConfig.guestCartDays)
-    const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
-    await Promise.all(
-      guests.flatMap((guest) => [this.#store.discard(guest), this.#context.homes.assignments.forget(guest)]),
-    )
-    metrics.add('guests_deleted_total', guests.length)
+    for (;;) {
+      const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
+      await Promise.all(
+        guests.flatMap((guest) => [this.#store.discard(guest), homes.assignments.forget(guest)]),
+      )
+      metrics.add('guests_deleted_total', guests.length)
+      if (guests.length < sweepBatchSize) return
+      await pause(clock, sweepPauseMs)
+    }
   }
 }

@@ -18,6 +18,9 @@ const cartsSizeBytesMax = frameSizeBytesMax / 2
 /** Most members that a message can list as holding a cart, which is more than any server set has. */
 const holdersMax = 32
 
+/** Most deltas in a stored row, which is more than fit. */
+const editsMax = 1_000
+
 const index = z.int().min(0)
 const base64 = text().max(6 * 1024 * 1024)
 const hash = text().max(64)
@@ -47,14 +50,23 @@ const cartTransferSchema = z.object({
   holders: z.array(memberIdSchema).max(holdersMax),
   /** The edit's number in the sender's stream, if the sender's watermark will confirm it. */
   sequence: index.optional(),
+  /**
+   * Comes with a probe: the cart as the sender stores it, for a receiver that has none. Other receivers ignore it, as does
+   * release 0.8, and ask for the full state.
+   */
+  row: z
+    .object({ state: base64, edits: z.array(base64).max(editsMax), isUnfinished: z.boolean() })
+    .optional(),
 })
-/** One cart in a replication message: a full state, a delta, or only its hash. */
+/** One cart in a replication message: a full state, a delta, a stored row, or only its hash. */
 export type CartTransfer = z.infer<typeof cartTransferSchema>
 
 /** Splits items into batches that each fit one message. */
 export function cartBatches(items: Iterable<CartTransfer>): Iterable<CartTransfer[]> {
   const limits = { countMax: cartsPerMessageMax, sizeBytesMax: cartsSizeBytesMax }
-  return batches(items, limits, ({ bytes }) => bytes?.length ?? 0)
+  return batches(items, limits, ({ bytes, row }) =>
+    (row?.edits ?? []).reduce((sum, edit) => sum + edit.length, (bytes ?? row?.state ?? '').length),
+  )
 }
 
 const cartAckSchema = z.object({
@@ -66,10 +78,6 @@ const cartAckSchema = z.object({
 /** A member's acknowledgment that it has stored a cart that a peer replicated to it. */
 export type CartAck = z.infer<typeof cartAckSchema>
 
-const itemsSchema = z.object({
-  items: z.array(cartTransferSchema).max(cartsPerMessageMax),
-  membersVersion: index,
-})
 const acksSchema = z.object({ acks: z.array(cartAckSchema) })
 
 /** Reads a cart at its home server. */
@@ -92,7 +100,11 @@ export const cartUpdateRpc = rpc('cart-news', {
 
 /** Replicates carts to a member of their server sets. Rejected items get no ack. */
 export const cartPushRpc = rpc('cart-push', {
-  request: itemsSchema.extend({ incarnation: incarnationIdSchema.optional() }),
+  request: z.object({
+    items: z.array(cartTransferSchema).max(cartsPerMessageMax),
+    membersVersion: index,
+    incarnation: incarnationIdSchema.optional(),
+  }),
   response: acksSchema.extend({
     /** Home assignments that are newer than those in the request. */
     records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
@@ -115,8 +127,24 @@ export const cartPullRpc = rpc('cart-pull', {
   }),
 })
 
-/** Anti-entropy: asks the primary to relay the items to the other members of their server sets. */
-export const cartSyncRpc = rpc('cart-sync', { request: itemsSchema, response: acksSchema })
+const envelopeSchema = z.object({ content: text().max(frameSizeBytesMax), digest: hash })
+/** A message as JSON text, with its SHA-256 digest. */
+export type Envelope = z.infer<typeof envelopeSchema>
+
+/** Anti-entropy: takes a `cart-push` through the primary to the member `to`, and its response back. Only `to` opens it. */
+export const cartRelayRpc = rpc('cart-relay', {
+  request: z.object({ to: memberIdSchema, membersVersion: index, envelope: envelopeSchema }),
+  response: envelopeSchema,
+})
+
+/** Replaces `cart-relay` if the sender, the primary or the receiver runs release 0.8. The primary finds the receivers. */
+export const cartSyncRpc = rpc('cart-sync', {
+  request: z.object({
+    items: z.array(cartTransferSchema.omit({ sequence: true, row: true })).max(cartsPerMessageMax),
+    membersVersion: index,
+  }),
+  response: acksSchema,
+})
 
 /** Asks the account's home server to merge a guest's cart, or the guest's home server to return it. */
 export const guestMergeRpc = rpc('guest-merge', {
@@ -141,4 +169,6 @@ export const cartsHeartbeat = fields(heartbeatSchema, {
   oldestUndeliveredMs: z.int().min(0).optional(),
   oldestUnderReplicatedMs: z.int().min(0).optional(),
   cartWatermark: cartWatermarkSchema.optional(),
+  /** Release 0.8 omits it. */
+  knowsCartRelay: z.boolean().optional(),
 })

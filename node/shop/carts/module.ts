@@ -6,6 +6,7 @@ import {
   cartChangeRpc,
   cartPullRpc,
   cartPushRpc,
+  cartRelayRpc,
   cartSyncRpc,
   cartUpdateRpc,
   cartViewRpc,
@@ -42,7 +43,16 @@ export const cartsModule = defineModule({
     carts: new CartTable(connection, meta),
     sales: new SalesTable(connection, meta),
   }),
-  rpcs: [cartViewRpc, cartChangeRpc, cartUpdateRpc, cartPushRpc, cartPullRpc, cartSyncRpc, guestMergeRpc],
+  rpcs: [
+    cartViewRpc,
+    cartChangeRpc,
+    cartUpdateRpc,
+    cartPushRpc,
+    cartPullRpc,
+    cartRelayRpc,
+    cartSyncRpc,
+    guestMergeRpc,
+  ],
   digest: null,
   eraseLocalUser: ({ carts, sales }, user) => {
     carts.delete(user)

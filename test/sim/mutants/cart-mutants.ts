@@ -236,13 +236,13 @@ export const cartMutants: readonly Mutant[] = [
     apply: () => mutate(CartStream.prototype, 'watermark', (watermark) => ({ ...watermark(), after: 0 })),
   },
   {
-    name: 'the stored watermark passes the carts in the backlog',
+    name: 'the stored cursors pass the carts in the backlog',
     scenario: restartBeforeDelivery,
     violation: /P6: replicas of the cart/,
     apply: () =>
       mutate(CartBacklog.prototype, 'sweep', async (sweep, ...values) => ({
         ...(await sweep(...values)),
-        sequence: Infinity,
+        oldest: new Map(),
       })),
   },
   {

@@ -1,8 +1,9 @@
-import type { MemberId, UserId } from '../../../util/ids.ts'
+import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
 import { backoffMs, pause } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
 import { cartsHeartbeat } from '../messages.ts'
 import type { CartStore } from '../store.ts'
+import type { CartCursors, PlacedCart } from './cursors.ts'
 
 /** The position of an edit in the stream of the member that made it. */
 export type Origin = { readonly member: MemberId; readonly incarnation: string; readonly sequence: number }
@@ -10,6 +11,8 @@ export type Origin = { readonly member: MemberId; readonly incarnation: string; 
 type Entry = {
   readonly hash: string
   readonly sequence: number
+  /** The placement under which `set` was computed. */
+  readonly placement: LogIndex
   readonly set: readonly MemberId[]
   readonly home: MemberId | undefined
   readonly isResponsible: boolean
@@ -26,6 +29,8 @@ export type BacklogCounts = Readonly<
   Record<'undelivered' | 'underReplicated' | 'oldestUndeliveredMs' | 'oldestUnderReplicatedMs', number>
 >
 
+/** When this many entries wait for a member, later changes are left to its cursor, which takes no memory. */
+export const entriesPerMemberMax = 2_000
 /** Cart replication counts as lagging once a replica has been stale for this many `--cart-sync-interval`s. */
 const deliveredWithinIntervals = 5
 /** How long anti-entropy leaves a new change to the stream. */
@@ -40,38 +45,89 @@ type Tally = Map<UserId, number>
 
 /**
  * The carts whose current content is not known to be on every member of their server set, and those that this node has to
- * hand off. It is in memory only; `StoredWatermark` rebuilds it. Each method runs in constant time or yields.
+ * hand off. It is in memory only; after a restart, the cursors cover its carts. Each method runs in constant time or yields.
  */
 export class CartBacklog {
   readonly #context: CartContext
   readonly #store: CartStore
+  readonly #cursors: CartCursors
+  /** The number of entries that each member lacks, except those that a watermark is about to confirm. */
+  readonly #waiting = new Map<MemberId, number>()
   readonly #entries = new Map<UserId, Entry>()
   /** The metrics count a cart only on the node that is responsible for it, or that may have its only current copy. */
   readonly #undelivered: Tally = new Map()
   readonly #underReplicated: Tally = new Map()
   readonly #anyUnderReplicated: Tally = new Map()
-  /** When the backlog was last rebuilt. Null during a rebuild, when a cart without an entry may be stale somewhere too. */
-  rebuiltAtMs: number | null = null
+  /** When a cursor last left a cart to the backlog. Such a cart has waited for longer than its entry shows. */
+  #inheritedAtMs = -Infinity
 
-  constructor(context: CartContext, store: CartStore) {
+  constructor(context: CartContext, store: CartStore, cursors: CartCursors) {
     this.#context = context
     this.#store = store
+    this.#cursors = cursors
   }
 
-  get(user: UserId): Pick<Entry, 'hash' | 'holders' | 'set'> | undefined {
+  /** Returns the cart's entry, after updating it if the server sets have changed. */
+  get(user: UserId): Entry | undefined {
+    const entry = this.#entries.get(user)
+    if (entry === undefined || entry.placement === this.#cursors.placement) return entry
+    // A member that has been outside the server set may have deleted its replica.
+    const earlier = this.#context.homes.earlierSets(user)
+    this.add(
+      user,
+      entry.holders.filter((member) => earlier.every((set) => set.includes(member))),
+    )
     return this.#entries.get(user)
   }
 
   /** Returns the members known to have the cart's current content, starting with this node. */
   getHolders(user: UserId): readonly MemberId[] {
-    const { homes, selfId } = this.#context
-    const known = this.#entries.get(user)?.holders
-    return known ?? union([selfId], this.rebuiltAtMs === null ? [] : homes.serverSet(user))
+    const cart = this.#store.get(user)
+    return cart === null ? [this.#context.selfId] : this.findHolders(this.#cursors.place(cart))
+  }
+
+  /** Like `getHolders`, but caches nothing. */
+  findHolders(cart: PlacedCart): readonly MemberId[] {
+    const { selfId } = this.#context
+    const entry = this.get(cart.user)
+    if (entry !== undefined) return entry.hash === cart.hash ? entry.holders : [selfId]
+    return [selfId, ...cart.set().filter((member) => this.#cursors.hasPassed(member, cart))]
+  }
+
+  /** Returns whether the member's share of the backlog is used up. */
+  isFull(member: MemberId): boolean {
+    return (this.#waiting.get(member) ?? 0) >= entriesPerMemberMax
+  }
+
+  /** Returns whether fewer than `--cart-acks` members of the server set are among `holders`. */
+  isUnderReplicated(set: readonly MemberId[], holders: readonly MemberId[]): boolean {
+    const replicas = set.filter((member) => holders.includes(member)).length
+    return replicas < Math.min(this.#context.nodeConfig.cartAcks, set.length)
+  }
+
+  /** Like `add`, for a cart that a cursor has passed. */
+  addUndelivered(user: UserId, holders: readonly MemberId[]): void {
+    this.add(user, holders)
+    this.#inheritedAtMs = this.#context.clock.monotonicMs()
+  }
+
+  /** Like `add`, for a new cart of this node's server sets. Caches nothing unless the cart needs an entry. */
+  addInserted(cart: PlacedCart, holders: readonly MemberId[]): void {
+    const lacking = without(cart.set(), [this.#context.selfId, ...holders])
+    if (
+      lacking.length > 0 ? !this.#defer(lacking, cart.sequence) : !cart.set().includes(this.#context.selfId)
+    )
+      this.add(cart.user, holders)
+  }
+
+  #defer(lacking: readonly MemberId[], sequence: number): boolean {
+    const areFull = lacking.length > 0 && lacking.every((member) => this.isFull(member))
+    return areFull && this.#cursors.defer(lacking, sequence)
   }
 
   /** Records that, besides this node, only `holders` are known to have the cart's current content. */
   add(user: UserId, holders: readonly MemberId[] = [], origin: Origin | null = null): void {
-    const { clock, homes, nodeConfig, selfId } = this.#context
+    const { clock, failureDetector, homes, nodeConfig, selfId } = this.#context
     const cart = this.#store.get(user)
     if (cart === null) return this.#delete(user)
     const before = this.#entries.get(user)
@@ -79,10 +135,16 @@ export class CartBacklog {
     const home = homes.record(user)?.home
     // The home server syncs first, then the server set in order, then other nodes, which avoids duplicate sends.
     const rank = union(union(home === undefined ? [] : [home], set), [selfId]).indexOf(selfId)
-    const delayMs = rank * nodeConfig.cartSyncIntervalMs + (before?.hash === cart.hash ? 0 : streamGraceMs)
+    // The watermark comes with a heartbeat, and those are slower in a large cluster.
+    const intervalMs = Math.max(
+      nodeConfig.cartSyncIntervalMs,
+      origin === null ? 0 : 2 * failureDetector.intervalMs(),
+    )
+    const delayMs = rank * intervalMs + (before?.hash === cart.hash ? 0 : streamGraceMs)
     this.#put(user, {
       hash: cart.hash,
       sequence: cart.sequence,
+      placement: this.#cursors.placement,
       set,
       home,
       isResponsible: homes.isResponsibleFor(user),
@@ -96,7 +158,7 @@ export class CartBacklog {
 
   /** Records that `members` have the content `hash`. */
   acknowledge(user: UserId, hash: string, members: readonly MemberId[]): void {
-    const entry = this.#entries.get(user)
+    const entry = this.get(user)
     if (entry?.hash === hash) this.#put(user, { ...entry, holders: union(entry.holders, members) })
   }
 
@@ -110,17 +172,17 @@ export class CartBacklog {
 
   /** Resets the age and the deadline of a cart that a stream is delivering. */
   renew(user: UserId, origin: Origin | null = null): void {
-    const entry = this.#entries.get(user)
+    const entry = this.get(user)
     if (entry === undefined) return
     // An under-replicated replica keeps its deadline: it blocks hand-offs, and no watermark catches up with constant edits.
-    if (origin === null || !this.#anyUnderReplicated.has(user)) this.#entries.delete(user)
+    if (origin === null || !this.#anyUnderReplicated.has(user)) this.#replace(user, null)
     this.#undelivered.delete(user)
     this.add(user, entry.holders, origin)
   }
 
   /** Evaluates the cart's entry again, if it has one, because its home server or a member's liveness has changed. */
   reevaluate(user: UserId): void {
-    const entry = this.#entries.get(user)
+    const entry = this.get(user)
     if (entry !== undefined) this.add(user, entry.holders, entry.origin)
   }
 
@@ -140,18 +202,29 @@ export class CartBacklog {
   }
 
   #put(user: UserId, entry: Entry): void {
-    const { nodeConfig, selfId } = this.#context
     const { set, home, holders } = entry
-    const replicas = set.filter((member) => holders.includes(member)).length
-    const isInSet = set.includes(selfId)
-    if (isInSet && replicas === set.length) return this.#delete(user)
-    const isAheadOfHome = home !== undefined && set.includes(home) && !holders.includes(home)
-    const isOwned = entry.isResponsible || !isInSet || isAheadOfHome
-    const isUnderReplicated = replicas < Math.min(nodeConfig.cartAcks, set.length)
-    this.#entries.set(user, entry)
-    this.#count(this.#undelivered, user, isOwned && replicas < set.length)
+    const lacking = without(set, holders)
+    const isInSet = set.includes(this.#context.selfId)
+    if ((isInSet && lacking.length === 0) || this.#defer(lacking, entry.sequence)) return this.#delete(user)
+    const isOwned = entry.isResponsible || !isInSet || (home !== undefined && lacking.includes(home))
+    const isUnderReplicated = this.isUnderReplicated(set, holders)
+    this.#replace(user, entry)
+    this.#count(this.#undelivered, user, isOwned && lacking.length > 0)
     this.#count(this.#underReplicated, user, isOwned && isUnderReplicated)
     this.#count(this.#anyUnderReplicated, user, isUnderReplicated)
+  }
+
+  #replace(user: UserId, entry: Entry | null): void {
+    this.#countWaiting(this.#entries.get(user) ?? null, -1)
+    this.#countWaiting(entry, 1)
+    if (entry === null) this.#entries.delete(user)
+    else this.#entries.set(user, entry)
+  }
+
+  #countWaiting(entry: Entry | null, step: number): void {
+    if (entry?.origin !== null) return
+    for (const member of without(entry.set, entry.holders))
+      this.#waiting.set(member, (this.#waiting.get(member) ?? 0) + step)
   }
 
   #count(tally: Tally, user: UserId, isMet: boolean): void {
@@ -160,8 +233,9 @@ export class CartBacklog {
   }
 
   #delete(user: UserId): void {
-    for (const map of [this.#entries, this.#undelivered, this.#underReplicated, this.#anyUnderReplicated])
-      map.delete(user)
+    this.#replace(user, null)
+    for (const tally of [this.#undelivered, this.#underReplicated, this.#anyUnderReplicated])
+      tally.delete(user)
   }
 
   counts(): BacklogCounts {
@@ -175,41 +249,49 @@ export class CartBacklog {
     }
   }
 
-  /** Returns whether the backlog is being rebuilt, still has a cart that the rebuild found, or has an overdue change. */
+  /** Returns whether the backlog has an overdue change, or a cart that a cursor has left to it. */
   isBehind(): boolean {
     const { clock, nodeConfig } = this.#context
     const overdueMs = clock.monotonicMs() - deliveredWithinIntervals * nodeConfig.cartSyncIntervalMs
     const [oldestMs = Infinity] = this.#undelivered.values()
-    return this.rebuiltAtMs === null || oldestMs <= Math.max(this.rebuiltAtMs, overdueMs)
+    return oldestMs <= Math.max(this.#inheritedAtMs, overdueMs)
   }
 
-  /** Returns whether some cart has been under-replicated continuously since `atMs`. */
+  /** Returns whether some cart may have been under-replicated continuously since `atMs`. */
   hasWaitedSince(atMs: number): boolean {
     const [oldestMs = Infinity] = this.#anyUnderReplicated.values()
-    return oldestMs <= atMs
+    return oldestMs <= Math.max(this.#inheritedAtMs, atMs)
   }
 
   /**
-   * Drops the entries that a watermark confirms, and returns up to `countMax` due carts and the lowest sequence number left.
-   * `isReevaluating` resets all backoffs. Calls must not overlap.
+   * Drops the entries that a watermark confirms, and returns up to `countMax` due carts and the lowest sequence number that
+   * is left for each member. `isReevaluating` resets all backoffs. Calls must not overlap.
    */
-  async sweep(countMax: number, isReevaluating: boolean): Promise<{ due: UserId[]; sequence: number }> {
-    const { clock } = this.#context
+  async sweep(
+    countMax: number,
+    isReevaluating: boolean,
+  ): Promise<{ due: UserId[]; oldest: Map<MemberId, number> }> {
+    const { clock, selfId } = this.#context
     const due: UserId[] = []
-    let sequence = Infinity
+    const oldest = new Map<MemberId, number>()
     let visits = 0
     for (const [user, { origin }] of this.#entries) {
       if (origin !== null && this.#isConfirmed(origin)) this.#delete(user)
       else if (isReevaluating) this.reevaluate(user)
       const entry = this.#entries.get(user)
       if (entry !== undefined) {
-        sequence = Math.min(sequence, entry.sequence)
-        if (due.length < countMax && entry.dueAtMs <= clock.monotonicMs()) due.push(user)
+        const { set, holders, sequence } = entry
+        // Outside the server set, a restart must find the cart again even if all members have it, to delete it.
+        for (const member of set.includes(selfId) ? without(set, holders) : set)
+          oldest.set(member, Math.min(oldest.get(member) ?? Infinity, sequence))
+        const isDue = entry.dueAtMs <= clock.monotonicMs()
+        if (isDue && entry.origin !== null) this.#put(user, { ...entry, origin: null })
+        if (isDue && due.length < countMax) due.push(user)
       }
       visits += 1
       if (visits % visitsPerTickMax[isReevaluating ? 'reevaluating' : 'plain'] === 0) await pause(clock, 1)
     }
-    return { due, sequence }
+    return { due, oldest }
   }
 
   #isConfirmed({ member, incarnation, sequence }: Origin): boolean {
@@ -222,5 +304,9 @@ export class CartBacklog {
 }
 
 function union(first: readonly MemberId[], second: readonly MemberId[]): readonly MemberId[] {
-  return first.concat(second.filter((member) => !first.includes(member)))
+  return first.concat(without(second, first))
+}
+
+function without(all: readonly MemberId[], excluded: readonly MemberId[]): MemberId[] {
+  return all.filter((member) => !excluded.includes(member))
 }

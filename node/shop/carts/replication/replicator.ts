@@ -1,33 +1,40 @@
+import { isIntact } from '../../../../crdt/cart.ts'
 import { isHigher } from '../../../core/homes/selection.ts'
 import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
 import type { Lane } from '../../../core/network/port.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import type { CartContext } from '../carts-table.ts'
+import type { CartContext, CartVersion } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
 import type { CartStore, Change } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
+import type { CartCursors } from './cursors.ts'
 
 /** How long a cart change waits for replicas' acks. After that, the response reports how many acks arrived. */
 export const pushTimeoutMs = 1_000
 
 type PushRequest = RequestOf<typeof cartPushRpc>
+type PushResponse = ResponseOf<typeof cartPushRpc>
 
 /** Exchanges carts with the other members of their server sets, and tells the backlog who has what. */
 export class CartReplicator {
   readonly #context: CartContext
   readonly #store: CartStore
   readonly #backlog: CartBacklog
+  readonly #cursors: CartCursors
+  /** Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is not. */
+  readonly inserted = new Emitter<[user: UserId, isUnfinished: boolean]>()
   /** Emitted when a peer has brought a newer home assignment. */
   readonly reassigned = new Emitter<[user: UserId]>()
 
-  constructor(context: CartContext, store: CartStore, backlog: CartBacklog) {
+  constructor(context: CartContext, store: CartStore, backlog: CartBacklog, cursors: CartCursors) {
     this.#context = context
     this.#store = store
     this.#backlog = backlog
-    context.rpc.handle(cartPushRpc, (from, request) => this.#handlePush(from, request))
+    this.#cursors = cursors
+    context.rpc.handle(cartPushRpc, (from, request) => this.handlePush(from, request))
     context.rpc.handle(cartPullRpc, (from, request) => this.#handlePull(from, request))
   }
 
@@ -52,18 +59,30 @@ export class CartReplicator {
   }
 
   /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
-  async send(
+  send(
     member: MemberId,
     items: readonly CartTransfer[],
     { timeoutMs = pushTimeoutMs, lane = 'main' }: { timeoutMs?: number; lane?: Lane } = {},
   ): Promise<CartAck[]> {
-    const { incarnationId, selfId, members, rpc } = this.#context
+    const { rpc } = this.#context
+    return this.sendWith(member, items, (request) =>
+      rpc.request(member, cartPushRpc, request, { timeoutMs, lane }),
+    )
+  }
+
+  /** Like `send`, but `call` takes the request to the member. */
+  async sendWith(
+    member: MemberId,
+    items: readonly CartTransfer[],
+    call: (request: PushRequest) => Promise<PushResponse>,
+  ): Promise<CartAck[]> {
+    const { incarnationId, selfId, members } = this.#context
     const request = { items: [...items], membersVersion: members.version(), incarnation: incarnationId }
     try {
-      if (member === selfId) return (await this.#handlePush(selfId, request)).acks
-      const response = await rpc.request(member, cartPushRpc, request, { timeoutMs, lane })
+      const response = await call(request)
+      if (member === selfId) return response.acks
       await Promise.all(response.records.map(({ user, record }) => this.#adopt(user, record)))
-      this.recordAcks(items, response.acks)
+      this.#recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)
       return response.acks
     } catch (error) {
@@ -74,19 +93,39 @@ export class CartReplicator {
   }
 
   /** Records which members acknowledged the content sent in `items`. */
-  recordAcks(items: readonly CartTransfer[], acks: readonly CartAck[]): void {
+  #recordAcks(items: readonly CartTransfer[], acks: readonly CartAck[]): void {
     const hashes = new Map(items.map(({ user, hash }) => [user, hash]))
     for (const { user, member, needFull } of acks)
       if (!needFull) this.#backlog.acknowledge(user, hashes.get(user) ?? '', [member])
+  }
+
+  /** Outside the server set, deletes the cart once `--cart-acks` members and all live ones are among its `holders`. */
+  async dropIfHandedOff(
+    { user, hash }: Pick<CartVersion, 'user' | 'hash'>,
+    set: readonly MemberId[],
+    holders: readonly MemberId[],
+  ): Promise<void> {
+    const { homes, selfId } = this.#context
+    if (set.length === 0 || set.includes(selfId) || this.#backlog.isUnderReplicated(set, holders)) return
+    if (set.some((member) => !holders.includes(member) && !homes.lookup.isKnownDead(member))) return
+    const { placement } = this.#cursors
+    const isUnchanged = (): boolean =>
+      this.#cursors.placement === placement && this.#store.peekHash(user) === hash
+    if (await this.#store.discard(user, isUnchanged)) await homes.assignments.forget(user)
   }
 
   async #adopt(user: UserId, record: CartTransfer['record']): Promise<void> {
     if (await this.#context.homes.adopt(user, record)) this.reassigned.emit(user)
   }
 
-  async #handlePush(from: MemberId, request: PushRequest): Promise<ResponseOf<typeof cartPushRpc>> {
-    const { homes, members } = this.#context
-    const isMine = ({ user }: CartTransfer): boolean => homes.isInSet(user)
+  /** Stores the carts of this node's server sets. `from` is the member that has the request's member list. */
+  async handlePush(from: MemberId, request: PushRequest): Promise<PushResponse> {
+    const { homes, members, selfId } = this.#context
+    // Probes and rows come by the million during a hand-off, and must not displace the cached sets of active users.
+    const isMine = ({ user, hash, bytes }: CartTransfer): boolean =>
+      bytes === null
+        ? this.#cursors.place({ user, hash, sequence: 0 }).set().includes(selfId)
+        : homes.isInSet(user)
     let mine = request.items.filter(isMine)
     if (mine.length < request.items.length) {
       await members.learn(request.membersVersion, from)
@@ -94,7 +133,7 @@ export class CartReplicator {
     }
     const acks = await Promise.all(mine.map((item) => this.#receive(from, item, request)))
     const records = request.items.flatMap(({ user, record }) => {
-      const own = homes.record(user)
+      const own = homes.assignments.peek(user)
       return own !== null && isHigher(own, record) ? [{ user, record: own }] : []
     })
     return { acks: acks.filter((ack) => ack !== null), records, membersVersion: members.version() }
@@ -105,7 +144,13 @@ export class CartReplicator {
     const { members, metrics, logger, selfId } = this.#context
     const { user, hash, record, holders, sequence } = item
     try {
-      this.#checkMayExist(user)
+      const ownHash = this.#store.peekHash(user)
+      this.#checkMayExist(user, ownHash !== null)
+      if (item.bytes === null) {
+        const isNeeded = ownHash === null && item.row === undefined
+        if (isNeeded || (ownHash === null ? await this.#insert(item) : this.#confirm(item, ownHash)))
+          return { user, member: selfId, needFull: isNeeded }
+      }
       const [, needFull] = await Promise.all([this.#adopt(user, record), this.#mergeItem(item)])
       // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
       if (this.#store.get(user)?.hash !== hash) {
@@ -126,13 +171,36 @@ export class CartReplicator {
     }
   }
 
-  #checkMayExist(user: UserId): void {
+  /** Returns whether the item brings nothing but its list of holders, which this records. */
+  #confirm({ user, hash, record, holders }: CartTransfer, ownHash: string): boolean {
+    if (hash !== ownHash || isHigher(record, this.#context.homes.assignments.peek(user))) return false
+    this.#backlog.acknowledge(user, hash, holders)
+    return true
+  }
+
+  /** Stores a peer's row without loading it. Returns false if it is damaged, or if this node may be using the cart. */
+  async #insert({ user, hash, record, holders, row }: CartTransfer): Promise<boolean> {
+    const { homes, selfId } = this.#context
+    if (row === undefined || record?.home === selfId || homes.assignments.peek(user) !== null) return false
+    const state = Buffer.from(row.state, 'base64')
+    const edits = row.edits.map((edit) => Buffer.from(edit, 'base64'))
+    if (!/^[0-9a-f]{64}$/.test(hash) || !isIntact(state, edits)) return false
+    const { isUnfinished } = row
+    const sequence = await this.#store.insert({ user, hash, state, edits, isUnfinished }, () => {
+      if (record !== null) homes.assignments.insert(user, record)
+    })
+    if (sequence === null) return false
+    this.#backlog.addInserted(this.#cursors.place({ user, hash, sequence }), holders)
+    this.inserted.emit(user, isUnfinished)
+    return true
+  }
+
+  #checkMayExist(user: UserId, isStored: boolean): void {
     const { nodeConfig, clusterTime, stores } = this.#context
     if (isOverdueGuest(user, clusterTime.nowMs(), nodeConfig.guestCartDays))
       throw new SoukError('forbidden', 'this guest’s cart has expired')
     // Skip the erasure lookup if the cart is stored here, because an erased user has no stored cart.
-    if (this.#store.get(user) !== null) return
-    if (stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
+    if (!isStored && stores.local.isErased(user)) throw new SoukError('forbidden', 'this account was erased')
   }
 
   /** Merges a peer's cart item into the local replica. Returns true if the peer must still send the full state. */

@@ -5,9 +5,10 @@ import type { CartDocument } from '../../../../crdt/cart.ts'
 import {
   cartPullRpc,
   cartPushRpc,
-  cartSyncRpc,
+  cartRelayRpc,
   cartsPerMessageMax,
 } from '../../../../node/shop/carts/messages.ts'
+import { seal, unseal } from '../../../../node/shop/carts/replication/relay.ts'
 import { dayMs, type Sku, type UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
@@ -62,28 +63,66 @@ describe('sync', () => {
     const far = cluster.host('n2')
     cluster.cut(home, far)
     await Promise.all(users.map(async (user) => await cluster.add(user, home)))
-    await cluster.runFor(1.5 * home.nodeConfig.cartSyncIntervalMs)
-    const syncs = cluster.sent.filter(({ request, from }) => request.kind === 'cart-sync' && from === home.id)
+    await cluster.runFor(2 * home.nodeConfig.cartSyncIntervalMs)
+    const all = cluster.sent.filter(({ request }) => request.kind === 'cart-relay')
+    const syncs = all
+      .filter(({ from }) => from === home.id)
+      .map(({ request }) => cartRelayRpc.request.parse(request))
     const brought = new Set(
-      syncs.flatMap(({ request }) => cartSyncRpc.request.parse(request).items).map(({ user }) => user),
+      syncs.flatMap(({ envelope }) => unseal(envelope, cartPushRpc.request).items).map(({ user }) => user),
     )
     // Some users may have been rebalanced meanwhile.
     const stayed = users.filter((user) => home.parts.homes.isHome(user))
     const isFar = (user: UserId): boolean => cluster.serverSet(user).includes(far)
     expect(stayed.filter((user) => brought.has(user))).toEqual(stayed.filter(isFar))
     expect(brought.size).toBeGreaterThan(0.9 * users.filter(isFar).length)
-    // A round sends one probe and one batch for up to 100 carts. A second round may overlap with the changes.
-    expect(syncs.length).toBeLessThanOrEqual(4)
-    const primary = cluster.primary as Host
-    const brings = cluster.hosts.map(
-      (member) =>
-        cluster.sent.filter(
-          ({ request, from, to }) => request.kind === 'cart-push' && from === primary.id && to === member.id,
-        ).length,
+    // A round sends one envelope for up to 100 carts. A second round may overlap with the changes.
+    expect(syncs.length).toBeLessThanOrEqual(2)
+    expect(new Set(syncs.map(({ to }) => to))).toEqual(new Set([far.id]))
+    const passedOn = all
+      .filter(({ from }) => from === cluster.primary?.id)
+      .map(({ request }) => request['envelope'])
+    expect(passedOn).toEqual(expect.arrayContaining(syncs.map(({ envelope }) => envelope)))
+  })
+
+  test('the primary opens no envelope, and the receiver rejects a damaged one', async () => {
+    cluster = await stockedCluster(2, { hasOwnVoters: true })
+    const [from, to] = cluster.hosts as [Host, Host]
+    const envelope = { ...seal({ items: [], membersVersion: 1 }), digest: '0' }
+    const request = { to: to.id, membersVersion: 1, envelope }
+    const relayed = cluster.run(cluster.request(from, cluster.primary as Host, cartRelayRpc, request))
+    await expect(relayed).rejects.toMatchObject({ code: 'invalid-request' })
+    expect(cluster.sent.findLast(({ request }) => request.kind === 'cart-relay')?.to).toBe(to.id)
+  })
+
+  test('the primary relays to a member that does not know envelopes', async () => {
+    cluster = await stockedCluster(2, { hasOwnVoters: true })
+    const user = cluster.guest()
+    const { home } = await cluster.add(user, cluster.host('n1'))
+    const other = cluster.serverSet(user).find((one) => one !== home) as Host
+    const { fields } = other.parts
+    const collect = fields.collect.bind(fields)
+    fields.collect = (message) => ({ ...collect(message), knowsCartRelay: undefined })
+    await cluster.runFor(3_000)
+    cluster.cut(home, other)
+    await cluster.add(user, home)
+    await cluster.waitFor('it has the change', () => other.parts.carts.localView(user)?.total === 2_000)
+    const kinds = cluster.sent.map(({ request }) => request.kind)
+    expect([kinds.includes('cart-sync'), kinds.includes('cart-relay')]).toEqual([true, false])
+  })
+
+  test('the primary is not asked about carts that have arrived, or about guests without carts', async () => {
+    cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const node = cluster.host('n1')
+    await cluster.run(node.api.users.createGuest())
+    await shoppers(5)
+    // It has not stored its cursors yet, so it must ask.
+    node.kill()
+    node.start()
+    await cluster.runFor(15_000)
+    expect(cluster.sent.filter(({ request }) => ['cart-relay', 'cart-sync'].includes(request.kind))).toEqual(
+      [],
     )
-    const all = cluster.sent.filter(({ request }) => request.kind === 'cart-sync')
-    expect(Math.max(...brings)).toBeLessThanOrEqual(all.length)
-    expect(brings[cluster.hosts.indexOf(far)]).toBeGreaterThan(0)
   })
 
   test('a primary outside the server set keeps no replica', async () => {
@@ -92,7 +131,7 @@ describe('sync', () => {
     const { home } = await cluster.add(user, cluster.host('n1'))
     cluster.cut(home, cluster.serverSet(user).find((one) => one !== home) as Host)
     await cluster.add(user, home)
-    const isSynced = (): boolean => cluster.sent.some(({ request }) => request.kind === 'cart-sync')
+    const isSynced = (): boolean => cluster.sent.some(({ request }) => request.kind === 'cart-relay')
     expect(await cluster.until(isSynced, 10_000)).toBe(true)
     expect(await cluster.until(settled, 20_000)).toBe(true)
     expect(holders(user)).toEqual(['n1', 'n2', 'n3'])

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import type { CartContext, CartRow } from '../../../../node/shop/carts/carts-table.ts'
 import type { CartWatermark } from '../../../../node/shop/carts/messages.ts'
 import { CartBacklog } from '../../../../node/shop/carts/replication/backlog.ts'
+import type { CartCursors } from '../../../../node/shop/carts/replication/cursors.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -15,6 +16,8 @@ test('no event checks the whole backlog in one tick, and all carts are eventuall
   const first = cluster.guest()
   await cluster.add(first, n1)
   await cluster.waitFor('it is delivered', () => cluster.areCartsSettled())
+  // Let the nodes store cursors that are past the first cart.
+  await cluster.runFor(6_000)
   n3.kill()
   const users = Array.from({ length: count }, () => cluster.guest())
   for (const host of [n1, n2]) {
@@ -55,7 +58,12 @@ const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, Mem
 const intervalMs = 2_000
 
 /** Returns the backlog of member `selfId`, where every cart has the server set a, b, c, and its user id as its number. */
-function createBacklog(selfId: MemberId, home: MemberId | null, cartWatermark?: CartWatermark) {
+function createBacklog(
+  selfId: MemberId,
+  home: MemberId | null,
+  cartWatermark?: CartWatermark,
+  heartbeatMs = 1_000,
+) {
   const time = { nowMs: 0, pauses: 0 }
   const timer = (_delayMs: number, callback: () => void): void => {
     time.pauses += 1
@@ -66,7 +74,7 @@ function createBacklog(selfId: MemberId, home: MemberId | null, cartWatermark?: 
     clock: { monotonicMs: () => time.nowMs, timer },
     random: { next: () => 0 },
     nodeConfig: { cartAcks: 2, cartSyncIntervalMs: intervalMs },
-    failureDetector: { lastHeartbeat: () => ({ cartWatermark }) },
+    failureDetector: { lastHeartbeat: () => ({ cartWatermark }), intervalMs: () => heartbeatMs },
     homes: {
       serverSet: () => [a, b, c],
       record: () => home && { home },
@@ -74,7 +82,8 @@ function createBacklog(selfId: MemberId, home: MemberId | null, cartWatermark?: 
     },
   } as unknown as CartContext
   const store = { get: (user: string) => ({ hash: 'hash', sequence: Number(user) }) } as unknown as CartStore
-  return { backlog: new CartBacklog(context, store), time }
+  const cursors = { placement: 1, defer: () => false } as unknown as CartCursors
+  return { backlog: new CartBacklog(context, store, cursors), time }
 }
 const user = (number: number): UserId => `${number}` as UserId
 
@@ -90,7 +99,13 @@ test('the backlog keeps its counts without a sweep, yields during one, and starv
   })
   backlog.acknowledge(user(0), 'hash', [b, c])
   backlog.acknowledge(user(1), 'other content', [b, c])
-  expect(await backlog.sweep(2, false)).toEqual({ due: ['1', '2'], sequence: 1 })
+  expect(await backlog.sweep(2, false)).toEqual({
+    due: ['1', '2'],
+    oldest: new Map([
+      [b, 1],
+      [c, 1],
+    ]),
+  })
   expect([time.pauses, backlog.counts()]).toMatchObject([
     2,
     { undelivered: 11_999, oldestUndeliveredMs: 19_999 },
@@ -130,4 +145,15 @@ test('a watermark confirms only its own range of its own incarnation', async () 
   backlog.add(user(5), [a], { member: a, incarnation: 'first', sequence: 2 })
   await backlog.sweep(0, false)
   expect([1, 2, 3, 4, 5].filter((number) => backlog.get(user(number)) !== undefined)).toEqual([1, 4, 5])
+})
+
+test('a replica waits for the watermark as long as heartbeats take in a large cluster', async () => {
+  const { backlog, time } = createBacklog(b, a, undefined, 10_000)
+  backlog.add(user(1), [a])
+  backlog.acknowledge(user(1), 'hash', [a])
+  backlog.renew(user(1), { member: a, incarnation: 'first', sequence: 1 })
+  time.nowMs = 15_000
+  expect((await backlog.sweep(1, false)).due).toEqual([])
+  time.nowMs = 25_000
+  expect((await backlog.sweep(1, false)).due).toEqual(['1'])
 })

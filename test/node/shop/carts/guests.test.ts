@@ -12,7 +12,7 @@ let cluster: SimulatedCluster
 
 const deleted = (node: Host): number => node.parts.metrics.value('guests_deleted_total')
 
-test('expired guests without a cart are deleted in batches and counted', async () => {
+test('expired guests without a cart are deleted in batches, thousands a second, and counted', async () => {
   cluster = await stockedCluster(1)
   const node = cluster.host('n1')
   const { local } = node.stores
@@ -24,11 +24,14 @@ test('expired guests without a cart are deleted in batches and counted', async (
   local.records.put({ user: young, record, lastActiveAtMs: 0 })
   cluster.setLogTime(38 * dayMs)
   const sizes = new Set<number>()
+  await cluster.until(() => deleted(node) > 0)
+  const beganAtMs = cluster.nowMs
   await cluster.until(() => {
     sizes.add(deleted(node))
     return deleted(node) === 1_200
   })
-  expect([...sizes]).toEqual([0, 500, 1_000, 1_200])
+  expect([...sizes]).toEqual([200, 400, 600, 800, 1_000, 1_200])
+  expect(cluster.nowMs - beganAtMs).toBeLessThan(200)
   expect(local.records.page(null, 10).map(({ user }) => user)).toEqual([young])
 })
 

@@ -8,6 +8,7 @@ import type { CartBacklog } from '../../../../node/shop/carts/replication/backlo
 import type { CartReplicator } from '../../../../node/shop/carts/replication/replicator.ts'
 import { CartStream } from '../../../../node/shop/carts/replication/stream.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
+import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
@@ -122,7 +123,7 @@ test('a node that restarts during a hand-off still brings its carts to the new m
   const users = await createCarts(cluster, 5)
   const first = cluster.host('n1')
   const second = cluster.addHost()
-  second.start().replica.parts.homes.isInSet = () => false
+  startRejectingCarts(second)
   await cluster.runFor(quietMs)
   expect(second.stores.local.carts.count()).toBe(0)
   for (const host of [first, second]) host.kill()

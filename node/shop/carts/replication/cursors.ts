@@ -1,0 +1,177 @@
+import { serverSet } from '../../../core/homes/placement.ts'
+import type { LogIndex, MemberId } from '../../../util/ids.ts'
+import type { CartContext, CartVersion, HandOffCursor, StoredCursors, WatermarkRow } from '../carts-table.ts'
+import type { CartStore } from '../store.ts'
+
+/** A cart with its server sets, which are computed on demand and enter no shared cache. */
+export type PlacedCart = CartVersion & {
+  /** Returns the server set under the current placement, or under the one `age` changes ago. */
+  set(age?: number): readonly MemberId[]
+}
+
+/** The carts that one member may lack, besides those in the backlog. */
+export type Cursor = {
+  /** The carts with a sequence number in (`after`, `through`]. */
+  range: { after: number; through: number } | null
+  handOff: HandOffCursor | null
+}
+
+/** Stands for a placement under which no member is known to have any cart. */
+const unknownPlacement = -1
+
+/**
+ * All that a node stores about replication: a cursor over the table of carts for each other member. A member of a cart's
+ * server set has the cart, unless the backlog says otherwise or the member's cursor has yet to pass it.
+ */
+export class CartCursors {
+  readonly #context: CartContext
+  readonly #store: CartStore
+  #savedJson = ''
+  /** Replaced, with all its cursors, when the server sets change. */
+  byMember: ReadonlyMap<MemberId, Cursor> = new Map()
+  /** The placement that the cursors refer to. */
+  placement: LogIndex = unknownPlacement
+
+  constructor(context: CartContext, store: CartStore) {
+    this.#context = context
+    this.#store = store
+  }
+
+  start(): void {
+    const { homes, nodeConfig, stores } = this.#context
+    const row = stores.local.carts.watermark()
+    // A run that did not renew the row may have been an earlier release, which changes carts without updating the cursors.
+    const isValid =
+      row?.starts === stores.log.incarnation().starts - 1 && row.serverSetSize === nodeConfig.serverSetSize
+    const { placement, sequence } = isValid ? row : { placement: unknownPlacement, sequence: -1 }
+    const stored = (isValid ? row.cursors : undefined) ?? { placement, sequence, members: {} }
+    this.#open(stored.placement, (member) => {
+      const { sequence: after, handOff = null } = stored.members[member] ?? { sequence: stored.sequence }
+      // Restored carts share the sequence number 0, so only a hand-off, which goes by user, can page through them.
+      if (after < 0) return { range: null, handOff: this.#beginHandOff(unknownPlacement) }
+      const through = this.#store.storedSequence()
+      return { range: after < through ? { after, through } : null, handOff }
+    })
+    this.save(this.snapshot(), new Map())
+    homes.setsChanged.on(() =>
+      this.#open(this.placement, (member) => this.byMember.get(member) ?? { range: null, handOff: null }),
+    )
+  }
+
+  /** Takes over the cursors that were valid under the placement `before`, and begins a hand-off if it has changed. */
+  #open(before: LogIndex, getCursor: (member: MemberId) => Cursor): void {
+    const { homes, members, selfId } = this.#context
+    const { since = 0, members: placed = [] } = members.placements()[0] ?? {}
+    const cursors = new Map<MemberId, Cursor>()
+    for (const { id } of placed.filter((member) => member.id !== selfId && member.capacity > 0)) {
+      const { range, handOff } = getCursor(id)
+      cursors.set(id, {
+        range,
+        handOff: since === before ? handOff : this.#beginHandOff(handOff?.from ?? before),
+      })
+    }
+    this.byMember = cursors
+    this.placement = since
+    // The hand-off tracker goes on to wait for the cursors, through `hasWaitedSince`.
+    homes.handOff.scanned(members.version())
+  }
+
+  #beginHandOff(from: LogIndex): HandOffCursor | null {
+    const left = this.#context.stores.local.carts.count()
+    return left === 0 ? null : { from, pass: this.getAge(from) < 0 ? 2 : 1, after: null, left, total: left }
+  }
+
+  /** Returns how many changes ago `placement` applied, or -1 if it is no longer known. */
+  getAge(placement: LogIndex): number {
+    return this.#context.members.placements().findIndex(({ since }) => since === placement)
+  }
+
+  place({ user, hash, sequence }: CartVersion): PlacedCart {
+    const placements = this.#context.members.placements()
+    const { serverSetSize } = this.#context.nodeConfig
+    const sets: MemberId[][] = []
+    const set = (age = 0): MemberId[] =>
+      (sets[age] ??= serverSet(user, placements[age]?.members ?? [], serverSetSize))
+    return { user, hash, sequence, set }
+  }
+
+  /** Returns 1 if this node is the first remaining member of the cart's server set under the placement `from`, else 2. */
+  getPass(cart: PlacedCart, from: LogIndex): 1 | 2 {
+    const { members, selfId } = this.#context
+    const age = this.getAge(from)
+    return age >= 0 && cart.set(age).find((member) => members.get(member) !== null) === selfId ? 1 : 2
+  }
+
+  /** Returns whether a member of the cart's server set has the cart, provided that it is not in the backlog. */
+  hasPassed(member: MemberId, cart: PlacedCart): boolean {
+    const cursor = this.byMember.get(member)
+    if (cursor === undefined || cart.sequence > this.#store.storedSequence()) return false
+    const { range, handOff } = cursor
+    if (range !== null && range.after < cart.sequence && cart.sequence <= range.through) return false
+    if (handOff === null) return true
+    // A member that has been outside the server set may have deleted its replica.
+    let age = this.getAge(handOff.from)
+    while (age > 0 && cart.set(age).includes(member)) age -= 1
+    if (age === 0) return true
+    const pass = this.getPass(cart, handOff.from)
+    return pass === handOff.pass ? cart.user <= (handOff.after ?? '') : pass < handOff.pass
+  }
+
+  /** Leaves a change to the cursors of `members`. Returns false if it is too old, because a cursor never moves back. */
+  defer(members: readonly MemberId[], sequence: number): boolean {
+    const stored = this.#store.storedSequence()
+    const ranges = members.flatMap((member) => {
+      const cursor = this.byMember.get(member)
+      return cursor === undefined ? [] : (cursor.range ??= { after: stored, through: stored })
+    })
+    if (ranges.length < members.length || ranges.some(({ after }) => sequence <= after)) return false
+    for (const range of ranges) range.through = Math.max(range.through, sequence)
+    return true
+  }
+
+  /** Estimates how many carts the slowest cursor has yet to pass. It is 0 only if none has any. */
+  progress(isCounted: (member: MemberId) => boolean = () => true): { pending: number; total: number } {
+    let [pending, total] = [0, 0]
+    for (const [member, { range, handOff }] of this.byMember) {
+      if (!isCounted(member)) continue
+      if (handOff !== null)
+        [pending, total] = [Math.max(pending, handOff.left, 1), Math.max(total, handOff.total)]
+      if (range === null || range.through === range.after) continue
+      // A cart that changed many times has used many sequence numbers.
+      const changed = Math.min(range.through - range.after, this.#context.stores.local.carts.count())
+      pending = Math.max(pending, changed, 1)
+    }
+    return { pending, total }
+  }
+
+  /** Returns the current positions, for `save`. */
+  snapshot(): StoredCursors {
+    const sequence = this.#store.storedSequence()
+    const members: StoredCursors['members'] = {}
+    for (const [member, { range, handOff }] of this.byMember)
+      members[member] = { sequence: range?.after ?? sequence, handOff }
+    return { placement: this.placement, sequence, members }
+  }
+
+  /** Stores a snapshot. `oldest` has the lowest sequence number per member in the backlog, read after the snapshot. */
+  save(cursors: StoredCursors, oldest: ReadonlyMap<MemberId, number>): void {
+    const { homes, nodeConfig, stores } = this.#context
+    for (const [member, sequence] of oldest) {
+      const cursor = cursors.members[member]
+      if (cursor !== undefined) cursor.sequence = Math.min(cursor.sequence, sequence - 1)
+    }
+    const json = JSON.stringify(cursors)
+    if (json === this.#savedJson) return
+    this.#savedJson = json
+    const all = Object.values(cursors.members)
+    const row: WatermarkRow = {
+      placement: Math.min(cursors.placement, ...all.map(({ handOff }) => handOff?.from ?? Infinity)),
+      sequence: Math.min(cursors.sequence, ...all.map(({ sequence }) => sequence)),
+      starts: stores.log.incarnation().starts,
+      serverSetSize: nodeConfig.serverSetSize,
+      cursors,
+    }
+    // No need to wait: after a crash, older cursors only cause more probes.
+    void homes.commit.writeLater(() => stores.local.carts.setWatermark(row))
+  }
+}

@@ -1,0 +1,112 @@
+import { hash } from 'node:crypto'
+import type { z } from 'zod'
+import type { RequestOf, ResponseOf } from '../../../core/network/messages.ts'
+import { SoukError } from '../../../util/errors.ts'
+import type { MemberId } from '../../../util/ids.ts'
+import { tryParseJson } from '../../../util/json.ts'
+import type { CartContext } from '../carts-table.ts'
+import {
+  cartPushRpc,
+  cartRelayRpc,
+  cartSyncRpc,
+  cartsHeartbeat,
+  type CartTransfer,
+  type Envelope,
+} from '../messages.ts'
+import type { CartReplicator } from './replicator.ts'
+
+/** Options for the message to the member that stores the carts. */
+export const lastHopOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
+/** Options for the message to the primary. The timeout includes the last hop. */
+const firstHopOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
+
+/** Encodes a message, so that the primary can pass it on without parsing it. */
+export function seal(message: object): Envelope {
+  const content = JSON.stringify(message)
+  return { content, digest: hash('sha256', content) }
+}
+
+/** Decodes and validates the message in an envelope. @throws `invalid-request` */
+export function unseal<Message>({ content, digest }: Envelope, schema: z.ZodType<Message>): Message {
+  const parsed = hash('sha256', content) === digest ? schema.safeParse(tryParseJson(content)) : null
+  if (parsed?.success !== true) throw new SoukError('invalid-request', 'an envelope of carts is damaged')
+  return parsed.data
+}
+
+/** Sends carts through the primary, which may reach a member that the sender can't. */
+export class CartRelay {
+  readonly #context: CartContext
+  readonly #replicator: CartReplicator
+
+  constructor(context: CartContext, replicator: CartReplicator) {
+    this.#context = context
+    this.#replicator = replicator
+    context.rpc.handle(cartRelayRpc, (from, request) => this.#handleRelay(from, request))
+    context.rpc.handle(cartSyncRpc, (from, request) => this.#handleSync(from, request))
+  }
+
+  /** Returns the primary, or null if there is none besides this node and `member`. */
+  findPrimary(member: MemberId): MemberId | null {
+    const { log, selfId } = this.#context
+    const primary = log.primary()?.id ?? selfId
+    return primary === selfId || primary === member ? null : primary
+  }
+
+  /** Like `CartReplicator.send`, but through `primary`. */
+  async send(primary: MemberId, to: MemberId, items: readonly CartTransfer[]): Promise<void> {
+    const { failureDetector, metrics, rpc } = this.#context
+    metrics.add('cart_syncs_total')
+    const knowsEnvelopes = [primary, to].every((member) => {
+      const heartbeat = failureDetector.lastHeartbeat(member)
+      return heartbeat !== null && cartsHeartbeat.read(heartbeat).knowsCartRelay === true
+    })
+    await this.#replicator.sendWith(to, items, async (push) => {
+      const { membersVersion } = push
+      if (knowsEnvelopes) {
+        const request = { to, membersVersion, envelope: seal(push) }
+        return unseal(
+          await rpc.request(primary, cartRelayRpc, request, firstHopOptions),
+          cartPushRpc.response,
+        )
+      }
+      const request = { items: push.items, membersVersion }
+      return {
+        ...(await rpc.request(primary, cartSyncRpc, request, firstHopOptions)),
+        records: [],
+        membersVersion,
+      }
+    })
+  }
+
+  async #handleRelay(from: MemberId, request: RequestOf<typeof cartRelayRpc>): Promise<Envelope> {
+    const { rpc, selfId } = this.#context
+    if (request.to === selfId)
+      return seal(await this.#replicator.handlePush(from, unseal(request.envelope, cartPushRpc.request)))
+    await this.#prepareRelay(from, request.membersVersion)
+    return await rpc.request(request.to, cartRelayRpc, request, lastHopOptions)
+  }
+
+  /** Fetches the sender's member list, because the receiver may ask this node for it. @throws `no-primary` */
+  async #prepareRelay(from: MemberId, membersVersion: number): Promise<void> {
+    const { log, members } = this.#context
+    if (log.isPrimary()) return await members.learn(membersVersion, from)
+    const primary = log.primary()?.id ?? null
+    throw new SoukError('no-primary', 'this node is not the primary', { primary }, { retryAfterSeconds: 1 })
+  }
+
+  /** Relays carts from or to a member that runs release 0.8. */
+  async #handleSync(
+    from: MemberId,
+    { items, membersVersion }: RequestOf<typeof cartSyncRpc>,
+  ): Promise<ResponseOf<typeof cartSyncRpc>> {
+    const { homes } = this.#context
+    await this.#prepareRelay(from, membersVersion)
+    const byMember = new Map<MemberId, CartTransfer[]>()
+    for (const item of items)
+      for (const member of homes.serverSet(item.user))
+        if (member !== from && !item.holders.includes(member) && !homes.lookup.isKnownDead(member))
+          byMember.getOrInsert(member, []).push(item)
+    const acks = [...byMember].map(([member, own]) => this.#replicator.send(member, own, lastHopOptions))
+    return { acks: (await Promise.all(acks)).flat() }
+  }
+}

@@ -1,0 +1,209 @@
+/** Many carts move directly and in bulk, in bounded memory: to a new member, and to one that was down. */
+
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { CartDocument } from '../../../../crdt/cart.ts'
+import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
+import { cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
+import { CartBacklog, entriesPerMemberMax } from '../../../../node/shop/carts/replication/backlog.ts'
+import { CartStore } from '../../../../node/shop/carts/store.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+
+/** Several rounds of anti-entropy on every member. */
+const quietMs = 10_000
+
+/** Returns the content of a cart with one appended edit. */
+async function createContent(cluster: SimulatedCluster): Promise<CartContent> {
+  const user = cluster.guest()
+  await cluster.add(user, cluster.host('n1'))
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  await cluster.runFor(quietMs)
+  return home.stores.local.carts.content(user) as CartContent
+}
+
+/** Gives every host the same carts, numbered 0 like restored ones, and below its cursors. */
+async function fill(cluster: SimulatedCluster, count: number): Promise<UserId[]> {
+  const content = await createContent(cluster)
+  const users = Array.from({ length: count }, () => cluster.guest())
+  for (const { local } of cluster.hosts.map(({ stores }) => stores))
+    local.transaction(() => users.forEach((user) => local.carts.put({ ...content, user, sequence: 0 })))
+  cluster.sent.length = 0
+  return users
+}
+
+function getItems({ sent }: SimulatedCluster): CartTransfer[] {
+  const pushes = sent.filter(({ request }) => request.kind === 'cart-push')
+  return pushes.flatMap(({ request }) => cartPushRpc.request.parse(request).items)
+}
+
+const has = (host: Host, user: UserId): boolean => host.stores.local.carts.head(user) !== null
+
+/** Waits until the hand-off is complete, and checks that exactly the members of its server set have each cart. */
+async function expectPlaced(cluster: SimulatedCluster, users: readonly UserId[]): Promise<void> {
+  const isSettled = ({ parts }: Host): boolean =>
+    parts.members.placements().length === 1 && parts.replication.isSettled()
+  expect(await cluster.until(() => cluster.up.every(isSettled), 120_000)).toBe(true)
+  const isMisplaced = (user: UserId): boolean =>
+    cluster.up.some((host) => has(host, user) !== cluster.serverSet(user).includes(host))
+  expect(users.filter(isMisplaced)).toEqual([])
+}
+
+/** Returns a function that counts the carts for which some node has an entry in its backlog. */
+function watchBacklogs(users: readonly UserId[]): () => number {
+  const add = vi.spyOn(CartBacklog.prototype, 'add')
+  onTestFinished(() => add.mockRestore())
+  const backlogs = (): CartBacklog[] => [...new Set(add.mock.contexts as CartBacklog[])]
+  return () => Math.max(...backlogs().map((backlog) => users.filter((user) => backlog.get(user)).length))
+}
+
+test('a new member gets each cart once, and no node loads, caches or relays it', async () => {
+  const cluster = await stockedCluster(3)
+  const users = await fill(cluster, 2_000)
+  const record = { epoch: 4, home: cluster.host('n1').id }
+  for (const { stores } of cluster.hosts)
+    for (const user of users) stores.local.records.put({ user, record, lastActiveAtMs: cluster.nowMs + 1e13 })
+  for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
+  const [load, get] = [vi.spyOn(CartDocument, 'load'), vi.spyOn(CartStore.prototype, 'get')]
+  onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
+  const joined = await cluster.join()
+  await cluster.waitFor('the status shows the progress', () =>
+    /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
+  )
+  await expectPlaced(cluster, users)
+  expect([load.mock.calls.length, get.mock.calls.length]).toEqual([0, 0])
+  const moved = users.filter((user) => has(joined, user))
+  const rows = getItems(cluster).filter(({ row, bytes }) => row !== undefined || bytes !== null)
+  expect(rows.length).toBe(joined.stores.local.carts.count())
+  expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
+  expect(joined.parts.homes.record(moved[0] as UserId)).toEqual(record)
+  expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
+})
+
+test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, 1_000)
+  const first = cluster.host('n1')
+  const second = await cluster.join()
+  await cluster.waitFor('it has begun', () => second.stores.local.carts.count() > 100)
+  // The restored carts are only on the first node, so its server sets must not be forgotten.
+  expect(first.parts.members.placements().length).toBeGreaterThan(1)
+  second.running.disk.fill(['local'])
+  await cluster.runFor(quietMs)
+  const arrived = new Set(users.filter((user) => has(second, user)))
+  second.running.disk.fill([])
+  first.kill()
+  first.start()
+  await cluster.waitFor('it has more', () => second.stores.local.carts.count() > arrived.size)
+  await cluster.join()
+  await cluster.join()
+  await expectPlaced(cluster, users)
+})
+
+test('a restart does not repeat the finished part of a hand-off', async () => {
+  const cluster = await stockedCluster(1, { nodeConfig: { cartSyncIntervalMs: 10 } })
+  const users = await fill(cluster, 4_000)
+  const [first, second] = [cluster.host('n1'), cluster.addHost()]
+  second.start()
+  await cluster.waitFor('most have arrived', () => second.stores.local.carts.count() > 3_000)
+  first.kill()
+  cluster.sent.length = 0
+  first.start()
+  await expectPlaced(cluster, users)
+  expect(getItems(cluster).length).toBeLessThan(4_000)
+})
+
+test('a dead receiver fills only its share of the backlog, and gets the rest when it returns', async () => {
+  const cluster = await stockedCluster(1)
+  const users = await fill(cluster, 1.6 * entriesPerMemberMax)
+  const countEntries = watchBacklogs(users)
+  const second = await cluster.join()
+  second.kill()
+  await cluster.runFor(quietMs)
+  expect(countEntries()).toBeLessThan(1.5 * entriesPerMemberMax)
+  expect(cluster.host('n1').parts.carts.counts().undelivered).toBeGreaterThanOrEqual(users.length)
+  second.start()
+  await expectPlaced(cluster, users)
+})
+
+test('changes for a member that is down leave the backlog, and survive a restart', async () => {
+  const cluster = await stockedCluster(3)
+  const { state, edits, hash } = await createContent(cluster)
+  const [node, peer, away] = cluster.hosts as [Host, Host, Host]
+  away.kill()
+  const users = Array.from({ length: entriesPerMemberMax + 1_000 }, () => cluster.guest())
+  const countEntries = watchBacklogs(users)
+  const bytes = CartDocument.load(state, { clientId: 1, edits }).encode().toBase64()
+  for (let at = 0; at < users.length; at += 100) {
+    const item = { record: null, hash, bytes, before: null, holders: [peer.id] }
+    const items = users.slice(at, at + 100).map((user) => ({ ...item, user }))
+    await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
+  }
+  expect(countEntries()).toBeLessThan(entriesPerMemberMax + 200)
+  await cluster.runFor(3_000)
+  node.kill()
+  node.start()
+  away.start()
+  await cluster.waitFor('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
+})
+
+test('a row is not stored if it is damaged, or its user erased, and replaces no cart', async () => {
+  const cluster = await stockedCluster(2)
+  const { state, edits, hash } = await createContent(cluster)
+  const [node, peer] = cluster.hosts as [Host, Host]
+  const row = { state: state.toBase64(), edits: edits.map((edit) => edit.toBase64()), isUnfinished: false }
+  const [good, damaged, erased] = [cluster.guest(), cluster.guest(), cluster.account()]
+  await cluster.run(node.parts.carts.erase(erased))
+  const item = { record: null, hash, bytes: null, before: null, holders: [peer.id], row }
+  const push = async (...items: CartTransfer[]): Promise<[UserId, boolean][]> => {
+    const { acks } = await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
+    return acks.map(({ user, needFull }) => [user, needFull])
+  }
+  const broken = { ...item, user: damaged, row: { ...row, edits: ['AAAA'] } }
+  expect(await push({ ...item, user: good }, broken, { ...item, user: erased })).toEqual([
+    [good, false],
+    [damaged, true],
+  ])
+  expect([good, damaged, erased].map((user) => has(node, user))).toEqual([true, false, false])
+  expect(await push({ ...item, user: good, hash: '0'.repeat(64) })).toEqual([[good, true]])
+  expect(node.stores.local.carts.head(good)?.hash).toBe(hash)
+})
+
+test('a former member keeps its replica until all live members, and enough of them, have the cart', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
+  const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
+  await cluster.add(user, leaving)
+  await cluster.runFor(quietMs)
+  for (const host of [second, third, next]) host.kill()
+  await cluster.add(user, leaving)
+  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+  const isKeptAfter = async (change: () => unknown): Promise<boolean> => {
+    change()
+    return !(await cluster.until(() => !has(leaving, user), 2 * quietMs))
+  }
+  // One replica is too few, although no other member is alive.
+  expect(await isKeptAfter(() => second.start())).toBe(true)
+  // Two are enough, but a live member rejects the cart.
+  startRejectingCarts(next)
+  await cluster.waitFor('it is alive', () => leaving.parts.failureDetector.alive(next.id))
+  expect(await isKeptAfter(() => third.start())).toBe(true)
+  expect(await isKeptAfter(() => next.kill())).toBe(false)
+})
+
+test('a home server that gets a handed-off cart back at the same epoch reads it from a quorum', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const user = cluster.guest()
+  const { home } = await cluster.add(user, cluster.host('n1'))
+  const record = home.parts.homes.record(user)
+  // Keep the rebalancer from appointing another home server.
+  home.parts.homes.data.transfer = async () => false
+  await cluster.run(home.api.cluster.patchMember(home.name, { capacity: 0 }, true))
+  await cluster.waitFor('it has dropped the cart', () => home.parts.homes.record(user) === null)
+  await cluster.run(home.api.cluster.patchMember(home.name, { capacity: 1 }, true))
+  await cluster.waitFor('it is in the server set', () => home.parts.homes.isInSet(user))
+  await cluster.run(home.parts.homes.adopt(user, record))
+  expect(has(home, user)).toBe(false)
+  expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ total: 1_000, complete: true })
+})

@@ -2,9 +2,12 @@
 
 import { existsSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
+import Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
+import { Checkpointer } from '../../../../node/core/sqlite/checkpoints.ts'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
+import { closing } from '../../../../node/util/closing.ts'
 import { StorageError } from '../../../../node/util/errors.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
@@ -55,5 +58,29 @@ test('a failed checkpoint makes the next transaction fail fatally', async () => 
   write(connection, 1)
   await vi.waitFor(() => expect(() => write(connection, 1)).toThrow(StorageError), waitOptions)
   expect(failures.length).toBeGreaterThan(0)
+  connection.close()
+})
+
+test('a write never copies the backlog that a long reader left, but copies the last pages so that the WAL restarts', () => {
+  const begin = vi.spyOn(Checkpointer.prototype, 'begin').mockReturnValue()
+  const connection = open()
+  using reader = closing(new Database(connection.file))
+  using thread = closing(new Database(connection.file))
+  const beginReading = () => reader.exec('BEGIN; SELECT 1 FROM pages')
+  beginReading()
+  write(connection, 170)
+  reader.exec('COMMIT')
+  begin.mockClear()
+  write(connection, 16)
+  expect(moved(connection)).toBeLessThan(1_000)
+  expect(begin).toHaveBeenCalled()
+  // The thread's checkpoint misses the transaction that commits while it runs.
+  beginReading()
+  write(connection, 1)
+  thread.pragma('wal_checkpoint(PASSIVE)')
+  reader.exec('COMMIT')
+  write(connection, 1)
+  expect(connection.one<{ log: number }>('PRAGMA wal_checkpoint(NOOP)')?.log).toBeLessThan(1_000)
+  begin.mockRestore()
   connection.close()
 })

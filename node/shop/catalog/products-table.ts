@@ -1,4 +1,5 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { assert } from '../../util/errors.ts'
 import type { Handle, Sku } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
@@ -17,6 +18,8 @@ const textsPageSize = 200
  */
 export class ProductTable {
   readonly #connection: Connection
+  /** Emitted before a product's row is written or deleted. */
+  readonly writing = new Emitter<[handle: Handle]>()
   /** Increases whenever product rows may have changed. Cached lists are valid for one generation. */
   generation = 0
   /** Ids of product rows written since `ProductColumns` last loaded them. Null until `trackDirty` is called. */
@@ -78,6 +81,7 @@ export class ProductTable {
 
   /** Upserts a product, which must be in canonical form. `before` is the product that it replaces. */
   put(product: Product, text = JSON.stringify(product), before = this.get(product.handle)): void {
+    this.writing.emit(product.handle)
     const lowestPrice = Math.min(...product.variants.map((variant) => variant.price.amount))
     this.#connection.run(
       `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, tags, json)
@@ -107,17 +111,23 @@ export class ProductTable {
     const sql = 'SELECT id, json FROM products WHERE handle = ?'
     const known = this.#connection.one<{ id: number; json: string }>(sql, handle)
     if (known === undefined) return
+    this.writing.emit(handle)
     this.#connection.run('DELETE FROM products WHERE id = ?', known.id)
     this.#deleteVariants(JSON.parse(known.json) as Product, null)
     this.#connection.run('DELETE FROM product_search WHERE rowid = ?', known.id)
     this.#markDirty(known.id)
   }
 
+  /** Returns the products whose handles follow `after`, in handle order. */
+  page(after: string, limit: number): { handle: Handle; json: string }[] {
+    const sql = 'SELECT handle, json FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
+    return this.#connection.all(sql, after, limit)
+  }
+
   /** Iterates over the JSON of all products in handle order. Reads in pages, because an open cursor would block writes. */
   *texts(): Iterable<string> {
-    const sql = 'SELECT handle, json FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
     for (let after = ''; ;) {
-      const page = this.#connection.all<{ handle: string; json: string }>(sql, after, textsPageSize)
+      const page = this.page(after, textsPageSize)
       for (const row of page) yield row.json
       const last = page.at(-1)
       if (last === undefined || page.length < textsPageSize) return

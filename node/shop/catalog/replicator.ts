@@ -17,8 +17,8 @@ import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { CatalogScrubber } from './scrubber.ts'
 
-/** Maximum size of the response when a node pulls missing catalog versions from a peer. */
-const pullSizeBytesMax = 2 * 1024 * 1024
+/** Maximum size of the catalog versions in one pull, unless it has only one. They are applied in one turn: about 200 products. */
+const pullSizeBytesMax = 128 * 1024
 const pullOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 const pullRetryDelayMs = 150
 /**

@@ -1,10 +1,10 @@
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { CancelTimer } from '../../util/clock.ts'
-import { RunningDigest, emptyDigest } from '../../util/digest.ts'
+import { emptyDigest } from '../../util/digest.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, Digest, MemberId } from '../../util/ids.ts'
-import { pause } from '../../util/timing.ts'
+import { CatalogHasher } from './hasher.ts'
 import { catalogDigestRpc } from './messages.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
@@ -13,8 +13,6 @@ import type { CatalogRows } from './rows.ts'
 const firstDelayMs = 1_000
 /** Interval between catalog scrubs. Long, because bit rot is rare and hashing 100,000 products takes 0.5 s of CPU. */
 const intervalMs = 10 * 60_000
-/** Products that a catalog scrub hashes before it yields to the event loop. They take a few milliseconds. */
-const sliceRows = 500
 /** Minimum interval between scrubs triggered by a digest mismatch with a peer. */
 const suspicionPauseMs = 10_000
 /** A voter tells peers that its catalog is intact only if its last scrub ended less than this long ago. */
@@ -41,6 +39,7 @@ type CatalogScrubberOptions = Core<CatalogRows> & {
  */
 export class CatalogScrubber {
   readonly #options: CatalogScrubberOptions
+  readonly #hasher: CatalogHasher
   #cancel: CancelTimer | null = null
   #isRunning = false
   /** True if the last scrub found the rows intact. */
@@ -59,6 +58,7 @@ export class CatalogScrubber {
 
   constructor(options: CatalogScrubberOptions) {
     this.#options = options
+    this.#hasher = new CatalogHasher(options.clock, options.shop)
     options.shop.replaced.on(() => this.#onReplaced())
     options.rpc.handle(catalogDigestRpc, async (_from, { version }) => ({
       digest: this.#digestAt(version),
@@ -117,7 +117,7 @@ export class CatalogScrubber {
     this.#wasReplaced = false
     const wasSuspected = this.#isSuspected
     try {
-      const rows = await this.#computeDigest()
+      const rows = await this.#hasher.compute()
       this.#isSuspected = false
       if (!this.#wasReplaced) await this.#evaluate(rows, wasSuspected)
     } finally {
@@ -125,29 +125,6 @@ export class CatalogScrubber {
       this.#endedAtMs = this.#options.clock.monotonicMs()
       if (this.#wasReplaced) this.#schedule(0)
       else if (this.#cancel === null) this.#schedule(this.#isSuspected ? suspicionPauseMs : intervalMs)
-    }
-  }
-
-  /**
-   * Hashes all products, yielding to the event loop between batches. If the catalog changes meanwhile, it starts over with
-   * batches twice as large, so that it finishes even under constant writes.
-   */
-  async #computeDigest(): Promise<Digest> {
-    const { shop, clock, state } = this.#options
-    for (let rows = sliceRows; ; rows *= 2) {
-      const { version, digest: claimed } = state()
-      const digest = new RunningDigest()
-      let count = 0
-      let isSame = true
-      for (const text of shop.products.texts()) {
-        digest.add(text)
-        count += 1
-        if (count % rows > 0) continue
-        await pause(clock, 0)
-        isSame = state().version === version && state().digest === claimed
-        if (!isSame) break
-      }
-      if (isSame) return digest.toDigest()
     }
   }
 

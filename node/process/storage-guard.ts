@@ -8,7 +8,8 @@
  * - I/O error: exit.
  */
 
-import { basename } from 'node:path'
+import { statSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import { OpenFile } from '../core/sqlite/files.ts'
 import type { OpenedStores } from '../core/state/databases.ts'
 import { findDamage } from '../core/state/scrubber/integrity.ts'
@@ -18,13 +19,9 @@ import { storeNames } from '../core/state/storage.ts'
 import type { Clock, Logger } from '../util/clock.ts'
 import { CorruptDatabaseError, SoukError, UnlinkedFileError, type StorageError } from '../util/errors.ts'
 import { every, pause } from '../util/timing.ts'
+import { CheckSchedule } from './check-schedule.ts'
 
 const verifyIntervalMs = 1_000
-/** Delay before the first integrity check, so that it does not compete with startup traffic. */
-const firstCheckDelayMs = 5_000
-/** The pause between integrity checks is at least this, and at least `pauseFactor` times the last check's duration. */
-const checkIntervalMs = 60_000
-const pauseFactor = 50
 /**
  * Interval between attempts to copy deleted but still open databases back to disk. It also delays the first attempt, so
  * that a running `rm -r` does not delete the copies.
@@ -54,6 +51,10 @@ export type GuardedNode = {
   >
 }
 type WatchedNode = GuardedNode & { readonly monitor: StorageMonitor; readonly images: OpenFile }
+
+function readSizeBytes(file: string): number {
+  return statSync(file, { throwIfNoEntry: false })?.size ?? 0
+}
 
 /** Watches the files of a running node, and responds to their failure. */
 export class StorageGuard {
@@ -141,24 +142,27 @@ export class StorageGuard {
 
   async #runIntegrityChecks(node: GuardedNode): Promise<void> {
     const { connections, shop } = node.stores
-    for (let pauseMs = firstCheckDelayMs; ;) {
+    const schedule = new CheckSchedule(this.#clock, dirname(connections.shop.file))
+    for (let pauseMs = await schedule.readFirstPauseMs(); ;) {
       await pause(this.#clock, pauseMs)
       // Check first that the database files are still in place, because the integrity check opens them by path.
       this.#verify()
       if (this.#isFenced || this.#isStopping) return
       const beganMs = this.#clock.monotonicMs()
+      const sizeBytes = storeNames.reduce((sum, name) => sum + readSizeBytes(connections[name].file), 0)
       const jobs = storeNames.map((name) => ({
         file: connections[name].file,
         runningDigests: name === 'shop' && node.scrubber.lacksWitnesses() ? shop.layout.runningDigests : {},
       }))
       const found = await shop.whileReading(findDamage(jobs)).catch((error: unknown) => {
         this.#logger.error({ reason: String(error) }, 'the integrity of the databases could not be checked')
-        return []
+        return null
       })
       if (this.#isFenced || this.#isStopping) return
-      pauseMs = Math.max(checkIntervalMs, pauseFactor * (this.#clock.monotonicMs() - beganMs))
+      const durationMs = this.#clock.monotonicMs() - beganMs
+      pauseMs = await schedule.record({ durationMs, sizeBytes, isClean: found?.length === 0 })
       let isDamaged = false
-      for (const damage of found) if (!(await this.#handleDamage(node, damage))) isDamaged = true
+      for (const damage of found ?? []) if (!(await this.#handleDamage(node, damage))) isDamaged = true
       node.scrubber.setFilesDamaged(isDamaged)
     }
   }

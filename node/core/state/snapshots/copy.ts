@@ -59,7 +59,8 @@ function dropOldVersions(database: Database.Database): void {
  * because a crash discards the snapshot anyway.
  */
 export function stripSnapshot(database: Database.Database, layout: Layout, kind: CopyKind): SnapshotMetadata {
-  database.pragma('journal_mode = OFF')
+  // SQLite turns the journal off only in unsafe mode (findings/better-sqlite3-journal-off-ignored.sh).
+  database.unsafeMode().exec('PRAGMA journal_mode = OFF').unsafeMode(false)
   database.pragma('synchronous = OFF')
   database.pragma('secure_delete = ON')
   database.pragma('foreign_keys = OFF')

@@ -5,6 +5,7 @@
 
 import {
   closeSync,
+  fdatasyncSync,
   fsyncSync,
   openSync,
   readSync,
@@ -46,6 +47,7 @@ export type PrepareJob = JobFiles & {
 
 /** How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly. */
 const busyTimeoutMs = 10_000
+const unflushedBytesMax = 16 * 1024 * 1024
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
 export function toDatabasePath(path: string): string {
@@ -89,8 +91,16 @@ function* readBlocks(descriptor: number): Generator<Uint8Array> {
   for (let block = read(blockSizeBytes); block.byteLength > 0; block = read(blockSizeBytes)) yield block
 }
 
+/** Writes and flushes in steps. Flushing gigabytes at once would delay the log's fsyncs for seconds. */
 function writeAll(descriptor: number, parts: Iterable<Uint8Array>): void {
-  for (const bytes of parts) writeFileSync(descriptor, bytes)
+  let unflushedBytes = 0
+  for (const bytes of parts) {
+    writeFileSync(descriptor, bytes)
+    unflushedBytes += bytes.byteLength
+    if (unflushedBytes < unflushedBytesMax) continue
+    fdatasyncSync(descriptor)
+    unflushedBytes = 0
+  }
 }
 
 /** A snapshot and its compressed form together take at most this multiple of the database's size. */

@@ -97,9 +97,9 @@ function openShop(directory: string) {
 
 function build(built: BuiltShop): void {
   using stores = openShop(built.directory)
-  // An interrupted build starts over, so it needs no journal.
+  // An interrupted build starts over, so it needs no journal. SQLite turns it off only in unsafe mode.
   for (const { database } of [stores.connections.shop, stores.connections.local])
-    database.exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -1000000')
+    database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -1000000')
   const durability = { isFlushed: false }
   stores.shop.transaction(() => {
     stores.shop.currency.set('USD', 2)

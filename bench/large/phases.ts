@@ -155,12 +155,27 @@ async function changePrimary({ staff, limitMs }: Run): Promise<boolean> {
 }
 
 async function join({ cluster, shoppers, built: { size }, limitMs, figures }: Run): Promise<boolean> {
-  await cluster.launch('add')
-  await shoppers.sendTo(cluster.urls)
-  const read = () => readMetric(cluster, cycle(cluster.urls, 3), 'carts_held')
-  // The fourth member is in three quarters of the server sets, give or take chance.
-  const { isDone, perSecond } = await observeRate(limitMs, 0.72 * (size.carts - size.expiredGuests), read)
-  figures.cartsPerSecond = perSecond
+  const url = cluster.launcher.url('n4')
+  const responds = async (path: string) =>
+    (await cluster.http.send(url, path).catch(() => null))?.status === 200
+  const serve = async (): Promise<void> => {
+    // The launcher's own wait may end before the node has the catalog.
+    const { stderr } = await cluster.launcher.run('add')
+    if (!(await observe(timeoutMs, () => responds('/readyz')))) throw new Error(`n4 is not ready:\n${stderr}`)
+    await cluster.launch('status')
+    await shoppers.sendTo(cluster.urls)
+  }
+  const countCarts = async (): Promise<boolean> => {
+    await observe(timeoutMs, () => responds('/healthz'))
+    // The fourth member is in three quarters of the server sets, give or take chance.
+    const target = 0.72 * (size.carts - size.expiredGuests)
+    const { isDone, perSecond } = await observeRate(limitMs, target, () =>
+      readMetric(cluster, url, 'carts_held'),
+    )
+    figures.cartsPerSecond = perSecond
+    return isDone
+  }
+  const [isDone] = await Promise.all([countCarts(), serve()])
   return isDone
 }
 

@@ -17,7 +17,11 @@ const smallSizeBytesMax = 256 * 1024 * 1024
 const recordSchema = z.object({ endedAtMs: z.number(), pauseMs: z.number() })
 
 /** A finished check. It is clean if it read all databases and found no damage. */
-export type FinishedCheck = { readonly durationMs: number; readonly sizeBytes: number; readonly isClean: boolean }
+export type FinishedCheck = {
+  readonly durationMs: number
+  readonly sizeBytes: number
+  readonly isClean: boolean
+}
 
 /** Computes the pauses before integrity checks, and remembers the last clean check of large databases in `checked.json`. */
 export class CheckSchedule {

@@ -20,12 +20,15 @@ test.each([
   expect(await startAt(startMs, directory).readFirstPauseMs()).toBe(pauseMs)
 })
 
-test.each([{ isClean: false }, { sizeBytes: 2 ** 20 }])('a restart checks soon after a check with %o', async (change) => {
-  const schedule = startAt(0, temporaryDirectory())
-  await schedule.record(large)
-  await schedule.record({ ...large, ...change })
-  expect(await schedule.readFirstPauseMs()).toBe(5_000)
-})
+test.each([{ isClean: false }, { sizeBytes: 2 ** 20 }])(
+  'a restart checks soon after a check with %o',
+  async (change) => {
+    const schedule = startAt(0, temporaryDirectory())
+    await schedule.record(large)
+    await schedule.record({ ...large, ...change })
+    expect(await schedule.readFirstPauseMs()).toBe(5_000)
+  },
+)
 
 test('a restart checks soon if the record is torn', async () => {
   const directory = temporaryDirectory()

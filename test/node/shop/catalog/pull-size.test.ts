@@ -10,7 +10,9 @@ test('a non-voter pulls large versions one by one, because it applies a pull in 
   const [voter, other] = cluster.hosts as [Host, Host]
   other.kill()
   for (const name of ['one', 'two', 'three'])
-    await cluster.run(voter.api.catalog.change([replace(name, { description: 'word '.repeat(15_000) })], 'test'))
+    await cluster.run(
+      voter.api.catalog.change([replace(name, { description: 'word '.repeat(15_000) })], 'test'),
+    )
   await cluster.runFor(10_000)
   other.start()
   await cluster.waitFor('it is back', () => other.incarnation !== null)

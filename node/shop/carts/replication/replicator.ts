@@ -5,6 +5,8 @@ import type { Lane } from '../../../core/network/port.ts'
 import { Emitter } from '../../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
+import { KeyedMutex } from '../../../util/keyed-mutex.ts'
+import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext, CartVersion } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
@@ -24,6 +26,7 @@ export class CartReplicator {
   readonly #store: CartStore
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
+  readonly #turns = new KeyedMutex<'bulk'>()
   /** Emitted when a peer's stored row has become this node's first replica of a cart. `CartStore.changed` is not. */
   readonly inserted = new Emitter<[user: UserId, isUnfinished: boolean]>()
   /** Emitted when a peer has brought a newer home assignment. */
@@ -120,7 +123,12 @@ export class CartReplicator {
 
   /** Stores the carts of this node's server sets. `from` is the member that has the request's member list. */
   async handlePush(from: MemberId, request: PushRequest): Promise<PushResponse> {
-    const { homes, members, selfId } = this.#context
+    const { clock, homes, members, selfId } = this.#context
+    if (request.items[0]?.bytes === null) {
+      // Many senders' pages may arrive at once, so handle one per event loop tick.
+      using _lock = await this.#turns.lock('bulk')
+      await yieldToEventLoop(clock)
+    }
     // Probes and rows come by the million during a hand-off, and must not displace the cached sets of active users.
     const isMine = ({ user, hash, bytes }: CartTransfer): boolean =>
       bytes === null

@@ -117,11 +117,12 @@ export async function runLarge(
       figures: {},
     }
     const results = await runPhases(run, options.phases)
-    const errors = readLines<{ level: string; msg: string }>(
+    const logged = readLines<{ level: string; msg: string }>(
       cluster.launcher.directory,
       '*.log',
       '{"level":"error"',
     )
+    const errors = logged.filter(({ msg }) => !msg.includes('was removed from the cluster'))
     for (const error of errors.slice(0, printedLinesMax)) console.error(error)
     if (options.isProfiled) {
       await cluster.launch('down')

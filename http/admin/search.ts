@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { Product } from '../../node/shop/catalog/product.ts'
-import type { OrderPage, OrderRecord } from '../../node/shop/orders/order.ts'
+import { parseOrderNumber } from '../../node/shop/orders/order-number.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { toProductQuery } from '../api/store/catalog.ts'
 import { checkQuery } from '../common/input.ts'
 import { adminProductsQuery } from '../common/request-schemas.ts'
@@ -16,30 +17,10 @@ import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from './
 import { productRow } from './products/list.ts'
 
 const shownMax = 10
-/** The most result pages that one order search reads. Each page scans at most 5,000 orders. */
-const orderPagesMax = 10
-/** Matches an order number, `S-000123`, or only its digits. The caller removes spaces first. */
-const numberPattern = /^(?:s-?)?(\d{1,14})$/i
-const numberDigits = 6
 
 async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderRecord | undefined> {
-  const digits = numberPattern.exec(q.replaceAll(' ', ''))?.[1]
-  if (digits === undefined) return undefined
-  const number = `S-${String(Number(digits)).padStart(numberDigits, '0')}`
-  return (await shop.node.orders.list({ number, limit: 1 })).items[0]
-}
-
-async function searchOrders(shop: AppContext, q: string): Promise<Pick<OrderPage, 'items' | 'next'>> {
-  const items: OrderRecord[] = []
-  let next: string | null = null
-  for (let page = 0; page < orderPagesMax && items.length < shownMax; page += 1) {
-    const cursor: { cursor?: string } = next === null ? {} : { cursor: next }
-    const found = await shop.node.orders.list({ q, limit: shownMax, ...cursor })
-    items.push(...found.items)
-    next = found.next
-    if (next === null) break
-  }
-  return { items: items.slice(0, shownMax), next }
+  const number = parseOrderNumber(q)
+  return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
 }
 
 function section(title: string, href: string, rows: (Html | string)[][], hasMore: boolean): Html {
@@ -51,7 +32,7 @@ function section(title: string, href: string, rows: (Html | string)[][], hasMore
 }
 
 async function ordersSection(shop: AppContext, q: string): Promise<Html> {
-  const orders = await searchOrders(shop, q)
+  const orders = await shop.node.orders.list({ q, limit: shownMax })
   const rows = orders.items.map((order) => [
     html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
     formatCustomer(order),

@@ -139,7 +139,7 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'A substring of number, title, SKU, contact or note. A page scans 5,000 orders, so a short page may still have a `next`',
+      'Words that must each be part of the number, contact, note, a title or a SKU, ignoring case and accents. `123` lists S-000123 first',
     ),
   from: timestampSchema.optional(),
   to: timestampSchema.optional(),

@@ -32,6 +32,7 @@ import { Applier } from './state/applier.ts'
 import type { CommandTable } from './state/commands.ts'
 import { ConsistencyChecker } from './state/consistency-check.ts'
 import type { Stores } from './state/databases.ts'
+import { ReportRunner } from './state/reports/runner.ts'
 import { Scrubber } from './state/scrubber/scrubber.ts'
 import { SnapshotStore } from './state/snapshots/store.ts'
 import { SnapshotTransfer } from './state/snapshots/transfer.ts'
@@ -110,7 +111,7 @@ export function wireCore(options: Options) {
   const links = new LinkMonitor(cluster)
   const siblings = new SiblingDetector(cluster)
   return {
-    core: { ...cluster, scrubber, homes, control, links, siblings },
+    core: { ...cluster, scrubber, homes, control, links, siblings, reports: new ReportRunner(cluster) },
     background: [
       [members, discovery, admission, failureDetector, announcer, primaryTracker, raftDriver, reconciler],
       [consistencyChecker, homes, rebalancer, scrubber, links, siblings, cluster.changes],

@@ -9,7 +9,7 @@ import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recover
 import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { application, type ShopStores } from '../shop/modules.ts'
-import { formatOrderNumber } from '../shop/orders/orders-table.ts'
+import { formatOrderNumber } from '../shop/orders/order-number.ts'
 import type { Logger, Random } from '../util/clock.ts'
 import { SoukError, StorageError, assert } from '../util/errors.ts'
 import type { ClusterId, LogIndex } from '../util/ids.ts'

@@ -102,7 +102,7 @@ async function order(app: TestNode, email = ada.email): Promise<string> {
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' })
   await shopper.open('/checkout')
   await shopper.send('/checkout', { ...ada, email })
-  return app.node.orders.listLocal({ limit: 1 }).items[0]!.id
+  return app.host.stores.shop.orders.page({ limit: 1 }).items[0]!.id
 }
 
 const subjects = ({ mails }: MailServer): (string | undefined)[] =>

@@ -79,7 +79,7 @@ const values = nodeFiles(
   'core/cluster/(member|user-events)',
   'shop/catalog/(product|queries|synonyms)',
   'shop/monitoring/(event|stats|status)',
-  'shop/(carts/cart|orders/order|erasure/erasure|events/event|webhooks/webhook)',
+  'shop/(carts/cart|orders/order(-number)?|erasure/erasure|events/event|webhooks/webhook)',
   'shop/(images/image|accounts/account|settings/setting)',
 )
 /** The files outside http/ that it may import, besides `values`. */
@@ -217,8 +217,9 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
 function checkPackageImport(path: string, { target, typeOnly, names }: Import): string | null {
   const layer = findLayer(path)
   if (layer === undefined || target === 'zod') return null
-  // The integrity check loads the files that modules declare as their `runningDigest`.
-  if (target === '(computed)' && path === 'node/core/state/scrubber/integrity-thread.ts') return null
+  // These threads load the files that modules declare as their `runningDigest`, or as a report.
+  const loaders = nodeFiles('core/state/(scrubber/integrity-thread|reports/worker)')
+  if (target === '(computed)' && loaders.test(path)) return null
   const mustBePure = isPure(path) && !typeOnly
   if (!target.startsWith('node:')) {
     if (layer.packages?.test(target) !== true) return `not a package of ${layer.path}`

@@ -1,16 +1,22 @@
 /**
- * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This checks each statement
- * whose text is constant. Order lists, whose text depends on the filters, have `test/node/shop/orders/order-pages.test.ts`.
+ * SQLite runs on the event loop, so a statement that scans or sorts a growing table stalls its node. This checks the plan of every
+ * statement in the source and in the triggers. One whose text is built at run time must be run by `runBuiltStatements`.
  */
 
-import { globSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
-import { logSchema } from '../../node/core/log/store.ts'
-import { openMemory } from '../../node/core/sqlite/open.ts'
-import { application } from '../../node/shop/modules.ts'
+import type Database from 'better-sqlite3'
+import { expect, test, vi } from 'vitest'
+import type { OrderPageQuery } from '../../node/shop/orders/order.ts'
 import { findUnboundedSteps } from '../fixtures/query-plans.ts'
+import { summarize } from '../fixtures/reports.ts'
+import { createStateMachine, memoryStores, user, type ShopDatabase } from '../fixtures/stores.ts'
+import { repositoryFiles, root } from './sources.ts'
+import { findStatements, unknownPart } from './statements.ts'
 
+/** Files that run in a snapshot or integrity thread, or while the node serves no requests. */
+const offTheEventLoop =
+  /schema\.ts$|\/schema\/|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|restore|open|integrity-thread|free-pages)\.ts$/
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
   /^SCAN (sqlite_schema|node|lives|peer_lives|members|removed_members|preferences|outbox|catalog_versions)\b/
@@ -18,57 +24,96 @@ const smallTables =
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
   /SELECT [^()]* FROM \w+ ORDER BY (number|starts|decided_index|account)( DESC)? LIMIT (\?|1)/,
-  /max\((number|"index"|starts|id)\)/,
-  // Prefixes of statements whose full text is checked separately.
-  /^SELECT .* (USING \(decided_index\)|INDEXED BY products_by_id|AS payment FROM orders)$/,
+  /(max|min)\((number|"index"|starts|id)\)/,
+  // The scrubber's first range of a table, which stops at its limit.
+  /FROM "\w+" WHERE true AND .* LIMIT \?$/,
   // Runs only in the snapshot worker thread.
   /^SELECT count\(\*\)( AS count)? FROM accounts$/,
-  // Runs only in `souk recover`, while the node is stopped.
   // An account has a bounded number of addresses.
   /FROM addresses WHERE account = \? ORDER BY number$/,
+  // Sorts less than one slice of orders.
+  /FROM orders NOT INDEXED WHERE decided_index IN \(SELECT value FROM json_each\(\?\)\) AND .* LIMIT \?$/,
 ]
+/** Clears the few rows that a new member has pulled, before it applies the log. */
+const unchecked = [`DELETE FROM "${unknownPart}"`]
 
-/** Returns the SQL strings of a source file, with its own string constants filled in. */
-function findStatements(source: string): string[] {
-  const constants = new Map(
-    [...source.matchAll(/const (\w+) =\s+(?:([`'])(.*?)\2|(\d+))\n/gs)].map((found) => [
-      found[1],
-      found[3] ?? found[4],
-    ]),
-  )
-  return [...source.matchAll(/([`'"])((?:SELECT|UPDATE|DELETE FROM|INSERT INTO|\$\{\w+\} WHERE) .*?)\1/gs)]
-    .map(([, , sql = '']) =>
-      sql.replaceAll(/\$\{(\w+)\}/g, (all, name: string) => constants.get(name) ?? all),
-    )
-    .filter((sql) => !sql.includes('${'))
-    .map((sql) => sql.replaceAll(/\s+/g, ' '))
+function runBuiltStatements(shop: ShopDatabase): void {
+  const filters: Partial<OrderPageQuery>[] = [
+    {},
+    { user },
+    { status: 'placed' },
+    { payment: 'paid' },
+    { open: 'any' },
+    { number: 'S-1' },
+    { q: '1' },
+    { oldest: true },
+  ]
+  for (const one of filters)
+    for (const other of filters)
+      for (const period of [{}, { from: '2020' }]) shop.orders.page({ ...one, ...other, ...period, limit: 1 })
+  summarize(shop, '2020')
+  for (const table of shop.ranges.tables()) {
+    const keys = shop['connection']
+      .all<{ pk: number }>(`PRAGMA table_info("${table}")`)
+      .filter(({ pk }) => pk > 0)
+    for (const after of [null, keys.map(() => 0)]) shop.ranges.read(table, after)
+  }
 }
 
+function listTriggerStatements(database: Database.Database): string[] {
+  const triggers = database
+    .prepare<[], string>("SELECT sql FROM sqlite_schema WHERE type = 'trigger'")
+    .pluck()
+    .all()
+  return triggers
+    .flatMap((sql) => (/\bBEGIN\b(.*);\s*END$/s.exec(sql)?.[1] ?? sql).split(';'))
+    .map((sql) => sql.replaceAll(/--.*/g, '').replaceAll(/\b(new|old)\.\w+/gi, '?'))
+}
+
+const normalize = (sql: string): string => sql.replaceAll(/\s+/g, ' ').replaceAll('+?', '?').trim()
+
 test('no statement scans or sorts a table that grows', () => {
-  const databases = [application.layout.schemas.shop, application.layout.schemas.local, logSchema].map(
-    (schema) => openMemory(schema.title, schema, undefined),
+  const databases = Object.values(memoryStores().connections).map(({ database }) => database)
+  for (const database of databases) database.function('accepts', { varargs: true }, () => 1)
+  const { shop } = createStateMachine()
+  const prepare = vi.spyOn(shop['connection'].database, 'prepare')
+  runBuiltStatements(shop)
+  const built = prepare.mock.calls.map(([sql]) => normalize(sql))
+  const written = repositoryFiles()
+    .filter((path) => /^node\/.*\.ts$/.test(path) && !offTheEventLoop.test(path))
+    .flatMap((path) => findStatements(readFileSync(join(root, path), 'utf8')))
+  const statements = new Set(
+    [...written, ...built, ...databases.flatMap(listTriggerStatements)].map(normalize),
   )
-  onTestFinished(() => databases.forEach((database) => database.close()))
-  const statements = globSync(join(import.meta.dirname, '../../node/**/*.ts'))
-    // These files run in a worker thread, or before the node serves requests.
-    .filter(
-      (file) => !/-schema\.ts$|\/snapshots\/|\/(recovery|restoring|open|integrity-thread)\.ts$/.test(file),
-    )
-    .flatMap((file) => findStatements(readFileSync(file, 'utf8')))
-  const plans = statements.flatMap((sql) =>
-    databases.flatMap((database) => {
-      try {
-        return [{ sql, steps: findUnboundedSteps(database, sql) }]
-      } catch {
-        // The statement is for another database.
-        return []
-      }
-    }),
-  )
-  expect(plans.length).toBeGreaterThan(100)
-  const unbounded = plans.filter(({ sql, steps }) => {
+  expect(statements.size).toBeGreaterThan(200)
+  const problems = [...statements].flatMap((sql) => {
+    const steps = sql.includes(unknownPart) ? null : explain(databases, sql)
+    if (steps === null) {
+      const pattern = new RegExp(
+        sql
+          .split(unknownPart)
+          .map((part) => RegExp.escape(part))
+          .join('.*'),
+      )
+      return built.some((other) => pattern.test(other)) || unchecked.includes(sql)
+        ? []
+        : [`not checked: ${sql}`]
+    }
+    const isOnlySmall = steps.every((step) => smallTables.test(step) || step.includes('TEMP B-TREE'))
     const isException = steps.length === 1 && exceptions.some((exception) => exception.test(sql))
-    return steps.length > 0 && !smallTables.test(steps[0] ?? '') && !isException
+    const isBounded = steps.length === 0 || isException || (isOnlySmall && smallTables.test(steps[0] ?? ''))
+    return isBounded ? [] : [`${steps.join(', ')}: ${sql}`]
   })
-  expect(unbounded).toEqual([])
+  expect(problems).toEqual([])
 })
+
+/** Returns the unbounded steps of a statement, or null if no database accepts it. */
+function explain(databases: readonly Database.Database[], sql: string): string[] | null {
+  for (const database of databases)
+    try {
+      return findUnboundedSteps(database, sql)
+    } catch {
+      // The statement is for another database, or is only part of one.
+    }
+  return null
+}

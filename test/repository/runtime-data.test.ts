@@ -44,7 +44,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/catalog/search/ranking.ts',
       'node/shop/catalog/search/terms.ts',
       'node/shop/catalog/normalize.ts',
-      'node/shop/orders/order-pages.ts',
+      'node/shop/orders/order-search.ts',
     ],
     'the names of nodes and flags are ASCII': [
       'node/shop/monitoring/health.ts',

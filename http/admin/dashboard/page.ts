@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
-import { countedMax, type OpenOrders, type OrderSummary } from '../../../node/shop/orders/order.ts'
+import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../context.ts'
 import { defaultAdminName } from '../../security/roles.ts'
@@ -66,11 +66,6 @@ async function loadDashboard(shop: AppContext) {
 
 const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
 
-/** Formats a count. Counting stops at `countedMax`, so a count that reaches it gets a plus sign. */
-function countText(count: number): string {
-  return `${count.toLocaleString('en')}${count >= countedMax ? '+' : ''}`
-}
-
 /** Formats the week-over-week change. Empty if the previous week had no sales. */
 function changeText(now: number, before: number): string {
   if (before === 0) return ''
@@ -94,9 +89,9 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   return html`<dl class="figures">
     ${figure(
       'To ship',
-      countText(toShip),
+      toShip.toLocaleString('en'),
       html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref(readyToShipFilter(shop))}">View orders</a>`}
-      ${unpaid === 0 ? '' : html`· <a href="${listHref('unpaid')}">${countText(unpaid)} awaiting payment</a>`}`,
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('unpaid')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}`,
     )}
     ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
     ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
@@ -123,7 +118,8 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   </section>`
 }
 
-function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Html {
+function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
+  const period = isComplete ? `${daysShown} days` : formatCount(lookedAt, 'order')
   const currency = shop.node.catalog.currency().code
   const rows = best.map(({ sku, title, quantity, total }) => [
     html`<a href="/admin/products${toQueryString({ q: sku })}">${title}</a>`,
@@ -131,10 +127,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt }: OrderSummary): Ht
     shop.i18n.money(total, currency),
   ])
   return html`<section>
-    <h2>
-      Best sellers
-      ${lookedAt === 0 ? '' : html`<small>in the last ${lookedAt === 1 ? 'order' : formatCount(lookedAt, 'order')}</small>`}
-    </h2>
+    <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
     ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}
   </section>`
 }

@@ -68,8 +68,8 @@ function filterForm(filter: FormValues): Html {
       type="search"
       name="q"
       value="${filter['q'] ?? ''}"
-      placeholder="Name, email, product or note"
-      aria-label="Name, email, product or note"
+      placeholder="Name, email, number or product"
+      aria-label="Name, email, number or product"
     />
     ${date('from', 'From')} ${date('to', 'Before')} ${select('sort', 'Sort by', sorts, filter['sort'])}
     <button class="secondary">Search</button>
@@ -111,11 +111,7 @@ const actions = ({ status = '', payment }: FormValues): Html =>
   </div>`
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
-  // A search scans a bounded number of orders per page, so an empty page may still have a next page.
-  if (found.items.length === 0)
-    return html`<p class="empty-state">
-      ${found.next === null ? 'No orders found.' : 'No matches in the most recent orders.'}
-    </p>`
+  if (found.items.length === 0) return html`<p class="empty-state">No orders found.</p>`
   const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">

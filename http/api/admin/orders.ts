@@ -74,7 +74,8 @@ export const adminOrderRoutes = [
       const { orders } = shop.node
       const wanted = toOrderQuery(query)
       // With `local=true` the client asked for this node's possibly outdated copy, so the response is not marked as stale.
-      const page = local === true ? { ...orders.listLocal(wanted), stale: false } : await orders.list(wanted)
+      const page =
+        local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
       return toOrderPageResponse(shop, page, serializeOrder)
     },
   }),

@@ -259,7 +259,7 @@ export class LogClient {
   /** Registers the handler with which this node, while it is a voter, serves one kind of query. */
   handleQuery<Request, Response>(
     query: QueryDefinition<Request, Response>,
-    handler: (request: Request) => NoInfer<Response>,
+    handler: (request: Request) => NoInfer<Response | Promise<Response>>,
   ): void {
     this.reads.handle(query, handler)
   }

@@ -7,6 +7,7 @@ import type { RpcRouter } from '../network/rpc.ts'
 import type { ClusterClock } from './cluster-clock.ts'
 import type { CommandChecks } from './commands.ts'
 import type { RaftDriver } from './driver.ts'
+import { reportTimeoutMs } from './limits.ts'
 import { readIndexRpc, voterQueryRpc } from './messages.ts'
 import type { LogRows } from './rows.ts'
 
@@ -29,8 +30,14 @@ export function query<Request extends object, Response>(
   return { kind, ...schemas }
 }
 
-/** A query is linearizable unless `current` is false. */
-export type QueryOptions = { readonly current?: boolean; readonly timeoutMs?: number }
+/** How a query is sent. */
+export type QueryOptions = {
+  /** False for a stale read. Otherwise the query is linearizable. */
+  readonly current?: boolean
+  readonly timeoutMs?: number
+  /** Whether the handler runs a report. The query then avoids the primary, and waits `reportTimeoutMs` longer. */
+  readonly isReport?: boolean
+}
 
 type VoterQuery = { readonly kind: string }
 
@@ -82,7 +89,7 @@ export class VoterReads {
   /** Registers the handler with which this node, while it is a voter, serves one kind of query. */
   handle<Request, Response>(
     { kind, request }: QueryDefinition<Request, Response>,
-    handler: (request: Request) => NoInfer<Response>,
+    handler: (request: Request) => NoInfer<Response | Promise<Response>>,
   ): void {
     assert(!this.#handlers.has(kind), `the query ${kind} has one handler`)
     this.#handlers.set(kind, (message) => {
@@ -94,20 +101,24 @@ export class VoterReads {
 
   /** Sends a query to any voter, with retries, and returns the unvalidated response. */
   async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
-    const current = options.current ?? true
-    const deadlineMs = this.#options.clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
+    const { current = true, isReport = false } = options
+    let deadlineMs = this.#options.clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
     let lastError: SoukError | null = null
     for (let attempt = 0; ; attempt += 1) {
       const remainingMs = deadlineMs - this.#options.clock.monotonicMs()
       if (remainingMs <= 0) break
-      const voter = this.#pickVoter(attempt)
+      const voter = (isReport && attempt === 0 ? this.#pickSecondary() : null) ?? this.#pickVoter(attempt)
       if (voter !== null) {
         try {
-          return await this.#queryAt(voter, message, current, Math.min(remainingMs, queryAttemptTimeoutMs))
+          const timeoutMs = Math.min(remainingMs, queryAttemptTimeoutMs)
+          return await this.#queryAt(voter, message, { current, timeoutMs, isReport })
         } catch (error) {
           // Don't retry a query that is rejected as invalid, because every voter would reject it.
           if (!isSoukError(error) || error.code === 'invalid-request') throw error
           lastError = error
+          // The first attempt at a report may have waited for a failed voter until after the deadline.
+          if (isReport && attempt === 0 && error.code !== 'overloaded')
+            deadlineMs = Math.max(deadlineMs, this.#options.clock.monotonicMs() + queryAttemptTimeoutMs)
         }
       }
       await this.#primary.waitForPrimary()
@@ -115,6 +126,15 @@ export class VoterReads {
     throw lastError?.code === 'overloaded'
       ? lastError
       : noPrimary('no voter could serve a linearizable read in time')
+  }
+
+  /** Returns a live voter that is not the primary, preferably this node, or null. */
+  #pickSecondary(): MemberId | null {
+    const { selfId, primaryTracker, failureDetector, random } = this.#options
+    const others = primaryTracker.voters().filter((voter) => voter !== primaryTracker.primary()?.id)
+    if (others.includes(selfId)) return selfId
+    const live = others.filter((voter) => failureDetector.alive(voter))
+    return live[Math.floor(random.next() * live.length)] ?? null
   }
 
   #pickVoter(attempt: number): MemberId | null {
@@ -131,13 +151,30 @@ export class VoterReads {
     return candidates[(start + attempt) % candidates.length] ?? null
   }
 
-  async #queryAt(voter: MemberId, message: VoterQuery, current: boolean, timeoutMs: number) {
+  async #queryAt(voter: MemberId, message: VoterQuery, options: Required<QueryOptions>) {
+    const { current, timeoutMs, isReport } = options
     if (voter === this.#options.selfId) return this.queryLocally(message, current, timeoutMs)
     const request = { query: message, current }
-    const response = this.#options.rpc.request(voter, voterQueryRpc, request, { timeoutMs })
+    const sent = this.#options.rpc.request(voter, voterQueryRpc, request, {
+      timeoutMs: timeoutMs + (isReport ? reportTimeoutMs : 0),
+    })
+    const response = isReport ? this.#whileAlive(voter, sent) : sent
     const isPrimary = this.#options.primaryTracker.primary()?.id === voter
     const { value } = await (isPrimary ? this.#primary.whilePrimary(voter, response) : response)
     return value
+  }
+
+  /** Awaits `response`, but rejects with `no-primary` once the failure detector reports the voter as dead. */
+  async #whileAlive<T>(voter: MemberId, response: Promise<T>): Promise<T> {
+    const { clock, failureDetector } = this.#options
+    const silence = noPrimary('the voter has stopped responding')
+    for (;;) {
+      try {
+        return await withTimeout(clock, response, queryAttemptTimeoutMs, () => silence)
+      } catch (error) {
+        if (error !== silence || !failureDetector.alive(voter)) throw error
+      }
+    }
   }
 
   /** Serves a query from this node's rows. With `current`, it first waits until the read index is applied. */

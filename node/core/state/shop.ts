@@ -1,8 +1,11 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { LogIndex, UserId } from '../../util/ids.ts'
+import { Semaphore } from '../../util/semaphore.ts'
 import type { Application } from '../application.ts'
 import type { Connection } from '../sqlite/connection.ts'
+import { createInlineExecutor, type StepExecutor } from './reports/report.ts'
+import { ReportThread } from './reports/thread.ts'
 import { addRows, CoreRows } from './rows.ts'
 import { RowRanges } from './scrubber/ranges.ts'
 import { readShopState, type CopyKind, type ShopState, type SnapshotKind } from './snapshots/copy.ts'
@@ -20,6 +23,9 @@ const setAsidePattern = /\.db\.(damaged-\d+|replaced-\d+|rescued-new)/
 export class ShopDatabase extends CoreRows {
   readonly application: Application
   readonly ranges: RowRanges
+  /** Call its `step` within `exclusively`. */
+  readonly reportSteps: StepExecutor
+  readonly #fileLock = new Semaphore(1)
   readonly #directory: string | null
   readonly #threads = new SnapshotThreads()
   #temporaryFiles = 0
@@ -30,6 +36,7 @@ export class ShopDatabase extends CoreRows {
     this.application = application
     this.#directory = directory
     this.ranges = new RowRanges(connection, this.layout)
+    this.reportSteps = directory === null ? createInlineExecutor(connection) : new ReportThread(connection)
     const database = { connection, meta: this.meta }
     for (const module of application.modules) addRows(this, module.rows?.(database, this))
   }
@@ -60,12 +67,21 @@ export class ShopDatabase extends CoreRows {
     const options = { kind, connection: this.connection, rows: this, own: () => this.#minimumState() }
     return this.#directory === null
       ? createMemorySink(options)
-      : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads)
+      : new FileSink(options, this.#temporaryFile(incomingFilePrefix), this.#threads, this.#fileLock)
   }
 
   /** Keeps snapshots from replacing the file until `reading`, which opened it by path, settles. */
   async whileReading<T>(reading: Promise<T>): Promise<T> {
     return await this.#threads.whileReading(reading)
+  }
+
+  /** Runs `work` in turn with the steps of reports, the steps of a wipe, and the swap of a snapshot. */
+  async exclusively<T>(work: () => Promise<T>): Promise<T> {
+    return await this.#fileLock.run(work)
+  }
+
+  get isClosed(): boolean {
+    return !this.connection.database.open
   }
 
   sizeBytes(): number {
@@ -74,7 +90,7 @@ export class ShopDatabase extends CoreRows {
 
   /** Overwrites the bytes of deleted rows in the files. See `Connection.wipe`. */
   async wipe(pause: () => Promise<void>): Promise<void> {
-    await this.connection.wipe(pause)
+    await this.connection.wipe(pause, (step) => this.exclusively(async () => step()))
   }
 
   /**
@@ -89,6 +105,7 @@ export class ShopDatabase extends CoreRows {
 
   close(): void {
     this.#threads.close()
+    this.reportSteps.release()
     this.connection.close()
   }
 

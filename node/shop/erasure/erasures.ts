@@ -2,19 +2,15 @@ import { z } from 'zod'
 import { query } from '../../core/module.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
-import { normalizeEmail, type UserId } from '../../util/ids.ts'
+import type { UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { accountByEmail, type UserService } from '../accounts/accounts.ts'
 import { isClosed } from '../orders/order.ts'
 import type { OrderContext } from '../orders/orders-table.ts'
 import { eraseOrders, eraseAccount, continueErasure } from './commands.ts'
 import { foundOrderSchema, openOrdersListedMax, ordersPerCommandMax, type ErasureReport } from './erasure.ts'
+import { personOrdersReport } from './person-orders.ts'
 
-/**
- * Maximum order contacts that one query scans for an e-mail address (about 10 ms). There is no index, because it would
- * duplicate every address and slow down every order.
- */
-const contactsPerQueryMax = 2_000
 const continueIntervalMs = 2_000
 
 /** Finds a page of the orders that belong to an account or have a contact e-mail. */
@@ -87,7 +83,11 @@ export class ErasureService {
     const account = (await log.query(accountByEmail, { email }))?.id ?? null
     const report: ErasureReport = { account, closedOrders: 0, openOrders: 0, pending: [] }
     for (let afterIndex: number | null = 0; afterIndex !== null;) {
-      const { orders, next }: Page = await log.query(ordersOfPerson, { email, account, afterIndex })
+      const { orders, next }: Page = await log.query(
+        ordersOfPerson,
+        { email, account, afterIndex },
+        { isReport: true },
+      )
       if (orders.length > 0) await visit(orders)
       const open = orders.filter((order) => !order.isClosed).map(({ id, number }) => ({ id, number }))
       report.closedOrders += orders.length - open.length
@@ -98,21 +98,13 @@ export class ErasureService {
     return report
   }
 
-  #findOrders({ email, account, afterIndex }: Query): Page {
-    const table = this.#context.stores.shop.orders
-    const key = normalizeEmail(email)
-    const contacts = table.contactsAfter(afterIndex, contactsPerQueryMax)
-    const found = contacts
-      .filter(
-        (contact) =>
-          contact.owner === account || (contact.email !== null && normalizeEmail(contact.email) === key),
-      )
-      .slice(0, ordersPerCommandMax)
-    const last = found[ordersPerCommandMax - 1] ?? contacts[contactsPerQueryMax - 1]
-    const orders = found
-      .flatMap(({ id }) => table.getHead(id) ?? [])
+  async #findOrders(request: Query): Promise<Page> {
+    const { reports, stores } = this.#context
+    const { ids, next } = await reports.run(personOrdersReport, { ...request, limit: ordersPerCommandMax })
+    const orders = ids
+      .flatMap((id) => stores.shop.orders.getHead(id) ?? [])
       .map((order) => ({ id: order.id, number: order.number, isClosed: isClosed(order) }))
-    return { orders, next: last?.index ?? null }
+    return { orders, next }
   }
 
   async #continue(): Promise<void> {

@@ -1,21 +1,22 @@
 /**
- * Keyset pagination over `orders` with bounded work. A call walks one index in the order of the list, for at most
- * `ordersExaminedMax` entries, and checks the filters order by order. Each statement names its index: SQLite has no statistics
- * here, and its own choice may read or sort the whole table.
+ * Keyset pagination over `orders`. A page is read in slices: each walks one index in the order of the list, and checks the
+ * filters order by order. Each statement names its index: SQLite has no statistics here, and its own choice may read or sort
+ * the whole table.
  */
 
 import type { Timeline } from '../../core/cluster/timelines/timeline.ts'
-import type { Connection, Value } from '../../core/sqlite/connection.ts'
+import type { Value } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import type { LogIndex } from '../../util/ids.ts'
+import { parseOrderNumber } from './order-number.ts'
+import { createSearch } from './order-search.ts'
 import type { CommittedPage, OrderPageQuery, OrderRecord } from './order.ts'
 
-/** The most orders examined to read one page. That takes about 10 ms, or 30 ms with a text search. */
-export const ordersExaminedMax = 2_500
-/** The most bytes of order JSON examined to read one page. An order of 500 lines has about 100 kB. */
-const examinedSizeBytesMax = 8_000_000
+/** The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms). */
+export const sliceLengths = { first: 1_000, later: 10_000 }
 /** A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the limit. */
-export const pageSizeBytesMax = 2_000_000
+const pageSizeBytesMax = 2_000_000
 
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
 const createdAt = `json_extract(json, '$.createdAt')`
@@ -30,8 +31,6 @@ export type OrderRow = {
   shipment: string | null
   is_erasure_pending: number | null
 }
-/** `json` is null when a filter excludes the order. */
-type ExaminedRow = Omit<OrderRow, 'json'> & { json: string | null; sizeBytes: number }
 
 type Filter = {
   readonly index: string
@@ -45,7 +44,8 @@ type Filter = {
   readonly check: string
   readonly values: readonly Value[]
 }
-type Query = OrderPageQuery & { readonly timeline: Timeline | null }
+/** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
+type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
 type Scan = { readonly limit: number; readonly after?: Value | undefined; readonly oldest?: boolean }
 type FilterQuery = Pick<OrderPageQuery, 'number' | 'user' | 'open' | 'payment' | 'status'>
 
@@ -60,14 +60,14 @@ export function toOrder(row: OrderRow): OrderRecord {
 }
 
 /** Returns the filters of a query that have an index. */
-function toFilters(connection: Connection, { number, user, open, payment, status }: FilterQuery): Filter[] {
+function toFilters(reader: Reader, { number, user, open, payment, status }: FilterQuery): Filter[] {
   const filters: Filter[] = []
   const add = (index: string, expression: string, key: Value, more: Partial<Filter> = {}): void =>
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
   if (user !== undefined) {
     const sql = 'SELECT guest FROM adopted_guests WHERE account = ?'
-    const guests = connection.all<{ guest: string }>(sql, user)
+    const guests = reader.all<{ guest: string }>(sql, user)
     add('orders_by_user', 'user', user, {
       keys: [user, ...guests.map(({ guest }) => guest)],
       check: '(user = ? OR (SELECT account FROM adopted_guests WHERE guest = user) = ?)',
@@ -84,33 +84,35 @@ function toFilters(connection: Connection, { number, user, open, payment, status
 }
 
 /** Returns the log indexes of up to `limit` orders of a filter, or of all orders, that follow `after` in log order. */
-function scanByLogIndex(connection: Connection, filter: Filter | undefined, scan: Scan): LogIndex[] {
+function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan): LogIndex[] {
   const { limit, after, oldest = false } = scan
-  const range = `decided_index ${oldest ? '>' : '<'} ? ORDER BY decided_index ${oldest ? 'ASC' : 'DESC'} LIMIT ?`
+  const range = oldest
+    ? 'decided_index > ? ORDER BY decided_index LIMIT ?'
+    : 'decided_index < ? ORDER BY decided_index DESC LIMIT ?'
   const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
   if (filter === undefined)
-    return connection.numbers(`SELECT decided_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
+    return reader.numbers(`SELECT decided_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
   const sql = `SELECT decided_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
   return filter.keys
-    .flatMap((key) => connection.numbers(sql, key, start, limit))
+    .flatMap((key) => reader.numbers(sql, key, start, limit))
     .sort((one, other) => (oldest ? one - other : other - one))
     .slice(0, limit)
 }
 
 /** Returns the log indexes of up to `limit` orders of the query's period that follow its cursor, by `createdAt` and id. */
-function scanByTime(connection: Connection, filters: readonly Filter[], query: Query): LogIndex[] {
+function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
   const { limit, cursor, oldest = false } = query
   // If a filter matches fewer than `limit` orders, sort only those. That is faster than scanning the time range.
   const few = filters
     .values()
-    .map((filter) => scanByLogIndex(connection, filter, { limit }))
+    .map((filter) => scanByLogIndex(reader, filter, { limit }))
     .find(({ length }) => length < limit)
   const [source, sourceValues] =
     few === undefined
       ? ['INDEXED BY orders_by_created WHERE', []]
       : ['NOT INDEXED WHERE decided_index IN (SELECT value FROM json_each(?)) AND', [JSON.stringify(few)]]
   const scan = (rest: string, ...values: Value[]): LogIndex[] =>
-    connection.numbers(
+    reader.numbers(
       `SELECT decided_index FROM orders ${source} ${rest} LIMIT ?`,
       ...sourceValues,
       ...values,
@@ -144,10 +146,10 @@ function listName(query: Query): string {
   return query.timeline === null ? name : `${name}@${query.timeline.id}`
 }
 
-/** Returns the next `ordersExaminedMax` orders in list order, plus one that shows whether more follow. */
-function findCandidates(connection: Connection, filters: readonly Filter[], query: Query): LogIndex[] {
-  const limit = ordersExaminedMax + 1
-  if (isByTime(query)) return scanByTime(connection, filters, { ...query, limit })
+/** Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match. */
+function findCandidates(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
+  const { limit } = query
+  if (isByTime(query)) return scanByTime(reader, filters, query)
   const after =
     query.cursor === undefined ? undefined : decodeCursor(listName(query), 'number', query.cursor).key
   const { oldest = false } = query
@@ -156,62 +158,103 @@ function findCandidates(connection: Connection, filters: readonly Filter[], quer
   const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
   let best: LogIndex[] | null = null
   for (const filter of filters.length === 0 ? [undefined] : filters) {
-    const scan = scanByLogIndex(connection, filter, { limit, after, oldest })
+    const scan = scanByLogIndex(reader, filter, { limit, after, oldest })
     if (scan.length < limit) return scan
     if (best === null || reach(scan) > reach(best)) best = scan
   }
   return best ?? []
 }
 
-function encodeCursorAfter(connection: Connection, query: Query, index: LogIndex): string {
+/** Returns the cursor that follows an order, or with null, the cursor that precedes all orders. */
+function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null): string {
+  if (!isByTime(query)) {
+    const key = index ?? (query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER)
+    return encodeCursor(listName(query), { key, id: '' })
+  }
   const sql = `SELECT ${createdAt} AS key, id FROM orders WHERE decided_index = ?`
-  const position = isByTime(query) ? connection.one<{ key: string; id: string }>(sql, index) : undefined
-  return encodeCursor(listName(query), position ?? { key: index, id: '' })
+  const position = reader.one<{ key: string; id: string }>(sql, index)
+  return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
 }
 
-function matchesText({ number, contact, note, lines }: OrderRecord, words: string): boolean {
-  const details = [number, ...Object.values(contact ?? {}), note]
-  const texts = [...details, ...lines.flatMap(({ title, sku }) => [title, sku])]
-  return texts.some((text) => text?.toLowerCase().includes(words) ?? false)
+/** Returns a function that selects the first `limit` of the given orders that pass the filters and the search for `q`. */
+function createMatcher(reader: Reader, filters: readonly Filter[], q: string | undefined) {
+  const search = q === undefined ? null : createSearch(reader, q)
+  const checks = ['true', ...filters.map(({ check }) => check)].join(' AND ')
+  const values = filters.flatMap((filter) => filter.values)
+  const sql = `SELECT decided_index FROM (SELECT value AS decided_index FROM json_each(?))
+    CROSS JOIN orders USING (decided_index) LEFT JOIN order_contacts USING (decided_index)
+    WHERE ${checks} ${search === null ? '' : `AND accepts(json, ifnull(contact, ''), ifnull(note, ''))`} LIMIT ?`
+  return (candidates: readonly LogIndex[], limit: number): LogIndex[] => {
+    const bound = [JSON.stringify(candidates), ...values, limit]
+    return search === null ? reader.numbers(sql, ...bound) : reader.filter(search, sql, ...bound)
+  }
+}
+
+function readRow(reader: Reader, index: LogIndex): OrderRow {
+  const sql = `SELECT json, contact, note, shipment, is_erasure_pending FROM orders
+    LEFT JOIN order_contacts USING (decided_index) WHERE decided_index = ?`
+  return reader.one<OrderRow>(sql, index) as OrderRow
+}
+
+/** Returns the order whose number the search text is, such as `123` for S-000123, if it passes the other filters. */
+function findNumbered(reader: Reader, filters: readonly Filter[], query: Query): LogIndex | null {
+  const { q = '', from = '', to = '~' } = query
+  const number = parseOrderNumber(q)
+  if (number === null) return null
+  const sql = `SELECT decided_index FROM orders INDEXED BY orders_by_number
+    WHERE json_extract(json, '$.number') = ? AND ${createdAt} >= ? AND ${createdAt} < ?`
+  return createMatcher(reader, filters, undefined)(reader.numbers(sql, number, from, to), 1)[0] ?? null
 }
 
 /**
- * Returns the matching orders among the next `ordersExaminedMax`, up to `query.limit`. The page may be short or empty and
- * still have a `next` cursor.
+ * Returns the next `query.limit` matching orders, or fewer if they are large. It yields after each slice.
  *
  * @throws `invalid-request` for a cursor of another list.
  */
-export function readPage(connection: Connection, query: Query): CommittedPage {
-  const filters = toFilters(connection, query)
-  const conditions = ['true', ...filters.map(({ check }) => check)].join(' AND ')
-  const values = filters.flatMap((filter) => filter.values)
-  const sql = `SELECT iif(${conditions}, json, NULL) AS json, octet_length(json) AS sizeBytes, contact, note, shipment,
-    is_erasure_pending FROM orders LEFT JOIN order_contacts USING (decided_index) WHERE decided_index = ?`
-  const words = query.q?.toLowerCase()
-  const items: OrderRecord[] = []
-  let [examined, examinedSizeBytes, pageSizeBytes, last] = [0, 0, 0, 0]
-  const cut = () => ({ items, next: encodeCursorAfter(connection, query, last) })
-  for (const index of findCandidates(connection, filters, query)) {
-    if (examined === ordersExaminedMax || examinedSizeBytes > examinedSizeBytesMax) return cut()
-    const row = connection.one<ExaminedRow>(sql, ...values, index) as ExaminedRow
-    const order = row.json === null ? null : toOrder({ ...row, json: row.json })
-    if (order !== null && (words === undefined || matchesText(order, words))) {
-      if (items.length === query.limit || pageSizeBytes > pageSizeBytesMax) return cut()
-      items.push(order)
-      pageSizeBytes += row.sizeBytes
+function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
+  const filters = toFilters(reader, query)
+  const selectMatches = createMatcher(reader, filters, query.q)
+  // The order with that number comes first, because thousands of others may contain the same digits.
+  const numbered = findNumbered(reader, filters, query)
+  const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
+  let { cursor } = query
+  let last: LogIndex | null = null
+  let sizeBytes = 0
+  for (let slices = 1; ; slices += 1) {
+    const limit = slices === 1 ? sliceLengths.first : sliceLengths.later
+    const candidates = findCandidates(reader, filters, { ...query, cursor, limit })
+    const others = candidates.filter((index) => index !== numbered)
+    // One more match than fits shows that there is a next page.
+    for (const index of selectMatches(others, query.limit - items.length + 1)) {
+      if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
+        return { items, next: encodeCursorAfter(reader, query, last) }
+      const row = readRow(reader, index)
+      items.push(toOrder(row))
+      sizeBytes += Buffer.byteLength(row.json)
+      last = index
     }
-    examined += 1
-    examinedSizeBytes += row.sizeBytes
-    last = index
+    if (candidates.length < limit) return { items, next: null }
+    cursor = encodeCursorAfter(reader, query, candidates.at(-1) ?? null)
+    if (slices === query.slicesMax) return { items, next: cursor }
+    yield
   }
-  return { items, next: null }
 }
 
-/** Counts the orders that match one filter, up to `limit`, by its index alone. */
+/** Reads a page of orders, however many it has to examine. */
+export const pageReport: Report<Query, CommittedPage> = { url: import.meta.url, read: readPage }
+
+/** Reads only the first slice of a page. */
+export function readFirstSlice(reader: Reader, query: Query): CommittedPage {
+  return readPage(reader, { ...query, slicesMax: 1 }).next().value as CommittedPage
+}
+
+/** Counts the orders that match one filter, by its index alone. Call it only from a report. */
 export function countOrders(
-  connection: Connection,
-  query: Pick<FilterQuery, 'open'> | Pick<FilterQuery, 'payment'>,
-  limit: number,
+  reader: Reader,
+  query: { open: 'paid' | 'unpaid' } | Required<Pick<FilterQuery, 'payment'>>,
 ): number {
-  return scanByLogIndex(connection, toFilters(connection, query)[0], { limit }).length
+  const [{ index, expression, keys }] = toFilters(reader, query) as [Filter]
+  return (
+    reader.numbers(`SELECT count(*) FROM orders INDEXED BY ${index} WHERE ${expression} = ?`, ...keys)[0] ?? 0
+  )
 }

@@ -196,7 +196,7 @@ export type OrderPage = CommittedPage & { stale: boolean }
 
 /**
  * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by
- * `createdAt` if `from` or `to` is set. A page may be shorter than `limit` and still have a `next`.
+ * `createdAt` if `from` or `to` is set. A page of large orders may be shorter than `limit` and still have a `next`.
  */
 export const orderPageQuerySchema = z.object({
   user: userIdSchema.optional(),
@@ -205,7 +205,7 @@ export const orderPageQuerySchema = z.object({
   open: openOrdersSchema.optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
-  /** Case-insensitive substring of the number, a title, a SKU, the contact or the note. */
+  /** Words that the order must contain; see `createSearch`. */
   q: text().max(200).optional(),
   /** Bounds on `createdAt` (RFC 3339, UTC, milliseconds): `from` is inclusive, `to` exclusive. */
   from: text().max(40).optional(),
@@ -221,7 +221,7 @@ export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** The number of open orders that await payment, up to `countedMax`. The name predates payments. */
+  /** The number of open orders that await payment. The name predates payments. */
   toShip: z.int(),
   /** Open orders with nothing left to pay; `refundDue` counts those that await a refund. */
   paid: z.int().default(0),
@@ -230,11 +230,11 @@ export const orderSummarySchema = z.object({
   /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
   best: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
+  /** Whether those are all orders of the period. */
+  isComplete: z.boolean().default(false),
 })
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>
-/** Cap on the order counts in a summary. */
-export const countedMax = 10_000
 
 /** Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({

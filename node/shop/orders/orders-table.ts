@@ -7,16 +7,15 @@ import { emptyDigest } from '../../util/digest.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { SalesTable } from '../carts/sales-table.ts'
-import { countOrders, readPage, toOrder, type OrderRow } from './order-pages.ts'
+import { formatOrderNumber } from './order-number.ts'
+import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
-  countedMax,
   pickPersonalData,
   omitPersonalData,
   type CommittedPage,
   type OrderPageQuery,
   type OrderPayment,
   type OrderRecord,
-  type OrderSummary,
   type OrderUpdate,
 } from './order.ts'
 import type { OutboxTable } from './outbox-table.ts'
@@ -32,14 +31,10 @@ export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> &
   readonly index: LogIndex
   readonly payment: OrderPayment | null
 }
-/** An order that has personal data. `owner` is its user or, for a guest, the account that the guest later logged in to. */
-type ContactRow = { index: LogIndex; id: OrderId; owner: UserId; email: string | null }
 
 const selectHead = `SELECT decided_index AS "index", id, user, status, json ->> '$.number' AS number,
   json ->> '$.payment' AS payment FROM orders`
 const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)'
-
-const numberDigits = 6
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
@@ -48,27 +43,6 @@ const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_
 
 /** Subquery for a user's id and the ids of the guests who later logged in to that user's account. */
 const userAndGuests = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
-
-/** Formats an order number, like `S-000123`. */
-export function formatOrderNumber(count: number): string {
-  return `S-${String(count).padStart(numberDigits, '0')}`
-}
-
-/** Most hours in a summary: about two months. */
-const hoursMax = 1_500
-/** The number of latest orders from which best sellers are computed. */
-const sampleSize = 300
-const bestSellersMax = 8
-
-function findBestSellers(orders: readonly OrderRecord[]): OrderSummary['best'] {
-  const sold = new Map<string, OrderSummary['best'][number]>()
-  for (const { sku, title, quantity, unitPrice } of orders.flatMap(({ lines }) => lines)) {
-    const before = sold.get(sku) ?? { sku, title, quantity: 0, total: 0 }
-    const total = before.total + quantity * unitPrice
-    sold.set(sku, { ...before, quantity: before.quantity + quantity, total })
-  }
-  return [...sold.values()].toSorted((one, other) => other.total - one.total).slice(0, bestSellersMax)
-}
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
@@ -79,8 +53,6 @@ export class OrderTable {
   readonly #meta: Meta
   readonly #timelines: TimelineTable
   readonly #newest: CachedMax
-  /** Caches the last summary until an order changes. */
-  #summary: { readonly key: string; readonly value: OrderSummary } | null = null
 
   constructor(connection: Connection, meta: Meta, timelines: TimelineTable) {
     this.#connection = connection
@@ -185,16 +157,6 @@ export class OrderTable {
     return this.#connection.all<OrderHead>(sql, user, afterIndex, limit)
   }
 
-  /** Returns the next orders that have personal data, in log order. */
-  contactsAfter(afterIndex: LogIndex, limit: number): ContactRow[] {
-    const sql = `SELECT c.decided_index AS "index", o.id, ifnull(g.account, o.user) AS owner,
-        c.contact ->> '$.email' AS email
-      FROM order_contacts c CROSS JOIN orders o USING (decided_index)
-      LEFT JOIN adopted_guests g ON g.guest = o.user
-      WHERE c.decided_index > ? ORDER BY c.decided_index LIMIT ?`
-    return this.#connection.all<ContactRow>(sql, afterIndex, limit)
-  }
-
   /**
    * Returns the order that bought a cart entry, or null. No user is needed: an entry's id (`tag`) is unique across users,
    * and stays the same when a guest's cart is merged into an account's.
@@ -215,36 +177,9 @@ export class OrderTable {
     this.#connection.run('INSERT INTO sold (tag, decided_index) VALUES (?, ?)', tag, index)
   }
 
-  /** Reads one page with bounded work; see `readPage`. */
+  /** Returns the matches among the next 1,000 orders, so the page may be short and still have a `next`. */
   page(query: OrderPageQuery): CommittedPage {
-    return readPage(this.#connection, { ...query, timeline: this.#timelines.current() })
-  }
-
-  /** Returns the sales summary since the hour `from`. Reads a bounded number of rows. */
-  summary(from: string): OrderSummary {
-    const key = `${from} ${this.newestIndex()}`
-    if (this.#summary?.key !== key) this.#summary = { key, value: this.#summarize(from) }
-    return this.#summary.value
-  }
-
-  #summarize(from: string): OrderSummary {
-    const hours = this.#connection.all<OrderSummary['hours'][number]>(
-      'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?',
-      from,
-      hoursMax,
-    )
-    const newest = this.#connection
-      .all<{ json: string }>('SELECT json FROM orders ORDER BY decided_index DESC LIMIT ?', sampleSize)
-      .map(({ json }) => JSON.parse(json) as OrderRecord)
-      .filter(({ status, createdAt: at }) => ['placed', 'paid', 'shipped'].includes(status) && at >= from)
-    return {
-      toShip: countOrders(this.#connection, { open: 'unpaid' }, countedMax),
-      paid: countOrders(this.#connection, { open: 'paid' }, countedMax),
-      refundDue: countOrders(this.#connection, { payment: 'refund-due' }, countedMax),
-      hours,
-      best: findBestSellers(newest),
-      lookedAt: newest.length,
-    }
+    return readFirstSlice(this.#connection, { ...query, timeline: this.#timelines.current() })
   }
 
   updatesSince(afterIndex: LogIndex, limit: number): OrderUpdate[] {

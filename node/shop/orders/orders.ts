@@ -282,8 +282,8 @@ export class OrderService {
   }
 
   /** Returns a page from this node's own tables, which are empty on a non-voter. */
-  listLocal(query: OrderPageQuery): CommittedPage {
-    return this.#reads.listLocal(query)
+  async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
+    return await this.#reads.listLocal(query)
   }
 
   /**

@@ -1,14 +1,16 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import type { QueryDefinition } from '../../core/log/reads.ts'
+import { reportTimeoutMs } from '../../core/log/limits.ts'
+import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
 import { isSoukError, type SoukError } from '../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
-import { yieldToEventLoop } from '../../util/timing.ts'
+import { overloaded } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
 import { pendingOrdersRpc } from './messages.ts'
-import { ordersExaminedMax, pageSizeBytesMax } from './order-pages.ts'
+import { pageReport } from './order-pages.ts'
+import { summaryReport } from './order-summary.ts'
 import {
   orderPageQuerySchema,
   orderRecordSchema,
@@ -28,22 +30,25 @@ const staleTimeoutMs = 1_000
 /** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
 const pendingTimeoutMs = 700
 const pendingOrdersMax = 100
-/** The most orders examined to fill one page when the query has a text search, and when it has none. */
-const searchedOrdersMax = 5_000
-const filteredOrdersMax = 1_000_000
 
 const orderQuery = query('order', {
   request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
   response: orderRecordSchema.nullable(),
 })
 const pageQuery = query('orders', {
-  request: orderPageQuerySchema,
+  // Release 0.8 neither sends nor knows `isFull`. It expects a page within 700 ms, and returns short ones.
+  request: orderPageQuerySchema.extend({ isFull: z.literal(true).optional() }),
   response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
 })
 const summaryQuery = query('order-summary', {
   request: z.object({ from: text().max(40) }),
   response: orderSummarySchema,
 })
+
+/** Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter it. */
+function isLookup({ user, number, payment, open, q, from, to }: OrderPageQuery): boolean {
+  return (user ?? number) !== undefined && (payment ?? open ?? q ?? from ?? to) === undefined
+}
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
 function toFailedRead(error: unknown): { value: null; stale: true; error: SoukError } {
@@ -61,8 +66,10 @@ export class OrderReads {
     this.#context = context
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
-    context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
-    context.log.handleQuery(summaryQuery, ({ from }) => context.stores.shop.orders.summary(from))
+    context.log.handleQuery(pageQuery, ({ isFull, ...request }) =>
+      this.listLocal(request, isFull === true ? Infinity : 2),
+    )
+    context.log.handleQuery(summaryQuery, ({ from }) => context.reports.run(summaryReport, from))
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
 
@@ -108,36 +115,49 @@ export class OrderReads {
   }
 
   #readOrder(id: OrderId, user?: UserId): Promise<{ value: OrderRecord | null; stale: boolean }> {
-    return this.#read(orderQuery, { order: id, user }, () => this.#getLocal(id, user))
+    return this.#read(
+      (options) => this.#context.log.query(orderQuery, { order: id, user }, options),
+      () => this.#getLocal(id, user),
+    )
   }
 
-  /** Fills a page from several bounded reads, yielding to the event loop between them. */
-  async #readPage(query: OrderPageQuery): Promise<{ value: CommittedPage; stale: boolean }> {
-    const readsMax = (query.q === undefined ? filteredOrdersMax : searchedOrdersMax) / ordersExaminedMax
-    const items: OrderRecord[] = []
-    let sizeBytes = 0
-    for (let rest = query, reads = 1; ; reads += 1) {
-      const read = await this.#read(pageQuery, rest, () => this.listLocal(rest))
-      const { items: found, next } = read.value
-      items.push(...found)
-      const page = { value: { items, next }, stale: read.stale }
-      if (next === null || items.length >= query.limit || reads >= readsMax) return page
-      sizeBytes += Buffer.byteLength(JSON.stringify(found))
-      // Stop after a stale read, because each further read would first wait for a linearizable read to time out.
-      if (sizeBytes > pageSizeBytesMax || read.stale) return page
-      rest = { ...query, cursor: next, limit: query.limit - items.length }
-      await yieldToEventLoop(this.#context.clock)
+  #readPage(query: OrderPageQuery): Promise<{ value: CommittedPage; stale: boolean }> {
+    return this.#read(
+      (options) => this.#queryPage(query, options),
+      () => this.listLocal(query),
+    )
+  }
+
+  /** Asks a voter for a page. It skips the empty pages that a voter of release 0.8 returns. */
+  async #queryPage(query: OrderPageQuery, options: QueryOptions): Promise<CommittedPage> {
+    const { log, clock } = this.#context
+    const deadlineMs = clock.monotonicMs() + reportTimeoutMs
+    for (let rest = query; clock.monotonicMs() < deadlineMs;) {
+      const page = await log.query(
+        pageQuery,
+        { ...rest, isFull: true },
+        { ...options, isReport: !isLookup(query) },
+      )
+      if (page.items.length > 0 || page.next === null) return page
+      rest = { ...query, cursor: page.next }
     }
+    throw overloaded('the search took too long')
   }
 
   /** Returns the sales summary by a stale read from a voter. */
   async summary(from: string): Promise<OrderSummary> {
-    const options = { current: false, timeoutMs: linearizableTimeoutMs }
+    const options = { current: false, timeoutMs: linearizableTimeoutMs, isReport: true }
     return await this.#context.log.query(summaryQuery, { from }, options)
   }
 
-  listLocal(query: OrderPageQuery): CommittedPage {
-    const { items, next } = this.#context.stores.shop.orders.page(query)
+  /** Reads a page from this node's rows. Only a lookup, which shoppers make, begins on the event loop. */
+  async listLocal(query: OrderPageQuery, slicesMax = Infinity): Promise<CommittedPage> {
+    const { stores, reports } = this.#context
+    const first = isLookup(query) ? stores.shop.orders.page(query) : null
+    const { items, next } =
+      first !== null && (first.next === null || first.items.length === query.limit)
+        ? first
+        : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current(), slicesMax })
     return { items: items.map((order) => this.#asOwned(order, query.user)), next }
   }
 
@@ -153,25 +173,22 @@ export class OrderReads {
   }
 
   /** Tries a linearizable read, then a stale read from any voter, then this node's own tables if it is a voter. */
-  async #read<Request extends object, Response>(
-    definition: QueryDefinition<Request, Response>,
-    request: NoInfer<Request>,
-    readLocal: () => Response,
+  async #read<Response>(
+    ask: (options: QueryOptions) => Promise<Response>,
+    readLocal: () => Response | Promise<Response>,
   ): Promise<{ value: Response; stale: boolean }> {
-    const { log, logger, stores } = this.#context
+    const { logger, stores } = this.#context
     try {
-      const value = await log.query(definition, request, { timeoutMs: linearizableTimeoutMs })
+      const value = await ask({ timeoutMs: linearizableTimeoutMs })
       return { value, stale: false }
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
-      logger.debug({ query: definition.kind }, 'no quorum confirmed a read; falling back to a stale read')
-      const value = await log
-        .query(definition, request, { current: false, timeoutMs: staleTimeoutMs })
-        .catch((staleError: unknown) => {
-          if (!isSoukError(staleError)) throw staleError
-          if (stores.shop.replicationMode() !== 'log') throw error
-          return readLocal()
-        })
+      logger.debug({}, 'no quorum confirmed a read; falling back to a stale read')
+      const value = await ask({ current: false, timeoutMs: staleTimeoutMs }).catch((staleError: unknown) => {
+        if (!isSoukError(staleError)) throw staleError
+        if (stores.shop.replicationMode() !== 'log') throw error
+        return readLocal()
+      })
       // Throw instead of returning null, because a stale read can't prove that the order does not exist.
       if (value === null) throw error
       return { value, stale: true }

@@ -9,7 +9,7 @@ async function atCheckout() {
   const shopper = new Shopper(app)
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   await shopper.open('/checkout')
-  const orders = () => app.node.orders.listLocal({ limit: 9 }).items
+  const orders = () => app.host.stores.shop.orders.page({ limit: 9 }).items
   return { app, shopper, orders }
 }
 

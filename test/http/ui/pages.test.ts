@@ -208,7 +208,7 @@ describe('admin and console', () => {
     await post('/cart/items', 'sku=LAMP&quantity=1&key=a')
     await fetchFrom(app, '/api/orders', { token, json: { hash: '*' }, headers: { 'idempotency-key': 'k' } })
     expect((await look('/admin/orders?status=placed')).text).toContain('Ship')
-    const [order] = app.node.orders.listLocal({ limit: 1 }).items
+    const [order] = app.host.stores.shop.orders.page({ limit: 1 }).items
     const ship = { body: 'status=shipped', type: form, headers: { ...browser, cookie } }
     expect((await fetchFrom(app, `/admin/orders/${order?.id}`, ship)).status).toBe(303)
     expect((await fetchFrom(app, `/admin/orders/${order?.id}`, ship)).status).toBe(409)

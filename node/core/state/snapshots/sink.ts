@@ -4,6 +4,7 @@ import { dirname } from 'node:path'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
+import type { Semaphore } from '../../../util/semaphore.ts'
 import { overloaded } from '../../../util/timing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
 import { openMemory, reopenFile, syncDirectory, ownerOnly } from '../../sqlite/open.ts'
@@ -76,10 +77,12 @@ export class FileSink implements SnapshotSink {
   readonly #options: SinkOptions
   readonly #path: string
   readonly #threads: SnapshotThreads
+  readonly #fileLock: Semaphore
   #ended = false
 
-  /** `path` is a temporary file in the database's directory. */
-  constructor(options: SinkOptions, path: string, threads: SnapshotThreads) {
+  /** `path` is a temporary file in the database's directory. The report thread has `shop.db` open only under `fileLock`. */
+  constructor(options: SinkOptions, path: string, threads: SnapshotThreads, fileLock: Semaphore) {
+    this.#fileLock = fileLock
     this.#options = options
     this.#path = path
     this.#threads = threads
@@ -105,23 +108,30 @@ export class FileSink implements SnapshotSink {
   async install(swapped?: () => void): Promise<void> {
     assert(!this.#ended, 'a snapshot is installed once')
     const { kind, connection, rows, own } = this.#options
-    try {
-      const files = { shopFile: connection.file, path: this.#path, layout: rows.layout }
-      const copy = await this.#threads.prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
-      // Wait for worker threads that are still reading `shop.db`, which the snapshot is about to replace.
-      await this.#threads.waitForReaders()
-      // Check the snapshot's age again, because this node's state may have advanced during validation.
-      checkNotOlder(copy, own(), kind)
-      this.#addNewerMembers(copy)
-      this.#truncateWal()
-    } catch (error) {
+    const reject = async (error: unknown): Promise<never> => {
       await this.abandon()
       throw toRejection(error)
     }
-    this.#ended = true
+    const files = { shopFile: connection.file, path: this.#path, layout: rows.layout }
+    const copy = await this.#threads
+      .prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
+      .catch(reject)
     const old = `${this.#path}.old`
-    this.#swap(old)
-    swapped?.()
+    await this.#fileLock.run(async () => {
+      try {
+        // Wait for worker threads that are still reading `shop.db`, which the snapshot is about to replace.
+        await this.#threads.waitForReaders()
+        // Check the snapshot's age again, because this node's state may have advanced during validation.
+        checkNotOlder(copy, own(), kind)
+        this.#addNewerMembers(copy)
+        this.#truncateWal()
+      } catch (error) {
+        await reject(error)
+      }
+      this.#ended = true
+      this.#swap(old)
+      swapped?.()
+    })
     await rm(old, { force: true })
   }
 

@@ -18,7 +18,7 @@ test('a guest who registers keeps the order, saves its address, and selects it a
   expect(shopper.form('/register')).toMatchObject({ name: ada.name, email: ada.email })
   await shopper.send('/register', { password: account.password })
   expect([shopper.path, shopper.text]).toEqual(['/orders', expect.stringContaining('S-000001')])
-  const [order] = app.node.orders.listLocal({ limit: 1 }).items
+  const [order] = app.host.stores.shop.orders.page({ limit: 1 }).items
   await shopper.open(`/orders/${order?.id}`)
   const link = /\/account\/addresses\/new\?order=\w+/.exec(shopper.text)?.[0] ?? ''
   await shopper.open(link)
@@ -30,7 +30,7 @@ test('a guest who registers keeps the order, saves its address, and selects it a
   await shopper.open('/checkout')
   expect(`/account/addresses/${shopper.form('/checkout')['to']}`).toBe(form)
   await shopper.send('/checkout')
-  expect(app.node.orders.listLocal({ limit: 1 }).items[0]?.contact).toEqual(ada)
+  expect(app.host.stores.shop.orders.page({ limit: 1 }).items[0]?.contact).toEqual(ada)
 })
 
 test('an address can be saved at checkout, edited and deleted', async () => {

@@ -43,7 +43,7 @@ describe('a read without a quorum', () => {
   test('is marked stale in header and body, for shoppers and staff, unlike a linearizable read', async () => {
     const { cluster, app } = await stockedShop({ nodes: 3 })
     const token = await placeOrders(app, ['a'])
-    const [order] = app.node.orders.listLocal({ limit: 1 }).items
+    const [order] = app.host.stores.shop.orders.page({ limit: 1 }).items
     const reads = [
       ['/api/orders', { token }],
       [`/api/orders/${order?.id}`, { token }],
@@ -135,7 +135,7 @@ describe('exports', () => {
   test('span many pages in one file, and require staff access', async () => {
     const { app } = await stockedShop()
     const token = await placeOrders(app, ['one'])
-    const [order] = app.node.orders.listLocal({ limit: 1 }).items
+    const [order] = app.host.stores.shop.orders.page({ limit: 1 }).items
     app.host.stores.shop.transaction((tables) => {
       for (let number = 0; number < 450; number += 1) {
         const id = `o${number.toString(16).padStart(32, '0')}` as OrderId

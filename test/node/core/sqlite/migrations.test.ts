@@ -8,6 +8,7 @@ import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { readFormat, openFile, type Schema, type Migration } from '../../../../node/core/sqlite/open.ts'
 import { ShopDatabase } from '../../../../node/core/state/shop.ts'
 import { application, type ShopStores } from '../../../../node/shop/modules.ts'
+import { summarize } from '../../../fixtures/reports.ts'
 import { orderId, tag, temporaryDirectory, user } from '../../../fixtures/stores.ts'
 
 describe('format versions', () => {
@@ -143,7 +144,8 @@ describe('format versions', () => {
     `)
     before.close()
     const connection = new Connection(path, openFile(path, application.layout.schemas.shop, false))
-    const { orders } = new ShopDatabase(application, connection, null) as ShopStores['shop']
+    const shop = new ShopDatabase(application, connection, null) as ShopStores['shop']
+    const { orders } = shop
     const [second, first] = [
       { id: orderId(2), ...more },
       { id: orderId(1), ...more, note: 'ring twice' },
@@ -151,7 +153,7 @@ describe('format versions', () => {
     expect(orders.page({ user, limit: 9 }).items).toEqual([first, second])
     expect([1, 2].map((number) => orders.soldTo(tag(`t${number}`)))).toEqual([first.id, second.id])
     expect(orders.updatesSince(7, 9).map(({ index, tags }) => [index, tags])).toEqual([[9, ['t1']]])
-    expect(orders.summary('2026')).toMatchObject({
+    expect(summarize(shop, '2026')).toMatchObject({
       toShip: 2,
       hours: [{ hour: '2026-01-01T07', placed: 2, refused: 0, total: 10 }],
     })

@@ -97,7 +97,7 @@ test('an order placed between cart export and snapshot appears once; a later ord
   )
   expect([await getLines(restored, early), await getLines(restored, late)]).toEqual([[], ['2 LAMP']])
   const { orders } = (restored.hosts[0] as Host).api
-  expect(orders.listLocal({ limit: 9 }).items.map(({ user }) => user)).toEqual([early])
+  expect((await orders.listLocal({ limit: 9 })).items.map(({ user }) => user)).toEqual([early])
 })
 
 test('a backup survives the primary’s death', async () => {

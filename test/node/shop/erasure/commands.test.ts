@@ -97,7 +97,7 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   const users = [...Array<UserId>(450).fill(user), ...Array<UserId>(250).fill(guest(7)), guest(299)]
   users.forEach((one, number) => place(number, { user: one, verdict: 'cart-changed' }))
   place(999, { user: guest(999), verdict: 'cart-changed' })
-  const left = (): number => shop.orders.contactsAfter(0, 1_000).length
+  const left = (): number => shop['connection'].all('SELECT 1 FROM order_contacts').length
   let command: CommandBody = { kind: 'account.erase', user }
   do {
     const before = left()

@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { summarize } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
   intent,
@@ -271,7 +272,7 @@ test('the summary has hourly counts and best sellers, without cancelled orders',
   shop.place({ lines, tags: [tag('a')] })
   shop.place({ id: orderId(2), tags: [tag('b')] })
   shop.place({ id: orderId(3), lines: [] })
-  const before = shop.shop.orders.summary('2026-01-01T00')
+  const before = summarize(shop.shop, '2026-01-01T00')
   expect(before).toMatchObject({
     toShip: 2,
     hours: [{ hour: '2026-01-01T00', placed: 2, refused: 1, total: 5_000 }],
@@ -279,9 +280,9 @@ test('the summary has hourly counts and best sellers, without cancelled orders',
     lookedAt: 2,
   })
   shop.run(status('cancelled', 'user', { user }))
-  const { toShip, hours, best } = shop.shop.orders.summary('2026-01-01T00')
+  const { toShip, hours, best } = summarize(shop.shop, '2026-01-01T00')
   expect([toShip, hours[0]?.placed, hours[0]?.total, best.length]).toEqual([1, 1, 2_000, 1])
-  expect(shop.shop.orders.summary('2026-01-01T01')).toMatchObject({
+  expect(summarize(shop.shop, '2026-01-01T01')).toMatchObject({
     toShip: 1,
     hours: [],
     best: [],

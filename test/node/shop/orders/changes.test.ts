@@ -2,6 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { OrderChange, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { summarize } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
   orderId,
@@ -68,7 +69,7 @@ describe('an order', () => {
     ).toBe(`pending placed ${path}`)
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
     const counts = ['placed', 'paid', 'shipped'].includes(status)
-    const [hour] = shop.shop.orders.summary('2026').hours
+    const [hour] = summarize(shop.shop, '2026').hours
     expect([hour?.placed, hour?.total]).toEqual(counts ? [1, 2_000] : [0, 0])
     const listed = payment === undefined ? [] : shop.shop.orders.page({ limit: 9, payment }).items
     expect(listed).toHaveLength(payment === undefined ? 0 : 1)

@@ -1,15 +1,20 @@
 /** Order lists: every combination of filters is complete, and no read examines more than a fixed number of orders. */
 
 import { expect, test, vi } from 'vitest'
-import { ordersExaminedMax } from '../../../../node/shop/orders/order-pages.ts'
+import { personOrdersReport, contactsPerStep } from '../../../../node/shop/erasure/person-orders.ts'
+import { formatOrderNumber } from '../../../../node/shop/orders/order-number.ts'
+import { pageReport, sliceLengths } from '../../../../node/shop/orders/order-pages.ts'
+import { rankedOrdersMax } from '../../../../node/shop/orders/order-summary.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
 import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
+import { runReport, summarize } from '../../../fixtures/reports.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { memoryStores, orderId, otherUser, user, type ShopDatabase } from '../../../fixtures/stores.ts'
+import { memoryStores, orderId, otherUser, sku, user, type ShopDatabase } from '../../../fixtures/stores.ts'
 
 type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
 
+const ordersExaminedMax = sliceLengths.first
 const guest = `g20000-${'3'.repeat(24)}` as UserId
 const at = (second: number): string => new Date(Date.UTC(2026, 0, 1, 0, 0, second)).toISOString()
 
@@ -101,11 +106,11 @@ test('a read examines a bounded number of orders, however few of them match', ()
   const { shop } = memoryStores()
   const all = insertOrders(shop, ordersExaminedMax * 2 + 100)
   const connection = shop['connection']
-  const one = connection.one.bind(connection)
+  const numbers = connection.numbers.bind(connection)
   let reads = 0
-  connection.one = (sql, ...values) => {
-    reads += 1
-    return one(sql, ...values)
+  connection.numbers = (sql, ...values) => {
+    if (sql.includes('CROSS JOIN orders')) reads += (JSON.parse(values[0] as string) as number[]).length
+    return numbers(sql, ...values)
   }
   const filters: Filter[] = [
     { status: 'shipped', from: at(1), to: at(10), oldest: true },
@@ -117,7 +122,7 @@ test('a read examines a bounded number of orders, however few of them match', ()
     const found: string[] = []
     for (const page of walk(shop, { ...filter, limit: 200 })) {
       found.push(...page)
-      expect(reads).toBeLessThanOrEqual(ordersExaminedMax + 1)
+      expect(reads).toBeLessThanOrEqual(ordersExaminedMax)
       reads = 0
     }
     expect(found, `${JSON.stringify(filter)}`).toEqual(findExpected(all, filter))
@@ -156,4 +161,93 @@ test('a page is filled from several reads, at a voter and at a non-voter', async
     expect([first.items.length, second.next]).toEqual([2, null])
     expect([...first.items, ...second.items].map(({ id }) => id)).toEqual(findExpected(all, filter))
   }
+})
+
+function search(shop: ShopDatabase, filter: Filter, limit = 50): (string | null)[] {
+  const numbers = []
+  for (let cursor: string | null | undefined; cursor !== null;) {
+    const page = runReport(shop, pageReport, { ...filter, limit, cursor, timeline: null })
+    expect(page.next === null || page.items.length === limit).toBe(true)
+    numbers.push(...page.items.map(({ number }) => number))
+    cursor = page.next
+  }
+  return numbers
+}
+
+test('a search ignores case, accents and the order of words, and no field name matches', () => {
+  const { shop } = memoryStores()
+  const names = ['Zoë Ångström', 'Jürgen Groß', 'Łukasz O’Neil', 'Rene\u0301 Rice', 'Νίκος 山田']
+  insertOrders(shop, names.length, (number) => ({
+    ...createOrder(number),
+    contact: { name: names[number - 1], email: `p${number}@x.test` },
+  }))
+  shop['connection'].run("INSERT INTO accounts (id, email_key, json) VALUES (?, 'own@x.test', '{}')", user)
+  const cases = [
+    [['angstrom ZOE', 'Ångström, Zoë', 'gströ', 'P1@x'], ['S-1']],
+    [['gross jurgen', 'GROß'], ['S-2']],
+    [["lukasz o'neil"], ['S-3']],
+    [['rené rice'], ['S-4']],
+    [['νικοσ', '山'], ['S-5']],
+    [['Own@x.test'], ['S-4', 'S-3', 'S-1']],
+    [['zoe gross', 'email', 'usd', '.*', '[('], []],
+  ] as const
+  for (const [texts, numbers] of cases)
+    for (const q of texts) expect(search(shop, { q }), `${q}`).toEqual(numbers)
+})
+
+test('searches, counts and erasure reach the oldest of many orders', () => {
+  const { shop } = memoryStores()
+  const count = sliceLengths.first + Math.max(sliceLengths.later, contactsPerStep) + 300
+  const all = insertOrders(shop, count, (number) => ({
+    ...createOrder(number),
+    number: formatOrderNumber(number),
+    status: 'paid',
+    lines: [{ sku: sku(number < 400 ? 'early' : 'late'), title: 't', quantity: 1, unitPrice: 1 }],
+    contact: { email: number === 2 || number === count ? 'Ada@x.test' : 'eve@x.test' },
+  }))
+  const filters: Filter[] = [
+    {},
+    { status: 'paid' },
+    { from: at(0) },
+    { to: at(20), oldest: true },
+    { oldest: true },
+  ]
+  for (const filter of filters) {
+    expect(search(shop, { ...filter, q: 'ada' }, 1)).toHaveLength(2)
+    const found = search(shop, { ...filter, q: '1130' }, 1)
+    expect([found[0], ...found.slice(1).sort((a, b) => (`${a}` < `${b}` ? -1 : 1))]).toEqual([
+      'S-001130',
+      'S-011130',
+      'S-011300',
+    ])
+  }
+  expect(search(shop, { q: '#1130', status: 'shipped' })).toEqual([])
+  expect(count).toBeLessThan(rankedOrdersMax)
+  expect(summarize(shop, '2026')).toMatchObject({
+    paid: count,
+    isComplete: true,
+    best: [{ quantity: count - 399 }, { quantity: 399 }],
+  })
+  const request = { email: 'ada@X.test', account: null, afterIndex: 0, limit: 9 }
+  expect(runReport(shop, personOrdersReport, request)).toEqual({
+    ids: [all[1]?.id, all.at(-1)?.id],
+    next: null,
+  })
+})
+
+test('the primary sends a search to another voter, and answers it itself if that voter is cut off', async () => {
+  const cluster = await stockedCluster(3)
+  await cluster.waitForVoters()
+  const primary = cluster.primary!
+  const list = () => primary.api.orders.list({ q: 'ada', limit: 1 })
+  const asked = () => cluster.sent.filter(({ request }) => JSON.stringify(request).includes('"q":"ada"'))
+  await cluster.run(list())
+  expect(asked().map(({ from }) => from)).toEqual([primary.id])
+  const [gone, slow] = cluster.hosts.filter((host) => host !== primary)
+  for (const host of [gone!, slow!])
+    vi.spyOn(host.parts.reports, 'run').mockReturnValue(new Promise(() => undefined))
+  const page = list()
+  await cluster.waitFor('the second search is sent', () => asked().length === 2)
+  cluster.isolate(asked()[1]?.to === gone?.id ? gone! : slow!)
+  expect(await cluster.run(page)).toEqual({ items: [], next: null, stale: false })
 })

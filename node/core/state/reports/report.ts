@@ -1,0 +1,46 @@
+import type { Connection } from '../../sqlite/connection.ts'
+
+/** The part of a connection that a report may use. */
+export type Reader = Pick<Connection, 'one' | 'all' | 'numbers' | 'filter'>
+
+/** Work that yields between its steps, and returns a `Result`. */
+export type Steps<Result> = Generator<void, Result, void>
+
+/**
+ * A read of `shop.db` that may be too slow for the event loop. A file exports at most one. A worker thread loads that file,
+ * so it should import little.
+ */
+export type Report<Request, Result> = {
+  /** The `import.meta.url` of the file that exports the report. */
+  readonly url: string
+  /**
+   * Each step is one read transaction, and should take at most tens of milliseconds, because checkpoints and other reports
+   * wait for it. A later step may see newer rows. The request and the result must be plain data.
+   */
+  read(reader: Reader, request: Request): Steps<Result>
+}
+
+/** Runs the steps of reports: on a thread, or inline for an in-memory database. Only one step may run at a time. */
+export type StepExecutor = {
+  /** Runs the next step of the run `id`, which begins with its first step. */
+  step<Request, Result>(
+    id: number,
+    report: Report<Request, Result>,
+    request: Request,
+  ): Promise<IteratorResult<void, Result>>
+  /** Frees the state of a run, whether or not it is complete. */
+  end(id: number): void
+  /** Ends all runs and frees all memory. The next step starts again. */
+  release(): void
+}
+
+/** Returns an executor that runs the steps on the event loop, through the node's own connection. */
+export function createInlineExecutor(reader: Reader): StepExecutor {
+  const runs = new Map<number, Steps<unknown>>()
+  return {
+    step: async (id, report, request) =>
+      runs.getOrInsertComputed(id, () => report.read(reader, request)).next() as never,
+    end: (id) => void runs.delete(id),
+    release: () => runs.clear(),
+  }
+}

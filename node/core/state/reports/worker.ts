@@ -1,0 +1,48 @@
+/** The worker thread that runs reports. It keeps its normal priority, because a person waits for the result. */
+
+import { on } from 'node:events'
+import { parentPort, workerData } from 'node:worker_threads'
+import Database from 'better-sqlite3'
+import { closing } from '../../../util/closing.ts'
+import { CorruptDatabaseError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
+import { Connection, translateError } from '../../sqlite/connection.ts'
+import type { Report, Steps } from './report.ts'
+import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
+
+const file = workerData as string
+const runs = new Map<number, Steps<unknown>>()
+let connection: Connection | null = null
+
+async function loadReport(url: string): Promise<Report<unknown, unknown>> {
+  const exported = (await import(url)) as Record<string, Report<unknown, unknown> | undefined>
+  const report = Object.values(exported).find((value) => value?.url === url)
+  assert(report !== undefined, 'a report is exported by the file that it names')
+  return report
+}
+
+async function runStep({ id, url, request }: StepRequest): Promise<IteratorResult<void, unknown>> {
+  const report = await loadReport(url)
+  using database = closing(new Database(file, { readonly: true }))
+  // A temporary file could hold personal data, and erasure would not find it.
+  database.exec('PRAGMA temp_store = MEMORY; BEGIN')
+  connection?.replace(database)
+  const reader = (connection ??= new Connection(file, database))
+  return runs.getOrInsertComputed(id, () => report.read(reader, request)).next()
+}
+
+function toResponse(thrown: unknown): StepResponse {
+  const error = translateError(file, thrown)
+  if (isSoukError(error)) return { code: error.code, message: error.message }
+  if (error instanceof CorruptDatabaseError) return { code: 'corrupt', message: error.reason }
+  // A failed read, such as one without a free descriptor, has changed nothing, so the node need not stop.
+  if (error instanceof StorageError) return { code: 'internal', message: `the database ${error.reason}` }
+  return { code: 'bug', message: error instanceof Error ? (error.stack ?? error.message) : String(error) }
+}
+
+assert(parentPort !== null, 'this file is started as a thread')
+for await (const [message] of on(parentPort, 'message') as AsyncIterable<[ThreadRequest]>) {
+  if (message === 'exit') break
+  if ('end' in message) runs.delete(message.end)
+  else parentPort.postMessage(await runStep(message).then((step) => ({ step }), toResponse))
+}
+parentPort.close()

@@ -1,0 +1,41 @@
+import type { Report } from '../../core/state/reports/report.ts'
+import { normalizeEmail, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
+
+/** Order contacts per step (about 20 ms). */
+export const contactsPerStep = 10_000
+/** Steps per page. A node of release 0.8 waits only 700 ms for one. */
+const stepsMax = 10
+
+type Request = { email: string; account: UserId | null; afterIndex: LogIndex; limit: number }
+type Page = { ids: OrderId[]; next: LogIndex | null }
+
+/**
+ * Finds the next orders with personal data that belong to an account or its guests, or have a contact e-mail, in log order.
+ * A page may be empty and still have a `next`.
+ */
+export const personOrdersReport: Report<Request, Page> = {
+  url: import.meta.url,
+  *read(reader, { email, account, afterIndex, limit }) {
+    const key = normalizeEmail(email)
+    const sliceSql =
+      'SELECT decided_index FROM order_contacts WHERE decided_index > ? ORDER BY decided_index LIMIT ?'
+    const matchSql = `SELECT decided_index FROM order_contacts WHERE decided_index > ? AND decided_index <= ?
+      AND (accepts(contact ->> '$.email') OR +decided_index IN (SELECT decided_index FROM orders
+        WHERE user IN (SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)))
+      ORDER BY decided_index LIMIT ?`
+    const isPerson = (other: string | null): boolean => other !== null && normalizeEmail(other) === key
+    const ids: OrderId[] = []
+    for (let after = afterIndex, steps = 1; ; steps += 1) {
+      const slice = reader.numbers(sliceSql, after, contactsPerStep)
+      const last = slice.at(-1) ?? after
+      const found = reader.filter(isPerson, matchSql, after, last, account, account, limit - ids.length)
+      const idSql = 'SELECT id FROM orders WHERE decided_index = ?'
+      ids.push(...found.flatMap((index) => reader.one<{ id: OrderId }>(idSql, index)?.id ?? []))
+      if (ids.length === limit) return { ids, next: found.at(-1) ?? last }
+      if (slice.length < contactsPerStep) return { ids, next: null }
+      if (steps === stepsMax) return { ids, next: last }
+      after = last
+      yield
+    }
+  },
+}

@@ -1,0 +1,101 @@
+/** The text search of order lists. It compiles the words to patterns, because normalizing each order takes several times as long. */
+
+import type { Reader } from '../../core/state/reports/report.ts'
+import { normalizeEmail } from '../../util/ids.ts'
+import type { OrderRecord } from './order.ts'
+
+/** Combining accents. U+0345 is left out, because it equals a letter when case is ignored. */
+const accents = String.raw`[\u0300-\u0344\u0346-\u036f]`
+const accentPattern = new RegExp(accents, 'gu')
+/** The Unicode blocks with accented Latin, Greek and Cyrillic letters. */
+const accentedRanges = [
+  [0xc0, 0x52f],
+  [0x1e00, 0x1fff],
+] as const
+/** Letters that Unicode does not decompose, and what people type for them. */
+const spellings: Record<string, string> = {
+  ß: 'ss',
+  æ: 'ae',
+  œ: 'oe',
+  ø: 'o',
+  ł: 'l',
+  đ: 'd',
+  ı: 'i',
+  '’': "'",
+}
+
+function fold(text: string): string {
+  const bare = text.normalize('NFD').replaceAll(accentPattern, '').normalize('NFC').toLowerCase()
+  return bare.replaceAll(/./gu, (letter) => spellings[letter] ?? letter)
+}
+
+/** Maps a folded letter, or pair of letters, to the characters that fold to it. */
+let variants: Map<string, string[]> | null = null
+
+function listVariants(folded: string): string[] {
+  variants ??= Map.groupBy(
+    accentedRanges
+      .flatMap(([first, last]) =>
+        Array.from({ length: last - first + 1 }, (_, at) => String.fromCodePoint(first + at)),
+      )
+      .concat('’'),
+    fold,
+  )
+  return variants.get(folded) ?? []
+}
+
+/** Returns the pattern of a folded letter, or of a pair that one character can stand for. */
+function toPattern(folded: string): string {
+  const letters = folded.match(/./gu) ?? []
+  const others = listVariants(folded)
+    .map((variant) => RegExp.escape(variant))
+    .join('')
+  if (letters.length === 1) return `[${RegExp.escape(folded)}${others}]${accents}*`
+  return `(?:${letters.map(toPattern).join('')}|[${others}])`
+}
+
+type Word = {
+  readonly pattern: RegExp
+  /** Like `pattern`, for JSON text. It skips the names of fields. */
+  readonly jsonPattern: RegExp
+  /** If the word is an account's e-mail address: the account, and the guests who logged in to it. */
+  readonly users: readonly string[]
+}
+
+function parseWord(reader: Reader, text: string): Word {
+  const source = (fold(text).match(/ss|ae|oe|./gu) ?? []).map(toPattern).join('')
+  const sql = `SELECT id FROM accounts WHERE email_key = ?
+    UNION ALL SELECT guest FROM accounts CROSS JOIN adopted_guests ON account = id WHERE email_key = ?`
+  const key = normalizeEmail(text)
+  return {
+    pattern: new RegExp(source, 'iu'),
+    jsonPattern: new RegExp(`${source}(?![a-z]*":)`, 'iu'),
+    users: reader.all<{ id: string }>(sql, key, key).map(({ id }) => id),
+  }
+}
+
+/** The stored columns that a search tests. A missing one is empty. */
+type SearchedColumns = [json: string, contact: string, note: string]
+
+/**
+ * Returns a test of whether an order contains every word of `q`, each as part of its number, contact, note, or a line's
+ * title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
+ */
+export function createSearch(reader: Reader, q: string): (...columns: SearchedColumns) => boolean {
+  // The separators include every character that JSON escapes, so a word looks the same in JSON text.
+  const texts = new Set(q.split(/[\s,"\\\p{Cc}]+/u).filter((text) => fold(text) !== ''))
+  const words = [...texts].map((text) => parseWord(reader, text))
+  return (json, contact, note) => {
+    // Parsing costs more than reading the row, so first rule out the orders whose stored text lacks a word.
+    const mayMatch = ({ pattern, jsonPattern, users }: Word): boolean =>
+      jsonPattern.test(contact) ||
+      jsonPattern.test(json) ||
+      pattern.test(note) ||
+      users.some((id) => json.includes(id))
+    if (!words.every(mayMatch)) return false
+    const { number, user, lines } = JSON.parse(json) as OrderRecord
+    const details = Object.values(JSON.parse(contact || '{}') as Record<string, string>)
+    const text = [number, ...details, note, ...lines.flatMap(({ title, sku }) => [title, sku])].join('\n')
+    return words.every(({ pattern, users }) => pattern.test(text) || users.includes(user))
+  }
+}

@@ -1,0 +1,98 @@
+/** The report thread, on real files: its bounds, and what happens to the file while it reads. */
+
+import { readFileSync, rmSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { reportTimeoutMs } from '../../../../node/core/log/limits.ts'
+import { ReportRunner, idleMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
+import { UnlinkedFileError, type StorageError } from '../../../../node/util/errors.ts'
+import { copySnapshot, fileBackend, setCluster } from '../../../fixtures/stores.ts'
+import { testReport } from './test-report.ts'
+
+function setUp() {
+  const failures: StorageError[] = []
+  const stores = fileBackend().open({ onFailure: (failure) => failures.push(failure) })
+  setCluster(stores)
+  const timers = new Set<{ delayMs: number; callback: () => void }>()
+  const clock = {
+    defer: setImmediate,
+    timer: (delayMs: number, callback: () => void) => {
+      const timer = { delayMs, callback }
+      timers.add(timer)
+      return () => timers.delete(timer)
+    },
+  } as unknown as Clock
+  const fire = (delayMs: number): void =>
+    timers.forEach((timer) => timer.delayMs === delayMs && timer.callback())
+  const runner = new ReportRunner({ clock, shop: stores.shop })
+  const run = (sql = 'SELECT name FROM preferences', steps = 1) => runner.run(testReport, { sql, steps })
+  const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
+  const connection = stores.connections.shop
+  const put = (name: string) => connection.run("INSERT INTO preferences VALUES (?, 1, '{}')", name)
+  return { stores, connection, failures, fire, run, endless, put }
+}
+
+test('a report sees every earlier commit, cannot write, and its thread ends when idle', async () => {
+  const { run, put, fire, failures } = setUp()
+  const { threadId } = await run()
+  expect(threadId).not.toBe(0)
+  put('a')
+  expect(await run()).toEqual({ rows: [{ name: 'a' }], threadId })
+  await expect(run('DELETE FROM preferences RETURNING name')).rejects.toThrow('READONLY')
+  fire(idleMs)
+  expect((await run()).threadId).toBeGreaterThan(threadId)
+  expect(failures).toEqual([])
+})
+
+test('reports take turns, are limited in number, and time out', async () => {
+  const { run, endless, fire } = setUp()
+  const running = Array.from({ length: reportsMax - 1 }, () => endless())
+  await run()
+  running.push(endless())
+  await expect(run()).rejects.toMatchObject({ code: 'overloaded' })
+  fire(reportTimeoutMs)
+  for (const error of await Promise.all(running)) expect(error).toMatchObject({ code: 'overloaded' })
+  await expect.poll(() => run()).toMatchObject({ rows: [] })
+})
+
+test('a wipe takes one step per pause while reports run, and closing ends them', async () => {
+  const { stores, connection, run, endless, put } = setUp()
+  put('a secret')
+  const slow =
+    'WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT count(*) FROM n, meta'
+  const running = [endless(slow), endless(slow)]
+  await run()
+  connection.run('DELETE FROM preferences')
+  let pauses = 0
+  await stores.shop.wipe(async () => void (pauses += 1))
+  expect(pauses).toBe(1)
+  stores.close()
+  for (const error of await Promise.all(running)) expect(error).toMatchObject({ code: 'internal' })
+  expect(readFileSync(connection.file).includes('a secret')).toBe(false)
+})
+
+test('a snapshot replaces the file under a report, which fails, and the next one reads the new rows', async () => {
+  const [from, to] = [setUp(), setUp()]
+  from.put('new')
+  const running = to.endless()
+  await to.run()
+  await copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
+  to.stores.shop.replaced.emit('catalog')
+  expect(await running).toMatchObject({ code: 'overloaded' })
+  expect((await to.run()).rows).toEqual([{ name: 'new' }])
+})
+
+test('a deleted file is a storage failure', async () => {
+  const { connection, run, failures } = setUp()
+  rmSync(connection.file)
+  await expect(run()).rejects.toThrow(UnlinkedFileError)
+  expect(failures).toHaveLength(1)
+})
+
+test('corruption that the thread finds is a storage failure', async () => {
+  const { connection, run, failures } = setUp()
+  connection.database.unsafeMode().exec(`PRAGMA writable_schema = ON;
+    UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'preferences'`)
+  await expect(run()).rejects.toThrow('SQLITE_CORRUPT')
+  expect(failures.map(({ constructor }) => constructor.name)).toEqual(['CorruptShopError'])
+})

@@ -74,7 +74,12 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
   const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
   const { timeouts = defaultTimeouts, paymentUrl = null } = options
   const now = (): number => node.clusterTime.nowMs()
-  const tokens = new SessionTokens(signer, now, () => node.users.cluster())
+  const tokens = new SessionTokens(
+    signer,
+    now,
+    () => node.users.cluster(),
+    (user) => node.getHomeAddress(user)?.node ?? null,
+  )
   const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
   const paymentUrls = paymentUrl === null || publicUrl === null ? null : { page: paymentUrl, shop: publicUrl }
   const metrics = new RequestMetrics(node)

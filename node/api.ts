@@ -2,7 +2,7 @@ import type { ClusterNode } from './core/node.ts'
 import type { ShopTimeline } from './shop/events/timeline.ts'
 import type { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
-import type { UserId } from './util/ids.ts'
+import type { NodeName, UserId } from './util/ids.ts'
 
 /** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
@@ -20,5 +20,7 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
+    /** Passes on the home server that the user's session names, which saves this node a lookup. */
+    hintHome: (user: UserId, node: NodeName) => parts.homes.hints.offer(user, node),
   }
 }

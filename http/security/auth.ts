@@ -172,6 +172,7 @@ export class Authenticator {
   #authenticateSession(token: string, byCookie: boolean): Credentials {
     const claims = this.#deps.tokens.read(token)
     if (claims === null || !this.isSessionValid(claims)) return { kind: 'invalid' }
+    if (claims.home !== null) this.#deps.node.hintHome(claims.user, claims.home)
     return { kind: 'session', byCookie, token, claims }
   }
 

@@ -3,8 +3,8 @@
 import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { Emitter } from '../../node/util/emitter.ts'
-import { compiled, userIdSchema } from '../../node/util/id-schemas.ts'
-import { isGuest, type LogIndex, type UserId } from '../../node/util/ids.ts'
+import { compiled, nodeNameSchema, userIdSchema } from '../../node/util/id-schemas.ts'
+import { isGuest, type LogIndex, type NodeName, type UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
 import { sessionLifetimeMs } from '../common/limits.ts'
 
@@ -30,6 +30,8 @@ export type SessionClaims = {
   readonly since: LogIndex
   /** The id of the cluster that issued an account's session. Null for a guest, and in tokens of earlier releases. */
   readonly cluster: string | null
+  /** The user's home server when the session began. Only a routing hint, and null in tokens of release 0.8. */
+  readonly home: NodeName | null
   readonly issuedAtMs: number
   readonly expiresAtMs: number
 }
@@ -68,6 +70,7 @@ const sessionSchema = z.object({
   i: z.number(),
   e: z.number(),
   c: z.string().optional(),
+  h: nodeNameSchema.optional(),
 })
 
 /** Issues and verifies stateless session tokens. */
@@ -75,13 +78,20 @@ export class SessionTokens {
   readonly #signer: TokenSigner
   readonly #now: () => number
   readonly #cluster: () => string
+  readonly #getHome: (user: UserId) => NodeName | null
   /** Caches issued and verified tokens, because a shopper sends the same one with every request. */
   readonly #verified = new LruMap<string, SessionClaims>(verifiedMax)
 
-  constructor(signer: TokenSigner, now: () => number, cluster: () => string) {
+  constructor(
+    signer: TokenSigner,
+    now: () => number,
+    cluster: () => string,
+    getHome: (user: UserId) => NodeName | null,
+  ) {
     this.#signer = signer
     this.#now = now
     this.#cluster = cluster
+    this.#getHome = getHome
     signer.changed.on(() => this.#verified.clear())
   }
 
@@ -90,6 +100,7 @@ export class SessionTokens {
     const issuedAtMs = this.#now()
     const expiresAtMs = issuedAtMs + sessionLifetimeMs
     const cluster = isGuest(user) ? null : this.#cluster()
+    const home = this.#getHome(user)
     const id = randomUUID()
     const kind = isGuest(user) ? 'guest' : 'account'
     const payload = {
@@ -100,9 +111,10 @@ export class SessionTokens {
       i: issuedAtMs,
       e: expiresAtMs,
       c: cluster ?? undefined,
+      h: home ?? undefined,
     }
     const token = signToken(this.#signer, 'session', payload)
-    const claims = { id, user, since, cluster, issuedAtMs, expiresAtMs }
+    const claims = { id, user, since, cluster, home, issuedAtMs, expiresAtMs }
     this.#verified.set(token, claims)
     return { token, claims }
   }
@@ -116,8 +128,8 @@ export class SessionTokens {
   #verify(raw: string): SessionClaims | null {
     const parsed = compiled(sessionSchema).safeParse(verifyToken(this.#signer, 'session', raw))
     if (!parsed.success) return null
-    const { t, u, g, i, e, c: cluster = null } = parsed.data
-    const claims = { id: t, user: u, since: g, cluster, issuedAtMs: i, expiresAtMs: e }
+    const { t, u, g, i, e, c: cluster = null, h: home = null } = parsed.data
+    const claims = { id: t, user: u, since: g, cluster, home, issuedAtMs: i, expiresAtMs: e }
     this.#verified.set(raw, claims)
     return claims
   }

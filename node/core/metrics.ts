@@ -15,7 +15,7 @@ export const coreCounters: CounterHelp = {
   snapshots_sent_total: 'Snapshots sent to other members.',
   snapshots_installed_total: 'Snapshots installed.',
   takeovers_total: 'Times that this node became a user’s home server because the previous one failed.',
-  migrations_total: 'Idle users moved to another home server.',
+  migrations_total: 'Active users moved to another home server.',
   requests_repeated_total:
     'User requests that this node retried because a home server did not complete them.',
   requests_passed_on_total: 'User requests that this node forwarded to a home server.',

@@ -161,7 +161,7 @@ export const nodeFlags = {
   },
   'idle-after': {
     value: 'TIME',
-    help: 'idle time after which a user may move to another home server',
+    help: 'idle time after which a login may move a user to a nearer or less busy home server',
     schema: duration,
     fallback: '30m',
   },

@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { shouldStartRebalancing } from '../../node/core/homes/placement.ts'
 import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { WebClient } from '../fixtures/web-client.ts'
@@ -16,6 +15,8 @@ import { allAlive, addSampleProducts, fetchStatus } from './cluster-state.ts'
 const kills = Number(process.env['SOUK_KILLS'] ?? 12)
 /** A restart takes a second on an idle machine, and several on a busy one. */
 const killsTimeoutMs = 600_000
+/** Rebalancing begins when an imbalance has lasted 15 seconds. */
+const rebalancingTimeoutMs = 90_000
 const nodes = ['n1', 'n2', 'n3']
 
 /** Returns a client for each node. */
@@ -72,7 +73,7 @@ describe('home servers', () => {
   )
 
   test('draining, restarting and rebalancing cause no status other than 200 and 201', async () => {
-    await withCluster({ nodes: 3, env: { SOUK_IDLE_AFTER: '1s' } }, async (cluster) => {
+    await withCluster({ nodes: 3 }, async (cluster) => {
       await addSampleProducts(cluster, nodes)
       const api = new ApiClient(cluster, nodes)
       const draining = async (node: string, isDraining: boolean): Promise<void> => {
@@ -102,13 +103,15 @@ describe('home servers', () => {
         await cluster.restart(leaving)
         for (const shopper of all) shopper.goThrough(everywhere)
         await draining(leaving, false)
-        // Rebalancing guarantees only that no node has clearly more users. Of 79 users, each node gets at least 19, and
-        // which ones is random.
-        await until(`${leaving} has its share of the users again`, async () => {
-          const rows = await Promise.all(nodes.map(rowOf))
-          const back = rows[nodes.indexOf(leaving)] as MemberStatus
-          return rows.every((row) => !shouldStartRebalancing(row, back))
-        })
+        // Only active users are rebalanced, so the others return.
+        await until(
+          `${leaving} serves some of the users again`,
+          async () => {
+            await Promise.all(idle.map((shopper) => shopper.check()))
+            return idle.filter(({ home }) => home === leaving).length >= 5
+          },
+          rebalancingTimeoutMs,
+        )
         for (const shopper of idle) await shopper.check()
       })
       for (const shopper of shoppers) {

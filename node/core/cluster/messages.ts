@@ -136,7 +136,10 @@ export const heartbeatSchema = z.object({
   /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
   sequence: z.int().min(0),
   draining: z.boolean(),
+  /** The users whose home server the sender is. While it drains, only those that it has yet to move. */
   users: index,
+  /** The users that the sender has served in the last seconds. Release 0.8 omits it. */
+  activeUsers: index.optional(),
   loadPercent: z.number().min(0),
   catalogVersion: index,
   catalogDigest: digestSchema,

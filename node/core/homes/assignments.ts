@@ -10,10 +10,8 @@ import { isHigher } from './selection.ts'
 
 /** The maximum number of home assignments cached in memory, about 200 bytes each. */
 const cachedAssignmentsMax = 20_000
-/** How often at most a user's last activity is written to disk. Users count as idle only after several minutes. */
-const activityWriteIntervalMs = 60_000
 
-type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; activityWrittenAtMs: number }
+type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; isNew?: boolean }
 
 /** Caches which member is each user's home server; the highest epoch wins. The user's server set also persists it. */
 export class AssignmentStore {
@@ -58,7 +56,7 @@ export class AssignmentStore {
     if (known !== undefined) return known
     const row = this.#local.records.get(user)
     if (row === null) return null
-    const entry = { row, writing: 0, isStored: true, activityWrittenAtMs: row.lastActiveAtMs }
+    const entry = { row, writing: 0, isStored: true }
     this.#cache.set(user, entry)
     return entry
   }
@@ -81,29 +79,38 @@ export class AssignmentStore {
     const row: AssignmentRow = { user, record, lastActiveAtMs }
     // Overwrite an older row on disk too, or it would reappear after eviction.
     const hasOlder = before !== null && (before.isStored || before.writing > 0)
-    const entry = before ?? { row, writing: 0, isStored: false, activityWrittenAtMs: lastActiveAtMs }
+    const entry = before ?? { row, writing: 0, isStored: false }
     entry.row = row
     this.#cache.set(user, entry)
     if (persist || hasOlder) await this.#write(user, entry, !isHome)
     return true
   }
 
-  /** Records activity of the user, in memory only. */
+  /** Caches the assignment of a new user, who has no data yet. `persistNew` writes it. */
+  create(user: UserId, record: HomeAssignment): void {
+    const row = { user, record, lastActiveAtMs: this.#clusterTime.nowMs() }
+    this.#cache.set(user, { row, writing: 0, isStored: false, isNew: true })
+  }
+
+  /** Writes an assignment that `create` has only cached. It commits with the user's first data, or before it. */
+  persistNew(user: UserId): void {
+    const entry = this.#cache.peek(user)
+    if (entry?.isNew !== true) return
+    entry.isNew = false
+    entry.writing += 1
+    const write = (): void => {
+      if (this.#cache.peek(user) === entry) this.#local.records.put(entry.row)
+    }
+    void this.#commit.writeLater(write).then(() => {
+      entry.writing -= 1
+      entry.isStored = true
+    })
+  }
+
+  /** Records activity of the user, in memory only. After a restart the user may count as idle too early, which is harmless. */
   touch(user: UserId): void {
     const known = this.#entry(user)
     if (known !== null) known.row.lastActiveAtMs = this.#clusterTime.nowMs()
-  }
-
-  /** Persists the activity time of each given user whose row on disk is too old. */
-  async writeActivity(users: Iterable<UserId>): Promise<void> {
-    const due: Promise<void>[] = []
-    for (const user of users) {
-      const known = this.#cache.peek(user)
-      if (known === undefined || !known.isStored) continue
-      if (known.row.lastActiveAtMs - known.activityWrittenAtMs < activityWriteIntervalMs) continue
-      due.push(this.#write(user, known, true))
-    }
-    await Promise.all(due)
   }
 
   async forget(user: UserId): Promise<void> {
@@ -113,10 +120,6 @@ export class AssignmentStore {
       // A read may have cached the row again meanwhile.
       if (this.#cache.peek(user)?.writing === 0) this.#cache.delete(user)
     })
-  }
-
-  page(after: UserId | null, limit: number): AssignmentRow[] {
-    return this.#local.records.page(after, limit).map((row) => this.#cache.peek(row.user)?.row ?? row)
   }
 
   /**
@@ -129,7 +132,6 @@ export class AssignmentStore {
       // Read `entry.row` when the transaction runs, so that an older row never overwrites a newer one.
       await this.#commit.write(() => this.#local.records.put(entry.row))
       entry.isStored = true
-      entry.activityWrittenAtMs = entry.row.lastActiveAtMs
     } catch (error) {
       entry.isStored = false
       if (toleratesDiskFull && isDiskFull(error)) return

@@ -3,8 +3,9 @@ import type { MemberId, UserId } from '../../util/ids.ts'
 import { pause } from '../../util/timing.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { HomeContext } from './context.ts'
+import type { HomeHints } from './hints.ts'
 import { LivenessProbe } from './liveness-probe.ts'
-import type { HomeRequest } from './messages.ts'
+import type { HomeAssignment, HomeRequest } from './messages.ts'
 import { classifyFailure, noHome } from './retry-policy.ts'
 
 /** The deadline of a client's request, including retries. Failing over to a new home server takes at most a second. */
@@ -18,6 +19,8 @@ const attemptsMax = 20
 type FindOptions = { readonly isExcluded: (member: MemberId) => boolean }
 
 type Homes = {
+  readonly hints: HomeHints
+  record(user: UserId): HomeAssignment | null
   findCached(user: UserId, options: FindOptions): { home: MemberId } | null
   find(user: UserId, options: FindOptions): Promise<{ home: MemberId }>
   learn(user: UserId, error: SoukError): Promise<void>
@@ -90,22 +93,33 @@ export class HomeClient {
     const options: FindOptions = {
       isExcluded: (member) => state.failed.has(member) || this.#probe.isUnresponsive(member),
     }
+    const { user } = state.request
     for (let attempt = 0; attempt < attemptsMax && this.#remainingMs(state) > 0; attempt += 1) {
-      const home =
-        this.#homes.findCached(state.request.user, options)?.home ?? (await this.#find(state, options))
+      const guess = attempt === 0 ? this.#guess(user, options) : null
+      const home = guess ?? this.#homes.findCached(user, options)?.home ?? (await this.#find(state, options))
       if (home === null) continue
       state.unreachableSinceMs = null
       if (state.isSent) this.#context.metrics.add('requests_repeated_total')
       state.isSent = true
       try {
-        return (await this.#send(home, state)) as Response
+        const response = await this.#send(home, state)
+        if (guess !== null) this.#homes.hints.confirm(user, guess)
+        return response as Response
       } catch (error) {
         if (!isSoukError(error)) throw error
         await this.#handleFailure(home, state, error)
+        // A member that was only a wrong guess has not failed, and may be appointed.
+        if (guess !== null && error.code === 'no-home') state.failed.delete(guess)
       }
     }
     const changing = noHome('the user’s home server is changing')
     throw this.#finalError(state, state.reason ?? changing)
+  }
+
+  /** Returns the member to try first if this node knows no assignment, or null. */
+  #guess(user: UserId, { isExcluded }: FindOptions): MemberId | null {
+    const member = this.#homes.record(user) === null ? this.#homes.hints.guess(user) : null
+    return member === null || isExcluded(member) ? null : member
   }
 
   #remainingMs({ deadlineMs }: RetryState): number {

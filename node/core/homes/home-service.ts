@@ -1,25 +1,23 @@
-import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, MemberId, UserId } from '../../util/ids.ts'
-import { every } from '../../util/timing.ts'
 import { getTraceId } from '../../util/trace.ts'
 import type { Rpc } from '../network/messages.ts'
 import type { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
+import type { LoadTracker } from './load.ts'
 import type { HomeRequest } from './messages.ts'
 import { notHome, retryableError } from './retry-policy.ts'
 import type { UserData } from './user-data.ts'
 
 /** The maximum number of forwarded requests in flight, about half a second of work. More get `overloaded`. */
 const forwardedMax = 500
-/**
- * After an event loop stall this long, another member may have taken over this node's users, so their data is read from the
- * replicas again.
- */
-const stallThresholdMs = 500
-const stallCheckIntervalMs = 200
 
-type Homes = { readonly assignments: AssignmentStore; readonly data: UserData; isHome(user: UserId): boolean }
+type Homes = {
+  readonly assignments: AssignmentStore
+  readonly data: UserData
+  readonly loads: LoadTracker
+  isHome(user: UserId): boolean
+}
 
 /** How a home server handles an RPC. */
 export type HomeHandler<Request, Response> = {
@@ -33,20 +31,12 @@ export type HomeHandler<Request, Response> = {
 export class HomeService {
   readonly #context: HomeContext
   readonly #homes: Homes
-  /** Emitted when this node serves a request that counts as activity of the user. */
-  readonly visited = new Emitter<[user: UserId]>()
   /** The number of forwarded requests in flight. */
   #forwarded = 0
-  #lastTickAtMs = 0
 
   constructor(context: HomeContext, homes: Homes) {
     this.#context = context
     this.#homes = homes
-  }
-
-  start(): void {
-    this.#lastTickAtMs = this.#context.clock.monotonicMs()
-    every(this.#context.clock, stallCheckIntervalMs, () => this.#detectStall())
   }
 
   /**
@@ -95,22 +85,15 @@ export class HomeService {
     const { user } = request
     const homes = this.#homes
     await this.#context.incarnations.verified()
-    this.#detectStall()
     if (homes.isHome(user)) await homes.data.activate(user)
     // Check again: loading the user's data from other members may have revealed a newer home server.
     if (!homes.isHome(user) || this.#context.members.refusal() !== null)
       throw notHome(homes.assignments.record(user))
+    homes.assignments.persistNew(user)
     if (handler.isVisit?.(request) ?? true) {
       homes.assignments.touch(user)
-      this.visited.emit(user)
+      homes.loads.touch(user)
     }
     return await handler.handle(request, from)
-  }
-
-  /** Marks all users' data as possibly stale after a process stall, during which another member may have served them. */
-  #detectStall(): void {
-    const nowMs = this.#context.clock.monotonicMs()
-    if (nowMs - this.#lastTickAtMs > stallThresholdMs) this.#homes.data.deactivateAll()
-    this.#lastTickAtMs = nowMs
   }
 }

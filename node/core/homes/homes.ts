@@ -1,35 +1,29 @@
 import { Emitter } from '../../util/emitter.ts'
-import { SoukError, assert } from '../../util/errors.ts'
+import { assert, type SoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { every } from '../../util/timing.ts'
-import { effectiveCapacity } from '../cluster/capacity/overload.ts'
-import type { Heartbeat } from '../cluster/failure-detector.ts'
 import type { NodeAddress } from '../cluster/member.ts'
 import type { Placement } from '../cluster/members-table.ts'
-import type { RequestOf, ResponseOf, Rpc } from '../network/messages.ts'
+import type { Rpc } from '../network/messages.ts'
 import { GroupCommit } from '../sqlite/group-commit.ts'
+import { Appointments, type SearchOptions } from './appointments.ts'
 import { AssignmentStore } from './assignments.ts'
 import type { HomeContext } from './context.ts'
 import { HandOffTracker } from './hand-off.ts'
+import { HomeHints } from './hints.ts'
 import { HomeClient, type HomeCaller } from './home-client.ts'
 import { HomeService, type HomeHandler } from './home-service.ts'
+import { LoadTracker } from './load.ts'
 import { HomeLookup } from './lookup.ts'
-import {
-  homeAssignmentSchema,
-  homeAssumeRpc,
-  homeLookupRpc,
-  pingRpc,
-  type HomeAssignment,
-  type HomeRequest,
-} from './messages.ts'
-import { serverSet, type Load } from './placement.ts'
+import { homeAssignmentSchema, pingRpc, type HomeAssignment, type HomeRequest } from './messages.ts'
+import { drawUser } from './new-users.ts'
+import { serverSet } from './placement.ts'
 import { noHome } from './retry-policy.ts'
-import { selectHome, isHigher } from './selection.ts'
+import { isHigher } from './selection.ts'
+import { StallRecovery } from './stalls.ts'
 import { noUserData, type UserData } from './user-data.ts'
 
-/** The maximum number of query rounds in one search for a user's home server. */
-const roundsMax = 4
 /** How often a node updates its progress in moving users' data to new server sets, if no module does so. */
 const handOffIntervalMs = 1_000
 /** The maximum number of users whose server sets are cached. */
@@ -38,11 +32,7 @@ const cachedUsersMax = 20_000
 /** The addresses of a user's home server and server set, and the assignment's epoch. */
 export type HomeLocation = { home: NodeAddress; epoch: number; serverSet: NodeAddress[] }
 
-type FindOptions = {
-  /** Excludes members that have just failed to serve. */
-  readonly isExcluded?: (member: MemberId) => boolean
-  /** The user is new and has no data. */
-  readonly isNew?: boolean
+type FindOptions = SearchOptions & {
   /** Requires a remote home server to confirm that it serves the user, for callers that can't retry elsewhere. */
   readonly mustConfirm?: boolean
 }
@@ -62,6 +52,10 @@ export class Homes {
   readonly commit: GroupCommit
   readonly service: HomeService
   readonly handOff: HandOffTracker
+  readonly hints: HomeHints
+  readonly loads: LoadTracker
+  readonly stalls: StallRecovery
+  readonly #appointments: Appointments
   readonly #client: HomeClient
   data = noUserData
   /** Caches each user's current server set, and the earlier sets that may still hold changes. */
@@ -69,8 +63,7 @@ export class Homes {
   #placements: readonly Placement[] = []
   /** Coalesces concurrent searches per user, so that they don't appoint different home servers. */
   readonly #searches = new Map<UserId, Promise<HomeAssignment>>()
-  /** Counts users assigned to a member since its last heartbeat, so that a burst does not all go to one member. */
-  readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
+  #setsChangedAtMs = -Infinity
 
   constructor(context: HomeContext) {
     this.#context = context
@@ -80,10 +73,11 @@ export class Homes {
     this.service = new HomeService(context, this)
     this.handOff = new HandOffTracker(context, this)
     this.#client = new HomeClient(context, this)
-    context.failureDetector.report(() => ({ users: context.stores.local.records.count(context.selfId) }))
+    this.hints = new HomeHints(context, this)
+    this.loads = new LoadTracker(context)
+    this.stalls = new StallRecovery(context, this)
+    this.#appointments = new Appointments(context, this)
     context.rpc.handle(pingRpc, async () => ({}))
-    context.rpc.handle(homeLookupRpc, (_from, { user }) => this.#handleLookup(user))
-    context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
   }
 
   /** Registers the one module that keeps user data at home servers. It must report its scans to `this.handOff`. */
@@ -106,9 +100,11 @@ export class Homes {
     this.#context.members.changed.on(() => {
       const before = since
       since = this.#context.members.placements()[0]?.since
-      if (since !== before) this.setsChanged.emit()
+      if (since === before) return
+      this.#setsChangedAtMs = this.#context.clock.monotonicMs()
+      this.setsChanged.emit()
     })
-    this.service.start()
+    this.stalls.start()
     if (this.data !== noUserData) return
     every(this.#context.clock, handOffIntervalMs, () => {
       this.handOff.scanned(this.#context.members.version())
@@ -116,9 +112,9 @@ export class Homes {
     })
   }
 
-  /** Returns whether this node is draining and is no user's home server anymore. */
+  /** Returns whether this node is draining and has moved all its active users. */
   drained(): boolean {
-    return this.isDraining() && this.#context.stores.local.records.count(this.#context.selfId) === 0
+    return this.isDraining() && this.loads.activeUsers().length === 0
   }
 
   isDraining(): boolean {
@@ -153,6 +149,21 @@ export class Homes {
   /** Returns the user's assignment as this node knows it, or null. */
   record(user: UserId): HomeAssignment | null {
     return this.assignments.record(user)
+  }
+
+  /** Returns the user's home server according to the known assignment, or else a session's hint. Null without either. */
+  knownHome(user: UserId): MemberId | null {
+    return this.record(user)?.home ?? this.hints.get(user)
+  }
+
+  /**
+   * Returns whether another member may have served the user since the monotonic time `atMs` without this node being told:
+   * during a stall, or while this node was outside the server set.
+   */
+  mayHaveMovedSince(user: UserId, atMs: number): boolean {
+    if (atMs < this.stalls.unknownUntilMs(user)) return true
+    const { selfId } = this.#context
+    return atMs < this.#setsChangedAtMs && this.earlierSets(user).some((set) => !set.includes(selfId))
   }
 
   isInSet(user: UserId): boolean {
@@ -195,24 +206,9 @@ export class Homes {
     })
     // Mark the user's data as stale even if this node stays the home server: another may have served the user in between.
     if (wasHome) this.data.deactivate(user)
+    if (record.home === selfId) this.stalls.recordTakeover(user)
+    else if (wasHome) this.loads.forget(user)
     return await adopted
-  }
-
-  /** Returns a member's load from its last heartbeat, plus the users assigned to it since. */
-  getLoad(member: MemberId): Load {
-    const info = this.#context.failureDetector.get(member)
-    const known = this.#context.members.get(member)
-    const capacity = known === null ? 0 : effectiveCapacity(known)
-    const extra = info === null ? 0 : (this.#recentlyAssigned.get(info) ?? 0)
-    return { users: (info?.users ?? 0) + extra, loadPercent: info?.loadPercent ?? 0, capacity }
-  }
-
-  /** Counts a user assigned to `member` since its last heartbeat. */
-  countAssigned(member: MemberId): void {
-    const info = this.#context.failureDetector.get(member)
-    // This node's own count is always current.
-    if (info === null || member === this.#context.selfId) return
-    this.#recentlyAssigned.set(info, (this.#recentlyAssigned.get(info) ?? 0) + 1)
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */
@@ -221,9 +217,36 @@ export class Homes {
     if (record.success) await this.adopt(user, record.data)
   }
 
+  /**
+   * Creates a user with an id from `createId`, on this node or in its zone while the load allows. That takes at most one
+   * message and no disk write.
+   * @throws `no-home`
+   */
+  async create(createId: () => UserId): Promise<{ user: UserId; location: HomeLocation }> {
+    const created = await this.#appointments.create(createId)
+    const user = created?.user ?? this.#drawServable(createId)
+    return { user, location: this.#locate(user, created?.record ?? (await this.find(user, { isNew: true }))) }
+  }
+
+  /** Returns an id whose server set has a live member, which may be draining. */
+  #drawServable(createId: () => UserId): UserId {
+    const { failureDetector, members, selfId } = this.#context
+    const live = members.list().filter(({ id, capacity }) => capacity > 0 && failureDetector.alive(id))
+    const home = live.find(({ id }) => id === selfId) ?? live[0]
+    return home === undefined ? createId() : drawUser(this.#context, home.id, createId)
+  }
+
+  /** Returns an id from `createId` whose server set contains this node or a member in its zone, while the load allows. */
+  drawUser(createId: () => UserId): UserId {
+    return this.#appointments.drawUser(createId)
+  }
+
   /** Like `find`, but returns the addresses of the home server and the server set. */
-  async assign(user: UserId, isNew: boolean): Promise<HomeLocation> {
-    const { home, epoch } = await this.find(user, { isNew })
+  async assign(user: UserId, options: FindOptions = {}): Promise<HomeLocation> {
+    return this.#locate(user, await this.find(user, options))
+  }
+
+  #locate(user: UserId, { home, epoch }: HomeAssignment): HomeLocation {
     const address = this.#context.members.address(home)
     if (address === null) throw noHome('the user’s home server is no longer a member')
     const serverSet = this.serverSet(user).flatMap((member) => this.#context.members.address(member) ?? [])
@@ -232,8 +255,8 @@ export class Homes {
 
   /** Returns the address of the locally known home server, or null. */
   getHomeAddress(user: UserId): NodeAddress | null {
-    const home = this.record(user)?.home
-    return home === undefined ? null : this.#context.members.address(home)
+    const home = this.knownHome(user)
+    return home === null ? null : this.#context.members.address(home)
   }
 
   /**
@@ -249,7 +272,7 @@ export class Homes {
     const running = this.#searches.get(user)
     const found = running === undefined ? null : await running
     if (found !== null && options.isExcluded?.(found.home) !== true) return found
-    const search = this.#search(user, options)
+    const search = this.#appointments.search(user, options)
     this.#searches.set(user, search)
     try {
       return await search
@@ -259,96 +282,17 @@ export class Homes {
   }
 
   /** Returns the known assignment if `find` would accept it without asking other members, otherwise null. */
-  findCached(user: UserId, { isExcluded, mustConfirm = false }: FindOptions): HomeAssignment | null {
+  findCached(
+    user: UserId,
+    { isExcluded, mustConfirm = false, mayMove = false }: FindOptions,
+  ): HomeAssignment | null {
     if (this.#context.members.refusal() !== null) return null
     const record = this.record(user)
     if (record === null || isExcluded?.(record.home) === true) return null
-    if (mustConfirm && record.home !== this.#context.selfId) return null
+    if ((mustConfirm || mayMove) && record.home !== this.#context.selfId) return null
     const { failureDetector, draining, selfId } = this.#context
     const set = this.serverSet(user)
     if (!set.includes(record.home) || draining.shouldYield(record.home, set)) return null
     return record.home === selfId || failureDetector.alive(record.home) ? record : null
-  }
-
-  async #search(
-    user: UserId,
-    { isExcluded = () => false, isNew = false }: FindOptions,
-  ): Promise<HomeAssignment> {
-    const excluded = new Set(this.serverSet(user).filter(isExcluded))
-    for (let round = 0; round < roundsMax; round += 1) {
-      const responses = await this.lookup.queryAll(user, excluded)
-      const decision = selectHome({
-        self: this.#context.selfId,
-        isSelfDraining: this.isDraining(),
-        // Compute the server set anew: a node that has just started may have received the member list during the query.
-        set: this.serverSet(user),
-        responses,
-        record: this.record(user),
-        excluded,
-        getLoad: (member) => this.getLoad(member),
-      })
-      if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
-      const { record } = decision
-      if (decision.kind === 'home') {
-        await this.adopt(user, record)
-        return record
-      }
-      const assumed = await this.#assume(user, record, isNew)
-      if (assumed !== null) return assumed
-      excluded.add(record.home)
-    }
-    throw noHome('no member of this user’s server set became home server in time')
-  }
-
-  /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
-  async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
-    const { selfId, metrics } = this.#context
-    if (record.home === selfId) {
-      if (record.epoch > 1) metrics.add('takeovers_total')
-      await this.adopt(user, record)
-      if (isNew) this.data.activateNew(user)
-      return this.record(user)?.home === selfId ? this.record(user) : null
-    }
-    const response = await this.lookup.assume(user, record, isNew)
-    if (response === null) return null
-    const isServing = response.serving && response.record.home === record.home
-    if (isServing) this.countAssigned(record.home)
-    await this.adopt(user, response.record)
-    return isServing ? response.record : null
-  }
-
-  async #handleLookup(user: UserId): Promise<ResponseOf<typeof homeLookupRpc>> {
-    const { loadPercent } = this.getLoad(this.#context.selfId)
-    return { record: this.record(user), serving: this.isHome(user), draining: this.isDraining(), loadPercent }
-  }
-
-  async #handleAssume(request: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
-    const { user, record, isNew = false } = request
-    const { selfId, members, metrics } = this.#context
-    if (record.home !== selfId)
-      throw new SoukError('invalid-request', 'the assignment names another home server')
-    if (!this.isInSet(user)) {
-      throw new SoukError('conflict', 'this node is not in the user’s server set', {
-        membersVersion: members.version(),
-      })
-    }
-    const own = this.record(user)
-    if (own !== null && !isHigher(record, own)) return { record: own, serving: this.isHome(user) }
-    if (this.#context.draining.shouldYield(selfId, this.serverSet(user))) {
-      if (own === null) throw noHome('this node is draining')
-      return { record: own, serving: this.isHome(user) }
-    }
-    if (own !== null && own.home !== selfId && record.epoch > 1) metrics.add('takeovers_total')
-    await this.adopt(user, record)
-    if (isNew) this.data.activateNew(user)
-    else this.#prefetch(user)
-    return { record: this.record(user) ?? record, serving: this.isHome(user) }
-  }
-
-  /** Starts reading the user's data from its replicas, so that it is ready when the user's request arrives. */
-  #prefetch(user: UserId): void {
-    this.data.activate(user).catch((error: unknown) => {
-      this.#context.logger.debug({ reason: String(error) }, 'failed to prefetch a user’s data')
-    })
   }
 }

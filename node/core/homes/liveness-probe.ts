@@ -3,16 +3,16 @@ import type { MemberId } from '../../util/ids.ts'
 import type { HomeContext } from './context.ts'
 import { pingRpc } from './messages.ts'
 
-/** How often a node pings a home server while it waits for that server's response to a forwarded request. */
+/** How long a forwarded request waits before its home server is pinged, and the delay between pings. */
 const pingIntervalMs = 100
 /** A member counts as unresponsive if a ping takes this long. A busy event loop alone can add 150 ms at each end. */
 const pingTimeoutMs = 500
 
 /** A ping timeout that fires more than this late is ignored: it shows that this process stalled, not the peer. */
-const stallToleranceMs = 50
+export const stallToleranceMs = 50
 
 type ProbeState = {
-  /** Each function aborts one pending request to this member. */
+  /** Each function aborts one late request to this member. */
   readonly waiting: Set<() => void>
   isUnresponsive: boolean
 }
@@ -36,24 +36,28 @@ export class LivenessProbe {
 
   /** Awaits `response`. @throws `outcome-unknown` as soon as the member fails a ping. */
   whileResponsive<T>(member: MemberId, response: Promise<T>): Promise<T> {
-    const { waiting } = this.#watched.get(member) ?? this.#watch(member)
     return new Promise<T>((resolve, reject) => {
       const giveUp = (): void => {
-        waiting.delete(giveUp)
+        stopWaiting()
         reject(new SoukError('outcome-unknown', 'the member is unresponsive'))
       }
-      waiting.add(giveUp)
-      const stopWaiting = (): boolean => waiting.delete(giveUp)
+      const cancel = this.#context.clock.timer(pingIntervalMs, () => this.#watch(member, giveUp))
+      const stopWaiting = (): void => {
+        cancel()
+        this.#watched.get(member)?.waiting.delete(giveUp)
+      }
       response.then(resolve, reject)
       response.then(stopWaiting, stopWaiting)
     })
   }
 
-  #watch(member: MemberId): ProbeState {
-    const watched: ProbeState = { waiting: new Set(), isUnresponsive: false }
+  #watch(member: MemberId, giveUp: () => void): void {
+    const known = this.#watched.get(member)
+    if (known?.isUnresponsive === true) return giveUp()
+    if (known !== undefined) return void known.waiting.add(giveUp)
+    const watched: ProbeState = { waiting: new Set([giveUp]), isUnresponsive: false }
     this.#watched.set(member, watched)
-    this.#schedulePing(member, watched)
-    return watched
+    void this.#probe(member, watched)
   }
 
   #schedulePing(member: MemberId, watched: ProbeState): void {

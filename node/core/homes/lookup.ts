@@ -38,9 +38,13 @@ export class HomeLookup {
 
   /**
    * Queries the assigned home server and the server set in parallel, except `excluded`. Returns early if the assigned home
-   * server confirms.
+   * server confirms, unless the user is idle and `mayMove`.
    */
-  async queryAll(user: UserId, excluded: ReadonlySet<MemberId>): Promise<Map<MemberId, LookupResponse>> {
+  async queryAll(
+    user: UserId,
+    excluded: ReadonlySet<MemberId>,
+    mayMove: boolean,
+  ): Promise<Map<MemberId, LookupResponse>> {
     const { selfId, members } = this.#context
     const own = this.#homes.record(user)
     const all = [...new Set([...(own === null ? [] : [own.home]), ...this.#homes.serverSet(user)])]
@@ -48,17 +52,18 @@ export class HomeLookup {
       (member) => member !== selfId && members.get(member) !== null && !excluded.has(member),
     )
     const live = targets.filter((member) => !this.isKnownDead(member))
-    const responses = await this.#query(user, live, own)
+    const responses = await this.#query(user, live, own, mayMove)
     // The failure detector may be wrong, so try the members it considers dead before failing the request.
     if (responses.size > 0 || this.#homes.isInSet(user)) return responses
     const others = targets.filter((member) => !live.includes(member))
-    return await this.#query(user, others, own)
+    return await this.#query(user, others, own, mayMove)
   }
 
   #query(
     user: UserId,
     members: readonly MemberId[],
     own: HomeAssignment | null,
+    mayMove: boolean,
   ): Promise<Map<MemberId, LookupResponse>> {
     const responses = new Map<MemberId, LookupResponse>()
     return new Promise((resolve, reject) => {
@@ -71,7 +76,8 @@ export class HomeLookup {
           const isConfirmed =
             isOwnHome && response.serving && !response.draining && !isHigher(own, response.record)
           waitingFor -= 1
-          if (isConfirmed || waitingFor === 0) resolve(new Map(responses))
+          const isMovable = mayMove && response?.isIdle === true
+          if ((isConfirmed && !isMovable) || waitingFor === 0) resolve(new Map(responses))
         }, reject)
       }
     })

@@ -32,6 +32,8 @@ export const homeLookupRpc = rpc('home-ask', {
     serving: z.boolean(),
     draining: z.boolean(),
     loadPercent: z.number(),
+    /** True if the responder has not served the user for `--idle-after`. Release 0.8 omits it. */
+    isIdle: z.boolean().optional(),
   }),
 })
 
@@ -42,5 +44,15 @@ export const homeAssumeRpc = rpc('home-assume', {
   response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
 })
 
+/** The maximum number of takeovers that a node remembers and lists. */
+export const takeoversMax = 4_000
+
+/** Lists the users of the caller's server sets whose home server the responder has become in the last `withinMs`. */
+export const homeTakeoversRpc = rpc('home-takeovers', {
+  request: z.object({ withinMs: z.int().min(0), membersVersion: z.int().min(0) }),
+  /** `users` is null if the responder does not remember that far back, or has another member list. */
+  response: z.object({ users: z.array(userIdSchema).max(takeoversMax).nullable() }),
+})
+
 /** The RPCs of this module. */
-export const homeRpcs = [pingRpc, homeLookupRpc, homeAssumeRpc]
+export const homeRpcs = [pingRpc, homeLookupRpc, homeAssumeRpc, homeTakeoversRpc]

@@ -11,7 +11,7 @@ import { effectiveCapacity, type PlacementMember } from '../cluster/capacity/ove
 const hashBits = 52
 
 /** Hashes a user and a member to a uniform number in the open interval (0, 1). */
-function unitHash(user: UserId, member: MemberId): number {
+export function unitHash(user: UserId, member: MemberId): number {
   const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'buffer')
   const bits = Number(digest.readBigUInt64BE(0) >> BigInt(64 - hashBits))
   return (bits + 0.5) / 2 ** hashBits
@@ -39,8 +39,11 @@ export function serverSet(user: UserId, members: readonly PlacementMember[], siz
   return [...first, ...(last === undefined ? [] : [last])].map(({ id }) => id)
 }
 
-/** A member's load according to its last heartbeat. */
+/** A member's load according to its last heartbeat. `users` counts only the active ones. */
 export type Load = { readonly users: number; readonly loadPercent: number; readonly capacity: number }
+
+/** The members' loads, and which members are in this node's zone. */
+export type Loads = { get(member: MemberId): Load; isNear(member: MemberId): boolean }
 
 /** CPU loads are compared in buckets of this many percentage points, because they fluctuate. */
 const loadStepPercent = 25
@@ -74,20 +77,62 @@ export function fewestUsers(
 }
 
 /** Users start to move when one member has this many times as many users per unit of capacity as another. */
-const migrationRatio = 1.5
+const migrationRatio = 1.3
 /** Rebalancing starts only if two members also differ by this many users, because small counts vary by chance. */
 const migrationUsersMin = 20
 /** Rebalancing stops when the ratio between two members' users per capacity has fallen to this value. */
 const migrationEndRatio = 1.04
 /** Rebalancing stops when two members differ by at most this many users. Each move changes the difference by two. */
 const migrationEndUsers = 2
-/** Idle users move to a member whose CPU load is this many points lower. The wide gap prevents oscillation. */
+/** Rebalancing moves no users to a member whose CPU load is this many points higher. */
 const migrationLoadPercent = 50
+
+/**
+ * By how much the preferred member must exceed another before that one gets a user: in CPU load, or else both in the ratio
+ * and in the number of users. Another zone (`far`) takes more, because the user then pays a round trip for each request.
+ */
+const tolerances = {
+  near: { loadPercent: 25, ratio: 1.05, users: 4 },
+  far: { loadPercent: 50, ratio: 1.2, users: 50 },
+} as const
 
 /** Returns whether the users per capacity of `from` exceed those of `to` by both the ratio and the difference. */
 function exceeds(from: Load, to: Load, ratio: number, difference: number): boolean {
   const [more, fewer] = [usersPerCapacity(from), usersPerCapacity(to)]
   return to.capacity > 0 && more > ratio * fewer && more - fewer > difference
+}
+
+/** Returns whether `preferred` is so much more loaded than `other` that `other` should become a user's home server. */
+export function shouldPassOn(preferred: Load, other: Load, distance: keyof typeof tolerances): boolean {
+  const { loadPercent, ratio, users } = tolerances[distance]
+  const gapPercent = preferred.loadPercent - other.loadPercent
+  if (Math.abs(gapPercent) >= loadPercent) return gapPercent > 0
+  return exceeds(preferred, other, ratio, users / Math.max(preferred.capacity, other.capacity))
+}
+
+/**
+ * Returns the first of `preferred` that is a candidate in this node's zone, unless another candidate in the zone, or then
+ * one outside it, is clearly less loaded. Returns null without candidates.
+ */
+export function chooseHome(
+  candidates: readonly MemberId[],
+  preferred: readonly (MemberId | null)[],
+  loads: Loads,
+): MemberId | null {
+  const getLoad = (member: MemberId): Load => loads.get(member)
+  const near = candidates.filter((member) => loads.isNear(member))
+  const nearest = near.length > 0 ? near : candidates
+  const neighbor = leastLoaded(nearest, getLoad)
+  if (neighbor === null) return null
+  const first = preferred.find((member) => member !== null && nearest.includes(member)) ?? neighbor
+  const home = shouldPassOn(getLoad(first), getLoad(neighbor), 'near') ? neighbor : first
+  const other = leastLoaded(candidates, getLoad) ?? home
+  return shouldPassOn(getLoad(home), getLoad(other), 'far') ? other : home
+}
+
+/** Returns whether rebalancing should move users to another zone. It tolerates more than the choice of a home server. */
+export function shouldLeaveZone(from: Load, to: Load): boolean {
+  return exceeds(from, to, migrationRatio, (2 * tolerances.far.users) / Math.max(from.capacity, to.capacity))
 }
 
 /** Returns whether the imbalance in users per capacity is large enough to start moving users from `from` to `to`. */

@@ -1,6 +1,6 @@
 import type { MemberId } from '../../util/ids.ts'
 import type { HomeAssignment } from './messages.ts'
-import { leastLoaded, type Load } from './placement.ts'
+import { chooseHome, type Loads } from './placement.ts'
 
 /** Compares assignments by (epoch, home). The order is total, so all nodes agree on which assignment wins. */
 export function compareAssignments(one: HomeAssignment, other: HomeAssignment): number {
@@ -29,6 +29,7 @@ export type LookupResponse = {
   /** True if the responder is the home server under `record`. */
   readonly serving: boolean
   readonly draining: boolean
+  readonly isIdle?: boolean | undefined
 }
 
 /** The input of `selectHome`: what one node knows about a user's home server. */
@@ -43,7 +44,9 @@ export type SelectionInput = {
   readonly responses: ReadonlyMap<MemberId, LookupResponse>
   /** Members that have just refused or failed to serve this user. */
   readonly excluded: ReadonlySet<MemberId>
-  readonly getLoad: (member: MemberId) => Load
+  /** Whether an idle user may leave a home server that could keep serving. */
+  readonly mayMove: boolean
+  readonly loads: Loads
 }
 
 type HomeSelection =
@@ -55,13 +58,13 @@ type HomeSelection =
   | { readonly kind: 'unreachable' }
 
 /**
- * Keeps the home server if it has confirmed the highest known assignment and need not give up its users. Otherwise picks a
+ * Keeps the home server if it has confirmed the highest known assignment and need not give up the user. Otherwise picks a
  * new one at the next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
   const best = [...input.responses.values()].map(({ record }) => record).reduce(maxAssignment, input.record)
   const next = bestHome(input, best?.home ?? null)
-  if (best !== null && isServing(input, best) && (next === best.home || !isDraining(input, best.home)))
+  if (best !== null && isServing(input, best) && (next === best.home || !mayLose(input, best.home)))
     return { kind: 'home', record: best }
   if (next === null) return { kind: 'unreachable' }
   return { kind: 'assume', record: { epoch: (best?.epoch ?? 0) + 1, home: next } }
@@ -78,17 +81,21 @@ function isServing({ self, set, responses, excluded }: SelectionInput, record: H
   )
 }
 
+function mayLose(input: SelectionInput, home: MemberId): boolean {
+  return isDraining(input, home) || (input.mayMove && input.responses.get(home)?.isIdle === true)
+}
+
 function isDraining({ self, isSelfDraining, responses }: SelectionInput, member: MemberId): boolean {
   return member === self ? isSelfDraining : (responses.get(member)?.draining ?? false)
 }
 
-/** Returns the least loaded live member of the set. If all are draining, prefers the assigned home server. */
+/** Returns the live member of the set that `chooseHome` picks. If all are draining, prefers the assigned home server. */
 function bestHome(input: SelectionInput, assigned: MemberId | null): MemberId | null {
   const { self, set, responses, excluded } = input
   const live = set.filter((member) => (member === self || responses.has(member)) && !excluded.has(member))
   const staying = live.filter((member) => !isDraining(input, member))
-  if (staying.length > 0) return leastLoaded(staying, input.getLoad)
-  return live.find((member) => member === assigned) ?? leastLoaded(live, input.getLoad)
+  if (staying.length > 0) return chooseHome(staying, [assigned, self], input.loads)
+  return live.find((member) => member === assigned) ?? chooseHome(live, [self], input.loads)
 }
 
 /** Returns the read quorum S − W + 1, which overlaps every write quorum of W = `acks` members. */

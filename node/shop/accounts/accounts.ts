@@ -34,11 +34,6 @@ import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassw
 import { followRevocations } from './revocation-puller.ts'
 import { Revocations } from './revocations.ts'
 
-/**
- * Random ids tried for a new guest to find one whose server set has a live member. Even with one live member in a hundred,
- * all attempts fail only about 2% of the time.
- */
-const guestIdAttemptsMax = 128
 /** Most guest cart merges that wait for a retry. */
 const pendingMergesMax = 1_000
 /**
@@ -113,14 +108,11 @@ export class UserService {
     return await this.#context.log.query(accountsAfter, { after })
   }
 
-  /** Creates a guest, choosing a random id whose server set has a live member. @throws `no-home` */
+  /** Creates a guest and assigns its home server. @throws `no-home` */
   async createGuest(): Promise<AuthenticatedUser> {
-    const { clusterTime, draining, homes, random } = this.#context
-    const drawId = (): UserId => createGuestId(clusterTime.nowMs(), random.bytes(12))
-    const hasLiveHome = (id: UserId): boolean => homes.serverSet(id).some((one) => draining.acceptsUsers(one))
-    let id = drawId()
-    for (let attempt = 1; attempt < guestIdAttemptsMax && !hasLiveHome(id); attempt += 1) id = drawId()
-    return { user: { id, kind: 'guest' }, assignment: await homes.assign(id, true), sessionsSince: 0 }
+    const { clusterTime, homes, random } = this.#context
+    const { user, location } = await homes.create(() => createGuestId(clusterTime.nowMs(), random.bytes(12)))
+    return { user: { id: user, kind: 'guest' }, assignment: location, sessionsSince: 0 }
   }
 
   /** Returns whether the user is a guest older than `--guest-cart-days`. */
@@ -159,11 +151,11 @@ export class UserService {
   }
 
   async #newAccount(input: Registration): Promise<AccountRecord> {
-    const { clock, random, hasher } = this.#context
+    const { clock, homes, random, hasher } = this.#context
     const email = cleanEmail(input.email)
     const name = input.name?.trim()
     const account: AccountRecord = {
-      id: createAccountId(random.bytes(16)),
+      id: homes.drawUser(() => createAccountId(random.bytes(16))),
       email,
       ...(name === undefined || name === '' ? {} : { name }),
       passwordHash: await hasher.hash(input.password, 'anonymous'),
@@ -201,7 +193,7 @@ export class UserService {
 
   async #completeLogin(account: AccountRecord, guest: UserId | undefined): Promise<AuthenticatedUser> {
     const { id, sessionsSince = 0 } = account
-    const assignment = await this.#context.homes.assign(id, false)
+    const assignment = await this.#context.homes.assign(id, { mayMove: true })
     if (guest !== undefined && isGuest(guest) && !this.isExpired(guest)) await this.#merge(guest, id, 1)
     return { user: toUserInfo(account), assignment, sessionsSince }
   }
@@ -212,7 +204,7 @@ export class UserService {
    */
   async describe(user: UserId): Promise<{ user: UserInfo; assignment: HomeLocation }> {
     const { homes } = this.#context
-    const [info, assignment] = await Promise.all([this.#describeUser(user), homes.assign(user, false)])
+    const [info, assignment] = await Promise.all([this.#describeUser(user), homes.assign(user)])
     return { user: info, assignment }
   }
 

@@ -12,6 +12,9 @@ const retriesPerTickMax = 100
  */
 const attemptsMax = 3
 
+/** A cart's last quorum read: whether it reached the quorum, and the epoch and monotonic time at which it began. */
+type Activation = { complete: boolean; epoch: number | null; atMs: number }
+
 /**
  * Tracks which carts this home server has activated, that is, brought up to date by a quorum read. That is needed once per
  * epoch of the cart's home assignment.
@@ -19,7 +22,7 @@ const attemptsMax = 3
 export class CartActivation {
   readonly #context: CartContext
   readonly #fetch: (user: UserId) => Promise<boolean>
-  readonly #active = new LruMap<UserId, { complete: boolean; epoch: number | null }>(activeCartsMax)
+  readonly #active = new LruMap<UserId, Activation>(activeCartsMax)
   readonly #activating = new Map<UserId, Promise<void>>()
   readonly #incomplete = new Set<UserId>()
   /** Emitted after each quorum read on the home server, whether or not it reached the quorum. */
@@ -47,7 +50,7 @@ export class CartActivation {
   /** Activates a new user's cart without a quorum read, since no replica exists yet. */
   activateNew(user: UserId): void {
     if (this.#epoch(user) === 1 && this.#context.homes.isHome(user))
-      this.#active.set(user, { complete: true, epoch: 1 })
+      this.#active.set(user, { complete: true, epoch: 1, atMs: this.#context.clock.monotonicMs() })
   }
 
   /** Marks an active cart as incomplete until its next quorum read. */
@@ -70,21 +73,26 @@ export class CartActivation {
 
   /** Activates the cart unless it is already active at the current epoch. Concurrent calls share one quorum read. */
   async activate(user: UserId): Promise<void> {
+    const { homes } = this.#context
+    const recovery = homes.stalls.pending(user)
+    if (recovery !== null) await recovery
     for (let round = 0; round < attemptsMax; round += 1) {
       const active = this.#active.get(user)
-      if (active !== undefined && active.epoch === this.#epoch(user)) return
+      if (active !== undefined && homes.mayHaveMovedSince(user, active.atMs)) this.deactivate(user)
+      else if (active !== undefined && active.epoch === this.#epoch(user)) return
       const pull = (): Promise<void> => this.#pull(user).finally(() => this.#activating.delete(user))
       await this.#activating.getOrInsertComputed(user, pull)
-      if (!this.#context.homes.isHome(user)) return
+      if (!homes.isHome(user)) return
     }
   }
 
   async #pull(user: UserId): Promise<void> {
     const epoch = this.#epoch(user)
+    const atMs = this.#context.clock.monotonicMs()
     const complete = await this.#fetch(user)
     // Stop if the quorum read revealed that another member has become the cart's home server.
     if (!this.#context.homes.isHome(user)) return
-    this.#active.set(user, { complete, epoch })
+    this.#active.set(user, { complete, epoch, atMs })
     if (complete) this.#incomplete.delete(user)
     else {
       if (!this.#incomplete.has(user)) this.#context.metrics.add('takeovers_incomplete_total')

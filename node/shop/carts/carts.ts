@@ -128,7 +128,6 @@ export class CartService {
       activate: (user) => this.#activation.activate(user),
       activateNew: (user) => this.#activation.activateNew(user),
       deactivate: (user) => this.#onDeactivated(user),
-      deactivateAll: () => this.#activation.deactivateAll(),
       transfer: (user, to) => this.#replication.transfer(user, to),
       hasWaitedSince: (atMs) => this.#replication.hasWaitedSince(atMs),
       isEmpty: () => context.stores.local.carts.count() === 0,

@@ -76,7 +76,7 @@ export class CartSubscriptions {
     const due = [...this.#subscriptions].filter(([user, { home, isRenewing, renewAtMs }]) => {
       // Skip a subscription whose renewal is still in flight: a request to a failed home server can outlast a poll.
       if (isRenewing) return false
-      const isSame = home === homes.record(user)?.home && home !== null && failureDetector.alive(home)
+      const isSame = home === homes.knownHome(user) && home !== null && failureDetector.alive(home)
       return !isSame || renewAtMs <= nowMs
     })
     for (const [user, subscription] of due.slice(0, renewalsPerPollMax)) this.#subscribe(user, subscription)
@@ -93,12 +93,12 @@ export class CartSubscriptions {
   #subscribe(user: UserId, subscription: Subscription): void {
     this.#subscriptions.set(user, subscription)
     subscription.isRenewing = true
-    subscription.home = this.#context.homes.record(user)?.home ?? null
+    subscription.home = this.#context.homes.knownHome(user)
     subscription.renewAtMs = this.#context.clock.monotonicMs() + renewIntervalMs
     this.#carts.view(user, 'follow').then(
       (cart) => {
         subscription.isRenewing = false
-        subscription.home = this.#context.homes.record(user)?.home ?? null
+        subscription.home = this.#context.homes.knownHome(user)
         if (subscription.lastFingerprint !== fingerprint(cart)) this.#publish(cart)
       },
       (error: unknown) => {

@@ -24,9 +24,9 @@ let token: string
 let user: string
 beforeEach(async () => {
   shop = await stockedShop({ nodes: 3 })
-  const { app: n1 } = shop
+  const [, n2 = shop.app] = shop.apps
   let home = ''
-  while (home !== 'n2') ({ token, user, home } = await guest(n1))
+  while (home !== 'n2') ({ token, user, home } = await guest(n2))
 })
 
 /** Sends the request to each node, and checks the Souk-Node and Souk-Home headers of each response. */
@@ -59,6 +59,12 @@ describe('every node', () => {
     expect(orders.map(({ json }) => json['id'])).toEqual([order, order, order])
     for (const path of ['/api/orders', `/api/orders/${order}`, '/api/session'])
       expect(statuses(await atEachNode(path))).toEqual([200, 200, 200])
+  })
+
+  test('finds the home server by the hint in the session token, without a lookup', async () => {
+    shop.cluster.sent.length = 0
+    await atEachNode('/api/cart')
+    expect(shop.cluster.sent.filter(({ request }) => request.kind === 'home-ask')).toEqual([])
   })
 
   test('names the home server in error responses too', async () => {

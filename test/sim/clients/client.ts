@@ -59,6 +59,8 @@ export class Client {
   operations = 0
   /** The node that gets every request, in a scripted scenario; null picks a node at random each time. */
   target: Host | null = null
+  /** The home server that each user's session names. */
+  readonly hints = new Map<UserId, NodeName>()
 
   constructor(cluster: Cluster, random: SeededRandom, tally: Tally) {
     this.#cluster = cluster
@@ -115,6 +117,8 @@ export class Client {
       const attempt: (typeof attempts)[number] = { incarnation, endedAtMs: null }
       attempts.push(attempt)
       const { homes, metrics } = incarnation.replica.parts
+      const hint = this.hints.get(user)
+      if (hint !== undefined) api.hintHome(user, hint)
       const before = homes.record(user)
       const repeats = metrics.value('requests_repeated_total')
       try {

@@ -93,6 +93,7 @@ export class SimShopper {
     if (outcome.kind !== 'done') return
     this.user = outcome.value.user.id
     this.users.push(this.user)
+    client.hints.set(this.user, outcome.value.assignment.home.node)
     client.count('guests')
     cluster.note(`${this.name} is ${this.user}, home ${outcome.value.assignment.home.node}`)
   }

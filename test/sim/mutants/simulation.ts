@@ -163,7 +163,7 @@ export class ScriptedSimulation {
     for (const host of cluster.hosts) host.loadPercent = host === home ? 0 : busyPercent
     const knowsLoads = (observer: Host): boolean =>
       cluster.hosts.every(
-        ({ id, loadPercent }) => observer.parts.homes.getLoad(id).loadPercent === loadPercent,
+        ({ id, loadPercent }) => observer.parts.homes.loads.get(id).loadPercent === loadPercent,
       )
     await this.poll('all nodes know the loads', () => cluster.hosts.every(knowsLoads))
   }

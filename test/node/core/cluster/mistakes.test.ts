@@ -81,6 +81,10 @@ test('a node that lost its rows neither expires nor revives data by its wrong cl
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const { api } = (cluster.hosts[0] as Host).running
   const { user } = await cluster.run(api.users.createGuest())
+  await cluster.run(api.carts.view(user.id))
+  await cluster.waitFor('the assignment is stored', () =>
+    cluster.hosts.some((host) => host.stores.local.records.get(user.id) !== null),
+  )
   const session = { id: 'stolen', user: user.id, since: 0 }
   api.users.revoke(session.id, api.clusterTime.nowMs() + dayMs)
   const knows = (host: Host): boolean => host.api.users.isRevoked(session)

@@ -62,12 +62,16 @@ describe.each([
     async () => {
       cluster = await stockedCluster(5, { capacities })
       const users = Array.from({ length: guests }, () => cluster.guest())
-      await forEach(users, (user) => anyNode().parts.homes.assign(user, false))
+      await forEach(users, (user) => anyNode().parts.homes.assign(user))
       expectEven(users, 'after they came')
       await cluster.replace(cluster.host('n3'))
-      await forEach(cluster.random.shuffle(users), request)
-      await cluster.runFor(3_000)
-      expectEven(users, 'after one request of each')
+      // Only active users count, so some keep making requests.
+      const active = users.slice(0, guests / 10)
+      for (let round = 0; round < 6; round += 1) {
+        await forEach(active, request)
+        await cluster.runFor(4_000)
+      }
+      expect(Math.max(...Object.values(differences(active)))).toBeLessThan(0.25)
       const moves = cluster.totals().get('migrations_total')
       // Only the new node's share moves, and no user moves back and forth.
       expect(moves).toBeLessThan(guests / 5)
@@ -76,18 +80,24 @@ describe.each([
 })
 
 describe('a member that was drained and is back', () => {
-  /** Mirrors the cluster test: three home servers and 79 users, four of them active. */
   const usersCount = 79
-  const shoppersCount = 4
-  const namesOf = (user: UserId): string =>
-    cluster.hosts.find((node) => node.parts.homes.isHome(user))?.name ?? 'nobody'
-  const usersOf = (name: string): number =>
-    cluster.host(name).stores.local.records.count(cluster.host(name).id)
+  const usersOf = (name: string): number => {
+    const { id, parts } = cluster.host(name)
+    return parts.homes.loads.get(id).users
+  }
+
+  /** Lets each user make a request every five seconds. */
+  async function keepActive(users: readonly UserId[], durationMs: number): Promise<void> {
+    for (let leftMs = durationMs; leftMs > 0; leftMs -= 5_000) {
+      await cluster.run(Promise.all(users.map(request)))
+      await cluster.runFor(5_000)
+    }
+  }
 
   async function arriveAndDrain(seed: number): Promise<UserId[]> {
-    cluster = await stockedCluster(3, { seed, nodeConfig: { idleAfterMs: 1_000 } })
+    cluster = await stockedCluster(3, { seed })
     const users = Array.from({ length: usersCount }, () => cluster.guest())
-    for (const user of users) await cluster.run(anyNode().parts.homes.assign(user, false))
+    for (const user of users) await cluster.run(anyNode().parts.homes.assign(user))
     await cluster.setDraining(cluster.host('n1'), true)
     expect(await cluster.until(() => cluster.host('n1').parts.homes.drained())).toBe(true)
     return users
@@ -98,40 +108,32 @@ describe('a member that was drained and is back', () => {
     // One load step above the other two, which is common for a node that has just started.
     ['a little busier', 55],
   ])('gets its share though it is %s', async (_how, loadPercent) => {
-    await arriveAndDrain(1)
+    const users = await arriveAndDrain(1)
     for (const name of ['n2', 'n3']) cluster.host(name).loadPercent = 45
     cluster.host('n1').loadPercent = loadPercent
     await cluster.setDraining(cluster.host('n1'), false)
-    await cluster.runFor(20_000)
+    await keepActive(users, 30_000)
     const counts = ['n1', 'n2', 'n3'].map(usersOf)
     expect(Math.max(...counts) - Math.min(...counts), `users: ${counts.join(', ')}`).toBeLessThan(4)
   })
 
-  test('gets no users while it is busy enough to move idle users away', async () => {
-    await arriveAndDrain(1)
+  test('gets no users while its CPU is much busier', async () => {
+    const users = await arriveAndDrain(1)
     cluster.host('n1').loadPercent = 60
     await cluster.setDraining(cluster.host('n1'), false)
-    await cluster.runFor(20_000)
+    await keepActive(users, 30_000)
     expect(usersOf('n1')).toBe(0)
     cluster.host('n1').loadPercent = 40
-    await cluster.runFor(20_000)
+    await keepActive(users, 30_000)
     expect(usersOf('n1')).toBeGreaterThan(20)
   })
 
-  test('gets a mix of active and idle users', async () => {
-    let moved = 0
-    for (let seed = 1; seed <= 10; seed += 1) {
-      const shoppers = (await arriveAndDrain(seed)).slice(0, shoppersCount)
-      await cluster.setDraining(cluster.host('n1'), false)
-      for (let second = 0; second < 10; second += 1) {
-        await Promise.all(shoppers.map((user) => cluster.run(request(user))))
-        await cluster.runFor(1_000)
-      }
-      expect(usersOf('n1')).toBeGreaterThan(20)
-      moved += shoppers.filter((user) => namesOf(user) === 'n1').length
-    }
-    // Its fair share is a third of the active users, not all of them.
-    expect(moved / (10 * shoppersCount)).toBeGreaterThan(0.1)
-    expect(moved / (10 * shoppersCount)).toBeLessThan(0.6)
+  test('gets no idle users, who cause no load', async () => {
+    await arriveAndDrain(1)
+    await cluster.runFor(10_000)
+    const moves = cluster.totals().get('migrations_total')
+    await cluster.setDraining(cluster.host('n1'), false)
+    await cluster.runFor(30_000)
+    expect(cluster.totals().get('migrations_total')).toBe(moves)
   })
 })

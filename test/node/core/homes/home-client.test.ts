@@ -11,8 +11,10 @@ const lamp = { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 } as const
 
 /** Creates a user with one lamp. Returns the user, the home server, and a node outside the server set. */
 async function shopper(): Promise<{ user: UserId; home: Host; app: Host }> {
-  const user = cluster.guest()
-  const { home } = await cluster.add(user, cluster.host('n1'))
+  // Keep the home server apart from the primary, whose loss would add an election.
+  const entry = cluster.hosts.find((host) => host !== cluster.primary) as Host
+  const user = cluster.findGuestWithServerSet(entry.name)
+  const { home } = await cluster.add(user, entry)
   const set = cluster.serverSet(user)
   const app = cluster.hosts.find((host) => !set.includes(host)) as Host
   expect(await cluster.findHome(user, app)).toBe(home)

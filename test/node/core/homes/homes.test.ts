@@ -24,7 +24,8 @@ function createInput(more: Partial<SelectionInput>): SelectionInput {
     record: null,
     responses: new Map(),
     excluded: new Set(),
-    getLoad: () => ({ users: 0, loadPercent: 0, capacity: 1 }),
+    mayMove: false,
+    loads: { get: () => ({ users: 0, loadPercent: 0, capacity: 1 }), isNear: () => true },
     ...more,
   }
 }
@@ -78,12 +79,15 @@ describe('selectHome', () => {
       [b, response(null, false, true)],
       [c, response(null, false)],
     ])
-    const getLoad: SelectionInput['getLoad'] = (member) => ({
+    const get: SelectionInput['loads']['get'] = (member) => ({
       users: member === c ? 1 : member === a ? 9 : 0,
       loadPercent: 0,
       capacity: 1,
     })
-    expect(selectHome(createInput({ responses, getLoad }))).toEqual({ kind: 'assume', record: record(1, c) })
+    expect(selectHome(createInput({ responses, loads: { get, isNear: () => true } }))).toEqual({
+      kind: 'assume',
+      record: record(1, c),
+    })
     const onlyB = new Map([[b, response(null, false, true)]])
     expect(selectHome(createInput({ responses: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
     const unwilling = new Set([b])
@@ -196,7 +200,7 @@ describe('nodes', () => {
     const next = cluster.hosts.find((node) => node !== home) as Host
     await cluster.run(next.parts.homes.adopt(user, { epoch: 9, home: next.id }))
     await cluster.add(user, next)
-    expect(home.parts.homes.isHome(user)).toBe(false)
+    expect(await cluster.until(() => !home.parts.homes.isHome(user), 100)).toBe(true)
     await expect(cluster.run(home.parts.carts.viewAtHome(user))).rejects.toMatchObject({ code: 'no-home' })
     expect(await cluster.findHome(user, home)).toBe(next)
   })
@@ -233,7 +237,7 @@ describe('nodes', () => {
     const { users } = cluster.host('n1').api
     for (let count = 0; count < 10; count += 1)
       await cluster.run(Promise.all(Array.from({ length: 10 }, () => users.createGuest())))
-    for (const node of cluster.hosts) expect(node.stores.local.records.count(node.id)).toBeGreaterThan(8)
+    for (const node of cluster.hosts) expect(node.parts.homes.loads.get(node.id).users).toBeGreaterThan(8)
   })
 
   test('make the first live member of a set responsible for the cart, the home server first', async () => {

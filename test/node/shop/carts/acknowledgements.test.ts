@@ -83,6 +83,9 @@ describe('acknowledgement', () => {
     cluster = await stockedCluster(2)
     const [via, home] = cluster.hosts as [Host, Host]
     const users = Array.from({ length: 20 }, () => cluster.guest())
+    await cluster.run(
+      Promise.all(users.map((user) => home.parts.homes.adopt(user, { epoch: 1, home: home.id }))),
+    )
     await cluster.run(Promise.all(users.map((user) => cluster.add(user, via))))
     await cluster.waitFor('all are delivered', settled)
     const served = users.filter((user) => home.parts.homes.isHome(user))

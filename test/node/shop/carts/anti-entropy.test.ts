@@ -184,7 +184,7 @@ describe('members', () => {
   test('a new member gets the carts of a removed home server, even those of idle users', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
     const gone = cluster.host('n2')
-    const users = await shoppers(24)
+    const users = await shoppers(60)
     const served = users.filter((user) => gone.parts.homes.record(user)?.home === gone.id)
     const newcomer = await cluster.replace(gone)
     // The new member is first in these sets, so it is responsible for carts that it does not have yet.
@@ -314,18 +314,25 @@ describe('members', () => {
     }
   })
 
-  test('idle users are rebalanced away from an overloaded node, and don’t move back', async () => {
-    cluster = await stockedCluster(2, { nodeConfig: { idleAfterMs: 5_000 } })
+  test('active users are rebalanced away from an overloaded node, and don’t move back', async () => {
+    cluster = await stockedCluster(2)
     const [busy, idle] = cluster.hosts as [Host, Host]
     idle.kill()
-    for (let count = 0; count < 60; count += 1) await cluster.add(cluster.guest(), busy)
+    const users = Array.from({ length: 60 }, () => cluster.guest())
+    for (const user of users) await cluster.add(user, busy)
+    const shopForAMinute = async (): Promise<void> => {
+      for (let round = 0; round < 12; round += 1) {
+        await cluster.run(Promise.all(users.map((user) => busy.api.carts.view(user))))
+        await cluster.runFor(5_000)
+      }
+    }
     idle.start()
-    await cluster.runFor(60_000)
+    await shopForAMinute()
     const moved = idle.stores.local.records.count(idle.id)
     expect(moved).toBeGreaterThan(10)
     expect(moved).toBeLessThan(31)
     expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
-    await cluster.runFor(60_000)
+    await shopForAMinute()
     expect(idle.stores.local.records.count(idle.id)).toBe(moved)
   })
 })

@@ -20,7 +20,7 @@ test.each([
     one.parts.homes.earlierSets(user).some((set) => set.includes(last.id) && !set.includes(one.id))
   let user = cluster.guest()
   while (!isConcerned(user)) user = cluster.guest()
-  await cluster.run(one.parts.homes.assign(user, isNew))
+  await cluster.run(one.parts.homes.assign(user, { isNew }))
   const home = await cluster.findHome(user, one)
   expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ complete: isNew, total: 0 })
 })

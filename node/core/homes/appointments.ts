@@ -1,0 +1,180 @@
+import { SoukError } from '../../util/errors.ts'
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { RequestOf, ResponseOf } from '../network/messages.ts'
+import type { AssignmentStore } from './assignments.ts'
+import type { HomeContext } from './context.ts'
+import type { HomeHints } from './hints.ts'
+import type { LoadTracker } from './load.ts'
+import type { HomeLookup } from './lookup.ts'
+import { homeAssumeRpc, homeLookupRpc, type HomeAssignment } from './messages.ts'
+import { chooseNewHome, drawUser } from './new-users.ts'
+import { noHome } from './retry-policy.ts'
+import { isHigher, selectHome } from './selection.ts'
+import type { UserData } from './user-data.ts'
+
+/** The maximum number of members that one search tries to appoint. */
+const roundsMax = 4
+
+/** How to search for a user's home server. */
+export type SearchOptions = {
+  /** Excludes members that have just failed to serve. */
+  readonly isExcluded?: (member: MemberId) => boolean
+  /** The user is new and has no data. */
+  readonly isNew?: boolean
+  /** Lets a user who has been idle for `--idle-after` move to a nearer or less loaded member. */
+  readonly mayMove?: boolean
+}
+
+type Homes = {
+  readonly assignments: AssignmentStore
+  readonly data: UserData
+  readonly hints: HomeHints
+  readonly loads: LoadTracker
+  readonly lookup: HomeLookup
+  adopt(user: UserId, record: HomeAssignment): Promise<boolean>
+  isDraining(): boolean
+  isHome(user: UserId): boolean
+  isInSet(user: UserId): boolean
+  record(user: UserId): HomeAssignment | null
+  serverSet(user: UserId): MemberId[]
+}
+
+/** Searches for home servers and appoints them, and responds when other nodes do so. */
+export class Appointments {
+  readonly #context: HomeContext
+  readonly #homes: Homes
+
+  constructor(context: HomeContext, homes: Homes) {
+    this.#context = context
+    this.#homes = homes
+    context.rpc.handle(homeLookupRpc, async (_from, { user }) => this.#handleLookup(user))
+    context.rpc.handle(homeAssumeRpc, (_from, request) => this.#handleAssume(request))
+  }
+
+  /** Returns an id from `createId` whose server set contains a suitable home server, without appointing it. */
+  drawUser(createId: () => UserId): UserId {
+    const home = chooseNewHome(this.#context, this.#homes.loads, new Set())
+    return home === null ? createId() : drawUser(this.#context, home, createId)
+  }
+
+  /** Creates a user, and appoints its home server without a lookup. Returns null if no member accepts the user. */
+  async create(createId: () => UserId): Promise<{ user: UserId; record: HomeAssignment } | null> {
+    const excluded = new Set<MemberId>()
+    while (excluded.size < roundsMax && this.#context.members.refusal() === null) {
+      const home = chooseNewHome(this.#context, this.#homes.loads, excluded)
+      if (home === null) break
+      // Use a new id for each attempt, because a member that did not respond may have accepted the previous one.
+      const user = drawUser(this.#context, home, createId)
+      const isInSet = this.#homes.serverSet(user).includes(home)
+      const record = isInSet ? await this.#appoint(user, { epoch: 1, home }, true) : null
+      if (record !== null) return { user, record }
+      excluded.add(home)
+    }
+    return null
+  }
+
+  /** Queries the server set for the user's home server, and appoints one if necessary. @throws `no-home` */
+  async search(user: UserId, options: SearchOptions): Promise<HomeAssignment> {
+    const { isExcluded = () => false, isNew = false, mayMove = false } = options
+    const homes = this.#homes
+    const excluded = new Set(homes.serverSet(user).filter(isExcluded))
+    for (let round = 0; round < roundsMax; round += 1) {
+      const responses = await homes.lookup.queryAll(user, excluded, mayMove)
+      const decision = selectHome({
+        self: this.#context.selfId,
+        isSelfDraining: homes.isDraining(),
+        // Compute the server set anew: a node that has just started may have received the member list during the query.
+        set: homes.serverSet(user),
+        responses,
+        record: homes.record(user),
+        excluded,
+        mayMove,
+        loads: homes.loads,
+      })
+      if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
+      const { record } = decision
+      if (decision.kind === 'home') {
+        await homes.adopt(user, record)
+        return record
+      }
+      const appointed = await this.#appoint(user, record, isNew)
+      if (appointed !== null) return appointed
+      excluded.add(record.home)
+    }
+    throw noHome('no member of this user’s server set became home server in time')
+  }
+
+  /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
+  async #appoint(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
+    const { selfId, metrics } = this.#context
+    const homes = this.#homes
+    if (record.home === selfId) {
+      if (record.epoch > 1) metrics.add('takeovers_total')
+      await this.#assume(user, record, isNew)
+      return homes.record(user)?.home === selfId ? homes.record(user) : null
+    }
+    const response = await homes.lookup.assume(user, record, isNew)
+    if (response === null) return null
+    const isServing = response.serving && response.record.home === record.home
+    if (isServing) homes.loads.countAssigned(record.home)
+    // A hint costs no disk write. The assignment of a new user reaches the replicas with the first data.
+    if (isServing && isNew) homes.hints.confirm(user, record.home)
+    else await homes.adopt(user, response.record)
+    return isServing ? response.record : null
+  }
+
+  /** Makes this node the home server. A new user's assignment stays in memory until the first request. */
+  async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<void> {
+    const homes = this.#homes
+    if (isNew && homes.record(user) === null) {
+      homes.assignments.create(user, record)
+      homes.data.activateNew(user)
+    } else await homes.adopt(user, record)
+    if (!homes.isHome(user)) return
+    homes.assignments.touch(user)
+    homes.loads.touch(user)
+  }
+
+  #handleLookup(user: UserId): ResponseOf<typeof homeLookupRpc> {
+    const { clusterTime, nodeConfig, selfId } = this.#context
+    const homes = this.#homes
+    const row = homes.assignments.get(user)
+    return {
+      record: row?.record ?? null,
+      serving: homes.isHome(user),
+      draining: homes.isDraining(),
+      loadPercent: homes.loads.get(selfId).loadPercent,
+      isIdle: row !== null && clusterTime.nowMs() - row.lastActiveAtMs >= nodeConfig.idleAfterMs,
+    }
+  }
+
+  async #handleAssume(request: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
+    const { user, record, isNew = false } = request
+    const { draining, selfId, members, metrics } = this.#context
+    const homes = this.#homes
+    if (record.home !== selfId)
+      throw new SoukError('invalid-request', 'the assignment names another home server')
+    if (!homes.isInSet(user)) {
+      throw new SoukError('conflict', 'this node is not in the user’s server set', {
+        membersVersion: members.version(),
+      })
+    }
+    const own = homes.record(user)
+    if (own !== null && !isHigher(record, own)) return { record: own, serving: homes.isHome(user) }
+    if (draining.shouldYield(selfId, homes.serverSet(user))) {
+      if (own === null) throw noHome('this node is draining')
+      return { record: own, serving: homes.isHome(user) }
+    }
+    if (own !== null && own.home !== selfId && record.epoch > 1) metrics.add('takeovers_total')
+    await this.#assume(user, record, isNew)
+    if (!isNew) this.#prefetch(user)
+    return { record: homes.record(user) ?? record, serving: homes.isHome(user) }
+  }
+
+  /** Starts reading the user's data from its replicas, so that it is ready when the user's request arrives. */
+  #prefetch(user: UserId): void {
+    this.#homes.data.activate(user).catch((error: unknown) => {
+      this.#context.logger.debug({ reason: String(error) }, 'failed to prefetch a user’s data')
+    })
+  }
+}

@@ -1,0 +1,85 @@
+import type { MemberId, UserId } from '../../util/ids.ts'
+import { effectiveCapacity } from '../cluster/capacity/overload.ts'
+import type { Heartbeat } from '../cluster/failure-detector.ts'
+import type { HomeContext } from './context.ts'
+import type { Load } from './placement.ts'
+
+/** A user counts as active for this long after a request. Short, so that a new member's count catches up in seconds. */
+export const activeForMs = 10_000
+/** The maximum number of active users that are tracked, which is more than a node can serve in `activeForMs`. */
+const activeUsersMax = 50_000
+
+/** Tracks this node's active users, and estimates each member's load. */
+export class LoadTracker {
+  readonly #context: HomeContext
+  /** Active user → the monotonic time of the last request, oldest first. */
+  readonly #active = new Map<UserId, number>()
+  /** Counts users assigned to a member since its last heartbeat, so that a burst does not all go to one member. */
+  readonly #recentlyAssigned = new WeakMap<Heartbeat, number>()
+
+  constructor(context: HomeContext) {
+    this.#context = context
+    const { failureDetector, draining, selfId, stores } = context
+    failureDetector.report(() => {
+      this.#expire()
+      const activeUsers = this.#active.size
+      // A draining node need not move its idle users: each gets another home server with its next request.
+      const users = draining.isDraining(selfId) ? activeUsers : stores.local.records.count(selfId)
+      return { users, activeUsers }
+    })
+  }
+
+  /** Counts the user as active on this node. */
+  touch(user: UserId): void {
+    this.#active.delete(user)
+    if (this.#active.size < activeUsersMax) this.#active.set(user, this.#context.clock.monotonicMs())
+  }
+
+  /** Stops counting a user who has moved to another member. */
+  forget(user: UserId): void {
+    this.#active.delete(user)
+  }
+
+  /** Returns the users that are active on this node, the most recent last. */
+  activeUsers(): UserId[] {
+    this.#expire()
+    return [...this.#active.keys()]
+  }
+
+  #expire(): void {
+    const sinceMs = this.#context.clock.monotonicMs() - activeForMs
+    for (const [user, atMs] of this.#active) {
+      if (atMs > sinceMs) return
+      this.#active.delete(user)
+    }
+  }
+
+  /** Returns a member's load from its last heartbeat, plus the users assigned to it since. */
+  get(member: MemberId): Load {
+    const { failureDetector, selfId } = this.#context
+    const info = failureDetector.lastHeartbeat(member)
+    const load = { loadPercent: info?.loadPercent ?? 0, capacity: this.#getCapacity(member) }
+    if (member === selfId) return { ...load, users: this.#active.size }
+    if (info === null) return { ...load, users: 0 }
+    // Release 0.8 reports no active users, so assume that it is as busy as this node.
+    const users = info.activeUsers ?? (this.#active.size * load.capacity) / (this.#getCapacity(selfId) || 1)
+    return { ...load, users: users + (this.#recentlyAssigned.get(info) ?? 0) }
+  }
+
+  #getCapacity(member: MemberId): number {
+    const known = this.#context.members.get(member)
+    return known === null ? 0 : effectiveCapacity(known)
+  }
+
+  /** Counts a user that this node has assigned to another member. */
+  countAssigned(member: MemberId): void {
+    const info = this.#context.failureDetector.lastHeartbeat(member)
+    if (info !== null) this.#recentlyAssigned.set(info, (this.#recentlyAssigned.get(info) ?? 0) + 1)
+  }
+
+  /** Returns whether the member is in this node's zone. Members without a zone count as one zone. */
+  isNear(member: MemberId): boolean {
+    const { members, selfId } = this.#context
+    return members.get(member)?.zone === members.get(selfId)?.zone
+  }
+}

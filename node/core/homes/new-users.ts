@@ -1,0 +1,58 @@
+/** A new user's home server is chosen first. The user's id is then drawn until its server set contains that member. */
+
+import type { MemberId, UserId } from '../../util/ids.ts'
+import type { HomeContext } from './context.ts'
+import type { LoadTracker } from './load.ts'
+import { serverSet, shouldPassOn, unitHash } from './placement.ts'
+
+/** The maximum number of server sets computed for one new user. At equal capacities, most of them contain the member. */
+const drawsMax = 16
+
+/**
+ * Returns the home server for a new user, or null if no member accepts users. It is this node, unless a random member of its
+ * zone, or then one of any zone, is clearly less loaded (Mitzenmacher, 2001, "The power of two choices in randomized load
+ * balancing"). An idle member so gets at most twice its share, whereas the least loaded one would get all new users.
+ */
+export function chooseNewHome(
+  { draining, members, random, selfId }: HomeContext,
+  loads: LoadTracker,
+  excluded: ReadonlySet<MemberId>,
+): MemberId | null {
+  const all = members
+    .list()
+    .filter(({ id, capacity }) => capacity > 0 && !excluded.has(id) && draining.acceptsUsers(id))
+    .map(({ id }) => ({ id, load: loads.get(id), isNear: loads.isNear(id) }))
+  const pickByCapacity = (candidates: typeof all): (typeof all)[number] | undefined => {
+    let rest = random.next() * candidates.reduce((sum, { load }) => sum + load.capacity, 0)
+    return candidates.find(({ load }) => (rest -= load.capacity) < 0) ?? candidates.at(-1)
+  }
+  const near = all.filter(({ isNear }) => isNear)
+  const nearest = near.length > 0 ? near : all
+  let home = nearest.find(({ id }) => id === selfId) ?? pickByCapacity(nearest)
+  if (home === undefined) return null
+  const neighbor = pickByCapacity(nearest.filter((member) => member !== home)) ?? home
+  if (shouldPassOn(home.load, neighbor.load, 'near')) home = neighbor
+  const other = pickByCapacity(all) ?? home
+  return home.isNear && !other.isNear && shouldPassOn(home.load, other.load, 'far') ? other.id : home.id
+}
+
+/**
+ * Draws random ids until the server set of one contains `home`. Returns the last one if none does, which takes a member of
+ * very low capacity. The choice costs an id only about log2(members) bits of its randomness.
+ */
+export function drawUser(
+  { members, nodeConfig }: HomeContext,
+  home: MemberId,
+  createId: () => UserId,
+): UserId {
+  const placed = members.placements()[0]?.members ?? []
+  // A server set costs one hash per member, so compute it only for an id with a high score for `home`.
+  const scoreMin = Math.max(0, 1 - nodeConfig.serverSetSize / placed.length)
+  let user = createId()
+  for (let draw = 1; draw < drawsMax; draw += 1) {
+    for (let left = placed.length; left > 0 && unitHash(user, home) < scoreMin; left -= 1) user = createId()
+    if (serverSet(user, placed, nodeConfig.serverSetSize).includes(home)) break
+    user = createId()
+  }
+  return user
+}

@@ -25,6 +25,8 @@ type Names = {
   readonly label: string
   /** The announcement field that carries the log index of the newest change. */
   readonly field: string
+  /** Leaves the changes to the periodic announcement. Each extra announcement costs a pull by every non-voter. */
+  readonly isFrequent?: true
 }
 
 /** A change stream. A module lists it in `changes`, and connects it to its tables with `core.changes`. */
@@ -131,7 +133,7 @@ export class ChangeStreams {
       const newest = follower.newestIndex()
       if (first === undefined || newest < first.index) return
       puller.pullThrough(newest)
-      if (this.#needsAnnouncement()) announcer.announceSoon()
+      if (stream.isFrequent !== true && this.#needsAnnouncement()) announcer.announceSoon()
     })
     stores.shop.replaced.on(() => puller.pullThrough(0))
     this.#catchUps.push(() => puller.pullThrough(follower.newestIndex()))

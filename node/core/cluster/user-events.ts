@@ -48,6 +48,11 @@ export class UserEventBus {
     return this.#users.has(user)
   }
 
+  /** Returns whether any user has a listener. */
+  hasListeners(): boolean {
+    return this.#count > 0
+  }
+
   /** Subscribes to a user's events. @throws `overloaded` if this node has too many listeners. */
   subscribe(user: UserId, listener: Listener): Unsubscribe {
     if (this.#count >= listenersMax)

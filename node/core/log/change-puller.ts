@@ -9,6 +9,8 @@ import type { LogClient } from './client.ts'
 const pullOptions = { timeoutMs: 2_000, lane: 'bulk' } as const
 /** The delay before trying again when no member could supply the next page of changes. */
 const retryDelayMs = 1_000
+/** The most non-voters that are asked for a page that no voter could supply. They store only some kinds of changes. */
+const nonVotersAskedMax = 5
 
 /** A page contains every change after the requested index, up to and including `throughIndex`. */
 export type ChangePage = { readonly throughIndex: LogIndex }
@@ -16,6 +18,7 @@ export type ChangePage = { readonly throughIndex: LogIndex }
 /** The dependencies of `ChangePuller`. */
 export type ChangePullerContext = Environment & {
   readonly log: Pick<LogClient, 'primary'>
+  readonly primaryTracker: { voters(): readonly MemberId[] }
   readonly members: { list(): readonly { readonly id: MemberId; readonly eligible: boolean }[] }
   readonly failureDetector: { alive(member: MemberId): boolean }
 }
@@ -59,6 +62,11 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     this.#lag = new LagTracker(context.clock)
   }
 
+  /** The log index of the newest change that is known to be committed. */
+  get target(): LogIndex {
+    return this.#target
+  }
+
   /** Returns how many log entries this node is behind. */
   backlog(): { pending: number; isBehind: boolean } {
     return this.#lag.measure(this.#source.watermark(), this.#target)
@@ -72,10 +80,23 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
   /** Records that changes exist through log index `index`, and starts pulling them if this node lacks any. */
   pullThrough(index: LogIndex): void {
     this.#target = Math.max(this.#target, index)
-    if (this.#isPulling || this.#target <= this.#source.watermark()) return
+    if (!this.#isPulling && this.isBehind()) this.#start(() => this.#pull())
+  }
+
+  /** Asks one member for changes that have not been announced yet. Does nothing while announced ones are missing. */
+  poll(): void {
+    if (this.#isPulling || this.isBehind()) return
+    this.#start(async () => {
+      const page = await this.#fetchPage(this.#sources().slice(0, 1), this.#source.watermark())
+      if (page !== null && !this.#context.clock.isStopped) await this.#source.storePage(page)
+      return true
+    })
+  }
+
+  #start(pull: () => Promise<boolean>): void {
     this.#isPulling = true
     this.#cancel()
-    this.#pull().then(
+    pull().then(
       (isDone) => {
         this.#isPulling = false
         if (!isDone) this.#retryLater()
@@ -107,11 +128,14 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     return true
   }
 
-  /** Gets the next page from local rows, else from the primary, else from any member that is further ahead. */
+  /** Gets the next page from local rows, else from a member that is further ahead. */
   async #nextPage(afterIndex: LogIndex): Promise<Page | null> {
     const own = this.#source.localPage(afterIndex)
-    if (own.throughIndex > afterIndex) return own
-    for (const member of this.#sources()) {
+    return own.throughIndex > afterIndex ? own : await this.#fetchPage(this.#sources(), afterIndex)
+  }
+
+  async #fetchPage(members: readonly MemberId[], afterIndex: LogIndex): Promise<Page | null> {
+    for (const member of members) {
       try {
         const page = await this.#source.fetchPage(member, afterIndex, pullOptions)
         if (page.throughIndex > afterIndex) return page
@@ -125,16 +149,23 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     return null
   }
 
-  /** Returns the primary, then the other live, eligible members from a random offset to spread the load. */
+  /** Returns the members to ask: the other voters from a random offset, then the primary, then a few eligible members. */
   #sources(): MemberId[] {
-    const { log, members, failureDetector, selfId, random } = this.#context
+    const { log, members, primaryTracker, failureDetector, selfId, random } = this.#context
+    const rotate = (ids: readonly MemberId[]): MemberId[] => {
+      const first = Math.floor(random.next() * ids.length)
+      return [...ids.slice(first), ...ids.slice(0, first)]
+    }
     const primary = log.primary()?.id
+    const voters = primaryTracker.voters()
     const others = members
       .list()
       .filter(({ id, eligible }) => eligible && id !== selfId && id !== primary && failureDetector.alive(id))
       .map(({ id }) => id)
-    const first = Math.floor(random.next() * Math.max(1, others.length))
-    const rotated = [...others.slice(first), ...others.slice(0, first)]
-    return primary === undefined || primary === selfId ? rotated : [primary, ...rotated]
+    return [
+      ...rotate(others.filter((id) => voters.includes(id))),
+      ...(primary === undefined || primary === selfId ? [] : [primary]),
+      ...rotate(others.filter((id) => !voters.includes(id))).slice(0, nonVotersAskedMax),
+    ]
   }
 }

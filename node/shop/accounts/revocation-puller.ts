@@ -74,17 +74,20 @@ function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
     { rows: erased, limit: accountsPerPageMax },
     { rows: revoked, limit: revokedPerPageMax },
   ])
+  // Leave later rows to their own page, or each page of a long list would repeat the start of the other lists.
+  const inPage = <Row extends { readonly index: LogIndex }>(rows: readonly Row[]): Row[] =>
+    rows.filter(({ index }) => index <= throughIndex)
   const withGuests = (accounts: Page['erased']): Page['erased'] =>
-    accounts.flatMap(({ index, user: account }) => {
+    inPage(accounts).flatMap(({ index, user: account }) => {
       const users = [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)]
       return users.map((user) => ({ index, user }))
     })
-  const erasedGuests = erasures.flatMap(({ index, guests }) => guests.map((user) => ({ index, user })))
+  const erasedGuests = inPage(erasures).flatMap(({ index, guests }) => guests.map((user) => ({ index, user })))
   return {
     loggedOff: withGuests(loggedOff),
     erased: [...withGuests(erased), ...erasedGuests],
-    erasures: erasures.map(({ index, orders }) => ({ index, orders })),
-    revoked: revoked as Page['revoked'],
+    erasures: inPage(erasures).map(({ index, orders }) => ({ index, orders })),
+    revoked: inPage(revoked) as Page['revoked'],
     throughIndex,
   }
 }

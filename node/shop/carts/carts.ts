@@ -108,8 +108,7 @@ export class CartService {
     this.#unfinished.overdue.on((user) => this.#reportPendingIntents(user))
     // The node may get a handed-off cart back at the same epoch, and must then read it from a quorum again.
     this.#store.deleted.on((user) => this.#activation.deactivate(user))
-    // A voter that becomes a non-voter loses the table of sold entries, so it must check its carts with the voters again.
-    context.stores.shop.replaced.on(() => this.#activation.deactivateAll())
+    this.sold.invalidated.on(() => this.#activation.deactivateAll())
     this.#store.changed.on((user, merged) => this.#onChanged(user, merged))
     this.#store.corrupted.on((user) => this.#activation.markIncomplete(user))
     context.fields.provide(cartsHeartbeat, () => {
@@ -310,6 +309,7 @@ export class CartService {
    */
   async applyOrderOutcome(user: UserId, order: OrderId, outcome: OrderOutcome): Promise<void> {
     const own = this.#store.get(user)
+    if (own === null && !this.#intentCarts.has(order)) return
     const forwardedTo = own?.isUnfinished === true ? own.document.forwardedTo : null
     const concerned = new Set([user, forwardedTo ?? user, ...(this.#intentCarts.get(order) ?? [])])
     this.#intentCarts.delete(order)

@@ -6,6 +6,7 @@
 import { z } from 'zod'
 import type { CartDocument } from '../../../crdt/cart.ts'
 import { query } from '../../core/module.ts'
+import { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { orderIdSchema, tagSchema } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
@@ -45,6 +46,9 @@ export class SoldEntries {
   readonly #recent = new LruMap<UserId, readonly Sale[]>(activeCartsMax)
   /** Per loaded document, the entries that were found unsold. Any sale or applied log entry resets it. */
   #unsold = new WeakMap<CartDocument, ReadonlySet<Tag>>()
+  #invalidations = 0
+  /** Emitted when this node may lack sales, so that it must ask the voters again before it calls a cart complete. */
+  readonly invalidated = new Emitter()
   /** Returns the order that bought an entry, as far as this node has applied the log. The orders module sets it. */
   findApplied: (tag: Tag) => OrderId | null = () => null
 
@@ -52,6 +56,15 @@ export class SoldEntries {
     this.#context = context
     this.#store = store
     context.raftDriver.applied.on(() => (this.#unsold = new WeakMap()))
+    // A voter that becomes a non-voter loses the table of sold entries.
+    context.stores.shop.replaced.on(() => this.invalidate())
+  }
+
+  /** Declares that this node may lack sales, for example because it has skipped order outcomes. */
+  invalidate(): void {
+    this.#invalidations += 1
+    this.#unsold = new WeakMap()
+    this.invalidated.emit()
   }
 
   /** Returns whether this node looks up sales in its state machine. */
@@ -103,11 +116,12 @@ export class SoldEntries {
 
   /**
    * Records the sales of the visible entries of the user's cart, by a linearizable read. Returns false if no quorum responds
-   * within `leftMs` (at most 500 ms), or if the cart gets other entries meanwhile.
+   * within `leftMs` (at most 500 ms), or if the cart gets other entries or `invalidate` is called meanwhile.
    */
   async fetch(user: UserId, readTags: () => readonly Tag[], leftMs: number): Promise<boolean> {
     const { clock, log, logger } = this.#context
     const tags = readTags()
+    const invalidations = this.#invalidations
     const timeoutMs = Math.min(leftMs, timeoutMaxMs)
     if (tags.length === 0 || timeoutMs <= 0) return tags.length === 0
     try {
@@ -116,7 +130,7 @@ export class SoldEntries {
         user,
         await withTimeout(clock, sales, timeoutMs, () => noPrimary('no voter responded in time')),
       )
-      return new Set(readTags()).isSubsetOf(new Set(tags))
+      return invalidations === this.#invalidations && new Set(readTags()).isSubsetOf(new Set(tags))
     } catch (error) {
       if (!isSoukError(error)) throw error
       logger.debug({ code: error.code }, 'failed to check a cart for sold entries')

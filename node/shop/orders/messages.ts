@@ -40,5 +40,6 @@ export const orderOutcomeChanges = changes({
   label: 'order outcomes',
   field: 'ordersIndex',
   isFieldRequired: true,
+  isFrequent: true,
   rpc: orderOutcomesRpc,
 })

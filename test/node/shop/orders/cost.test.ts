@@ -1,12 +1,14 @@
 /** Counts the work that orders cause at the voters. */
 
 import { expect, test, vi } from 'vitest'
+import { z } from 'zod'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import type { OpenedStores } from '../../../../node/core/state/databases.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { TestStateMachine, intent, memoryStores, orderId, replace, tag } from '../../../fixtures/stores.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 import { Customer } from './customer.ts'
 
 /** Starts recording the SQL statements on each node's `shop.db`. Returns a function that lists them. */
@@ -45,15 +47,46 @@ test('an order makes no voter look for new settings, revocations or erasures', a
   expect(newestQueries).toEqual(Array(3).fill('SELECT max(changed_index) AS max FROM orders'))
 })
 
+test('orders are not announced one by one, and non-voters pull them in pages from the followers', async () => {
+  const cluster = await stockedCluster(3, { hasOwnVoters: true })
+  const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
+  for (const customer of customers) await customer.add()
+  const primary = cluster.primary as Host
+  let announcements = 0
+  primary.parts.announcer.announced.on(() => (announcements += 1))
+  cluster.sent.length = 0
+  for (const customer of customers) {
+    await customer.place('key')
+    await cluster.runFor(100)
+  }
+  const pulls = cluster.sent.filter(({ request }) => request.kind === 'sold-since')
+  const followers = cluster.hosts.slice(3).filter((host) => host !== primary)
+  expect(announcements).toBeLessThan(10)
+  expect(new Set(pulls.map(({ to }) => to))).toEqual(new Set(followers.map(({ id }) => id)))
+  expect(pulls.length).toBeLessThanOrEqual(3 * announcements)
+})
+
 test.for([
   { nodes: 3, announcements: 0 },
   { nodes: 4, announcements: 1 },
-])('an order is announced at once only to non-voters: $nodes nodes', async ({ nodes, announcements }) => {
-  const customer = new Customer(await stockedCluster(nodes), nodes)
-  await customer.add()
-  await customer.cluster.runFor(100)
-  const spies = customer.homes.map(({ parts }) => vi.spyOn(parts.announcer, 'announceSoon'))
-  await customer.place('key')
-  await customer.cluster.runFor(100)
+])('a setting is announced at once only to non-voters: $nodes nodes', async ({ nodes, announcements }) => {
+  const cluster = await stockedCluster(nodes)
+  await cluster.runFor(100)
+  const spies = cluster.hosts.map(({ parts }) => vi.spyOn(parts.announcer, 'announceSoon'))
+  const setting = { name: 'test', schema: z.string(), initial: '' }
+  await cluster.run(cluster.host('n1').api.settings.update(setting, () => 'changed'))
+  await cluster.runFor(100)
   expect(spies.flatMap(({ mock }) => mock.calls)).toHaveLength(announcements)
+})
+
+test('an order costs a non-voter without the cart one lookup', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const customer = new Customer(cluster, 4)
+  const set = cluster.serverSet(customer.user)
+  const other = customer.homes.find((host) => !set.includes(host)) as Host
+  await customer.add('LAMP', 1, set[0])
+  const statements = vi.spyOn(other.stores.connections.local, 'one')
+  await customer.place('key', {}, set[0])
+  await cluster.runFor(2_000)
+  expect(statements.mock.calls.filter(([, user]) => user === customer.user)).toHaveLength(1)
 })

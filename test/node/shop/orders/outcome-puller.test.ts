@@ -48,21 +48,31 @@ test.each(['voters', 'non-voters'])(
   },
 )
 
-test('a crash of a non-voter at any write only causes an outcome to be pulled again', async () => {
-  const cluster = await stockedCluster(3, { hasOwnVoters: true })
-  for (const at of [1, 2, 3])
-    for (const after of [false, true]) {
-      const customer = await withLamp(cluster)
-      const serving = await cluster.findHome(customer.user, customer.home)
-      const other = customer.homes.find((host) => host !== serving) as Host
-      other.running.disk.failAtWrite(at, { kind: 'kill', after })
-      await customer.place(`key-${at}-${after}`, {}, serving)
-      await cluster.until(() => !other.isUp, 5_000)
-      if (other.isUp) other.kill()
-      other.start()
-      expect(await cluster.until(() => customer.homes.every((host) => isEmpty(customer, host)))).toBe(true)
+test.each([false, true])(
+  'a non-voter that crashes at the write of a sale has the sale and the watermark, or neither (after the write: %s)',
+  async (after) => {
+    const cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const customer = await withLamp(cluster)
+    const serving = await cluster.findHome(customer.user, customer.home)
+    const other = customer.homes.find((host) => host !== serving) as Host
+    // Arm the fault only now: the node also writes its incarnation's age, which would use the fault up.
+    const { carts } = other.parts
+    const { disk } = other.running
+    const applyOrderOutcome = carts.applyOrderOutcome.bind(carts)
+    carts.applyOrderOutcome = (...outcome) => {
+      disk.failAtWrite(1, { kind: 'kill', after })
+      return applyOrderOutcome(...outcome)
     }
-})
+    await customer.place('key-1', {}, serving)
+    await cluster.waitFor('the node has crashed', () => !other.isUp)
+    const { sales } = other.start().stores.local
+    const newest = (cluster.primary as Host).stores.shop.orders.newestIndex()
+    expect([isEmpty(customer, other), sales.watermark()]).toEqual(after ? [true, newest] : [false, 0])
+    await cluster.waitFor('no replica shows the lamp', () =>
+      customer.homes.every((host) => isEmpty(customer, host)),
+    )
+  },
+)
 
 test('a replica that missed an outcome learns of the sale with the next edit', async () => {
   const cluster = await stockedCluster(3, { hasOwnVoters: true })

@@ -50,6 +50,19 @@ describe('order events', () => {
     expect(received.at(-1)).toMatchObject({ note: 'again' })
   })
 
+  test('reach a listener on a non-voter without waiting for the announcement', async () => {
+    const { customer, received } = await orderedElsewhere()
+    const { cluster, home } = customer
+    await cluster.waitFor('the subscriber is notified', () => received.length > 0)
+    for (const key of ['key-2', 'key-3', 'key-4']) {
+      await customer.add()
+      const { order } = await customer.place(key)
+      await cluster.run(home.api.orders.change(order.id, { to: 'shipped' }))
+      const isShipped = () => received.some(({ id, status }) => id === order.id && status === 'shipped')
+      expect(await cluster.until(isShipped, 300)).toBe(true)
+    }
+  })
+
   test('no order is read for a user without a listener', async () => {
     const customer = await newCustomer(2)
     await customer.add()

@@ -96,6 +96,11 @@ export class Cluster {
     return tickMs * sum(fields.flatMap((all) => all.slice(11, 13).map(Number)))
   }
 
+  /** Returns the CPU time that the main thread of each node has used. */
+  eventLoopsMs(): number[] {
+    return this.#readProc('schedstat').map((text) => Number.parseInt(text) / 1e6)
+  }
+
   /** Returns the mean resident memory of a node. */
   memoryMib(): number {
     return this.#sumField('status', 'VmRSS') / 1_024 / this.#nodes.length

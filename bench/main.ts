@@ -16,9 +16,9 @@ function describeRun(): string {
   return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}`
 }
 
-function publish(name: string, table: string, head: Tree, { writesReport }: Options): void {
+function publish(name: string, table: string, head: Tree, { writesReport }: Options, document = 'docs/measurements.md'): void {
   console.log(`${table}\n`)
-  const path = join(head.root, 'docs/measurements.md')
+  const path = join(head.root, document)
   if (writesReport) writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))
 }
 
@@ -34,8 +34,13 @@ async function measure(name: string, scenario: Scenario, { base, head }: Pair<Tr
   const samples = await runScenario(scenario, { base: base.root, head: head.root }, options.isQuick)
   const judged = evaluate(scenario.figures, samples, base.name)
   const rows = options.isQuick ? judged.map((row) => ({ ...row, aim: null })) : judged
-  const table = renderTable(rows, { base: base.name, head: head.name }, describeRun())
-  publish(name, table, head, options)
+  const names = { base: base.name, head: head.name }
+  publish(name, renderTable(rows, names, describeRun()), head, options)
+  const first = { base: samples.base[0] ?? {}, head: samples.head[0] ?? {} }
+  const { document, sections = {}, files = {} } = scenario.renderAppendix?.(first, names, describeRun()) ?? {}
+  for (const [section, text] of Object.entries(sections)) publish(section, text, head, options, document)
+  if (options.writesReport)
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(head.root, path), text)
   return rows.filter(({ aim }) => aim?.isMet === false).map(({ figure }) => figure.name)
 }
 

@@ -39,10 +39,19 @@ export type Run = {
   ) => Promise<Pair<T[]>>
 }
 
+/** The generated parts of a document: the sections between its markers by name, and whole files by path. */
+export type Appendix = {
+  readonly document: string
+  readonly sections: { readonly [name: string]: string }
+  readonly files: { readonly [path: string]: string }
+}
+
 /** A workload and its figures. docs/measurements.md describes each in a section of the same name. */
 export type Scenario<Key extends string = string> = {
   readonly cluster: ClusterOptions
   readonly figures: { readonly [key in Key]: Figure }
+  /** Renders a further document from the first round, which may hold more values than the figures. */
+  readonly renderAppendix?: (samples: Pair<Sample>, names: Pair<string>, caption: string) => Appendix
   readonly run: (run: Run) => Promise<Pair<readonly Sample<NoInfer<Key>>[]>>
 }
 

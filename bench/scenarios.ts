@@ -4,10 +4,11 @@ import { failover } from './scenarios/failover.ts'
 import { overload } from './scenarios/overload.ts'
 import { reads } from './scenarios/reads.ts'
 import { rest } from './scenarios/rest.ts'
+import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
 import { additions, orders } from './scenarios/writes.ts'
 
 /** All scenarios by name, in the order in which they run. */
 export const scenarios: ReadonlyMap<string, Scenario> = new Map(
-  Object.entries({ additions, orders, reads, rest, failover, catalog, overload, scaling }),
+  Object.entries({ additions, orders, reads, rest, failover, catalog, overload, scaling, scaleout }),
 )

@@ -9,9 +9,11 @@ import { findMissedCoverage } from './coverage.ts'
 import { runSeeds } from './jobs.ts'
 import { runSeed, type SeedReport } from './run-seed.ts'
 import type { SimulationResult } from './simulation.ts'
+import { countTraffic } from './traffic.ts'
 
 const usage = `npm run sim -- [--seeds N] [--from S] [--jobs J] [--quiet]   runs N seeds starting at S, J at a time
 npm run sim -- --seed S [--trace]                         runs one seed; --trace prints its events
+npm run sim -- --traffic N                                counts the messages of N nodes, idle and per visit
 SIM_NODES=2 npm run sim …                                 starts every run with two nodes`
 
 type Totals = { [name: string]: number }
@@ -52,14 +54,15 @@ async function main(): Promise<number> {
       seeds: { type: 'string', default: '20' },
       from: { type: 'string', default: '1' },
       seed: { type: 'string' },
+      traffic: { type: 'string' },
       jobs: { type: 'string', default: `${availableParallelism()}` },
       trace: { type: 'boolean', default: false },
       quiet: { type: 'boolean', default: false },
       help: { type: 'boolean', default: false },
     },
   })
-  if (values.help) {
-    console.log(usage)
+  if (values.help || values.traffic !== undefined) {
+    console.log(values.help ? usage : await countTraffic(parseInteger('traffic', values.traffic ?? '', 1)))
     return 0
   }
   const from =

@@ -55,13 +55,13 @@ test.each([false, true])(
     const customer = await withLamp(cluster)
     const serving = await cluster.findHome(customer.user, customer.home)
     const other = customer.homes.find((host) => host !== serving) as Host
-    // Arm the fault only now: the node also writes its incarnation's age, which would use the fault up.
-    const { carts } = other.parts
-    const { disk } = other.running
-    const applyOrderOutcome = carts.applyOrderOutcome.bind(carts)
-    carts.applyOrderOutcome = (...outcome) => {
-      disk.failAtWrite(1, { kind: 'kill', after })
-      return applyOrderOutcome(...outcome)
+    // Count only the writes to `local.db`: a periodic write to another database would use the fault up.
+    const { local } = other.stores.connections
+    const transaction = local.transaction.bind(local)
+    local.transaction = (work, durability) => {
+      local.transaction = transaction
+      other.running.disk.failAtWrite(1, { kind: 'kill', after })
+      return transaction(work, durability)
     }
     await customer.place('key-1', {}, serving)
     await cluster.waitFor('the node has crashed', () => !other.isUp)

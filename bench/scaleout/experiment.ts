@@ -18,7 +18,9 @@ const warmUpVisits = 150
 const rampMs = 7_000
 const steadyMs = 18_000
 const idleMs = 4_000
-const burstCount = 1_000
+/** The primary's fixed cost is a small difference from idling, so both need a larger sample. */
+const idleBeforeBurstsMs = 10_000
+const burstCount = 2_000
 /** The time for the last replica of a cart to sync it: three times `--cart-sync-interval`. */
 const deferredWorkMs = 6_000
 
@@ -59,7 +61,7 @@ export class Experiment {
     await this.#cluster.measure({ count, connections: 12 }, (number) => this.visits.visit(number))
     this.visits.urls = urls
     this.#warmCount = urls.length
-    await this.#measureIdle()
+    await this.#measureIdle(idleMs)
   }
 
   async #settle(): Promise<void> {
@@ -71,10 +73,10 @@ export class Experiment {
     })
   }
 
-  async #measureIdle(): Promise<void> {
+  async #measureIdle(durationMs: number): Promise<void> {
     await this.#settle()
     this.#idle = []
-    const { spentMs, elapsedMs } = await this.#watch(() => sleep(this.#scale(idleMs)))
+    const { spentMs, elapsedMs } = await this.#watch(() => sleep(this.#scale(durationMs)))
     this.#idle = spentMs.map((ms) => ms / elapsedMs)
   }
 
@@ -132,15 +134,16 @@ export class Experiment {
     await http.expect(200, primary.url, `/api/admin/cluster/members/${primary.node}`, request)
     this.visits.urls = urls.filter((url) => url !== primary.url)
     const place = urls.indexOf(primary.url)
-    await this.#runBursts(this.#scale(burstCount / 2), 0)
-    await this.#measureIdle()
+    await this.#runBursts(this.#scale(burstCount / 4), 0)
+    await this.#measureIdle(idleBeforeBurstsMs)
     const spentMs = await this.#runBursts(this.#scale(burstCount), this.#scale(deferredWorkMs))
     if ((await this.#cluster.primary()).url !== primary.url) throw new Error('the primary has changed')
     const split = (weights: { readonly [operation: string]: number }) => {
       const weigh = (pick: (all: number[]) => number): number =>
         sum([...spentMs].map(([operation, all]) => (weights[operation] ?? 0) * pick(all)))
       const fixedMs = weigh((all) => all[place] ?? Number.NaN)
-      return { fixedMs, sharedMs: weigh(sum) - fixedMs }
+      // A negative cost means that the idle time was overestimated. Report no figure rather than a met aim.
+      return { fixedMs: fixedMs > 0 ? fixedMs : Number.NaN, sharedMs: weigh(sum) - fixedMs }
     }
     const primaryIdlePercent = 100 * (this.#idle[place] ?? Number.NaN)
     return { visit: split(operationsPerVisit), order: split({ order: 1 }), primaryIdlePercent }

@@ -40,7 +40,7 @@ const projects: readonly Project[] = [
   },
   {
     name: 'directed',
-    globs: ['sim/mutants/**', 'sim/{order-steps,simulator}.test.ts'],
+    globs: ['sim/mutants/**', 'sim/{order-steps,simulator,traffic}.test.ts'],
     isQuick: false,
     isIsolated: true,
     ...inProcess,

@@ -9,9 +9,6 @@ const windowMs = 10_000
 const visitsPerNode = 5
 const limitMs = 300_000
 
-/** The messages of one window: in the whole cluster, and those that the primary sent or received. */
-type Count = { all: number; atPrimary: number }
-
 async function visit(cluster: Cluster, number: number): Promise<void> {
   const pickApi = () => cluster.random.pick(cluster.hosts).api
   const { id: user } = (await pickApi().users.createGuest()).user
@@ -37,39 +34,37 @@ async function settle(cluster: Cluster): Promise<MemberId> {
   return primary.id
 }
 
-/** Returns the messages per idle second, and those per visit above idle. A request and its response are two. */
+/** Returns how often each kind occurs, and all together, divided by `divisor`. */
+function tally(kinds: readonly string[], divisor: number): { all: number; [kind: string]: number } {
+  const groups = [...Map.groupBy(kinds, (kind) => kind)]
+  return {
+    all: kinds.length / divisor,
+    ...Object.fromEntries(groups.map(([kind, { length }]) => [kind, length / divisor])),
+  }
+}
+
+/** Returns the frames that an idle node receives in a second, and the requests between nodes that a visit causes. */
 export async function countTraffic(nodes: number) {
   const cluster = new Cluster({ seed: 1, nodes, eligible: nodes, flushesAtOnce: true, trace: false })
   try {
     const primary = await settle(cluster)
-    const count = async (durationMs: number): Promise<Count> => {
-      const counted = { all: 0, atPrimary: 0 }
-      cluster.network.note = (from, to) => {
-        counted.all += 1
-        if (from === primary || to === primary) counted.atPrimary += 1
-      }
-      await cluster.runFor(durationMs)
-      return counted
-    }
-    const idle = await count(windowMs)
-    const requests = new Map<string, number>()
-    cluster.network.onRequest = (_from, _to, { kind }) => requests.set(kind, (requests.get(kind) ?? 0) + 1)
+    const requests: { to: MemberId; kind: string }[] = []
+    cluster.network.onRequest = (_from, to, { kind }) => requests.push({ to, kind })
     const total = visitsPerNode * nodes
     const visits = Array.from({ length: total }, async (_, number) => {
       await cluster.sleep((number * windowMs) / total)
       await visit(cluster, number).catch((error: unknown) => cluster.violation(`a visit failed: ${String(error)}`))
     })
-    // The second window lets the last visits and their replication finish.
-    const busy = await count(2 * windowMs)
-    if ((await cluster.finish(Promise.all(visits), windowMs)) === null) cluster.violation('a visit hangs')
+    if ((await cluster.finish(Promise.all(visits), limitMs)) === null) cluster.violation('a visit hangs')
+    // Let the replication of the last visits finish.
+    await cluster.runFor(windowMs)
+    const perVisit = tally(requests.map(({ kind }) => kind), total)
+    const perVisitAtPrimary = tally(requests.filter(({ to }) => to === primary).map(({ kind }) => kind), total)
+    const frames: string[] = []
+    cluster.network.note = (_from, _to, kind) => void frames.push(kind)
+    await cluster.runFor(windowMs)
     if (cluster.violations.length > 0) throw new Error(cluster.violations.join('\n'))
-    return {
-      idlePerNode: (1_000 * idle.all) / windowMs / nodes,
-      idleAtPrimary: (1_000 * idle.atPrimary) / windowMs,
-      perVisit: (busy.all - 2 * idle.all) / total,
-      perVisitAtPrimary: (busy.atPrimary - 2 * idle.atPrimary) / total,
-      requestsPerVisit: Object.fromEntries([...requests].map(([kind, sent]) => [kind, sent / total])),
-    }
+    return { idlePerNode: tally(frames, (nodes * windowMs) / 1_000), perVisit, perVisitAtPrimary }
   } finally {
     cluster.close()
   }

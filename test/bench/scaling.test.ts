@@ -1,0 +1,35 @@
+/** Tests the generated parts of docs/scaling.md. */
+
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { replaceTable } from '../../bench/report.ts'
+import { renderScaling } from '../../bench/scaleout/document.ts'
+import { root } from '../repository/sources.ts'
+
+const sample = {
+  visitMs3: 10,
+  visitMs6: 11,
+  visitMs9: 12,
+  visitMs12: 13,
+  visitSharedMs: 5.7,
+  visitFixedMs: 0.1,
+  orderSharedMs: 3,
+  orderFixedMs: 0.5,
+  primaryIdlePercent: 10,
+}
+const samples = { base: { ...sample, visitFixedMs: 1.1 }, head: sample }
+const { document, sections, files } = renderScaling(samples, { base: 'old', head: 'new' }, 'today')
+
+test('the model divides the shared cost among the servers, but not the fixed one', () => {
+  expect(sections['modeled']).toContain('| 3 servers | 300 | 450 | 600 | 600 |')
+  expect(sections['modeled']).toContain('| ceiling | 820 | 9,000 | 1,800 | 1,800 |')
+})
+
+test('the chart has a point for each tree and size', () => {
+  expect(files['docs/scaling.svg']?.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(8)
+})
+
+test.each(Object.entries(sections))('the document has a place for the section %s', (name, text) => {
+  expect(replaceTable(readFileSync(join(root, document), 'utf8'), name, text)).toContain(text)
+})

@@ -1,0 +1,23 @@
+/** Counts what a node that catches up on revocations pulls. */
+
+import { expect, test } from 'vitest'
+import { revocationChanges } from '../../../../node/shop/accounts/messages.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+
+test('an erasure is sent once, however many pages of logouts precede it', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const node = cluster.host('n1')
+  const [begin, end] = [1_000, 1_200]
+  node.stores.shop.transaction(({ accounts }) => {
+    for (let index = begin; index < end; index += 1)
+      accounts.appendRevoked({ index, tokens: [{ id: `token-${index}`, expiresAtMs: 1 }] })
+    accounts.delete(cluster.account(), end)
+  })
+  const erasedPerPage: number[] = []
+  for (let afterIndex = 0; afterIndex < end; ) {
+    const page = await cluster.request(node, node, revocationChanges.rpc, { afterIndex })
+    erasedPerPage.push(page.erased.length)
+    afterIndex = page.throughIndex
+  }
+  expect(erasedPerPage).toEqual([0, 0, 0, 0, 1])
+})

@@ -10,8 +10,14 @@ const visitsPerNode = 5
 const limitMs = 300_000
 
 async function visit(cluster: Cluster, number: number): Promise<void> {
-  const pickApi = () => cluster.random.pick(cluster.hosts).api
-  const { id: user } = (await pickApi().users.createGuest()).user
+  const entry = cluster.random.pick(cluster.hosts).api
+  const { id: user } = (await entry.users.createGuest()).user
+  const hint = entry.getHomeAddress(user)?.node
+  const pickApi = () => {
+    const { api } = cluster.random.pick(cluster.hosts)
+    if (hint !== undefined) api.hintHome(user, hint)
+    return api
+  }
   for (const key of ['one', 'two', 'three']) {
     await pickApi().carts.change(user, { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 }, key)
     await cluster.sleep(1_000)

@@ -16,7 +16,13 @@ function describeRun(): string {
   return `${date}, ${cores.length} cores of ${cores[0]?.model ?? 'an unknown CPU'}, Node.js ${process.versions.node}`
 }
 
-function publish(name: string, table: string, head: Tree, { writesReport }: Options, document = 'docs/measurements.md'): void {
+function publish(
+  name: string,
+  table: string,
+  head: Tree,
+  { writesReport }: Options,
+  document = 'docs/measurements.md',
+): void {
   console.log(`${table}\n`)
   const path = join(head.root, document)
   if (writesReport) writeFileSync(path, replaceTable(readFileSync(path, 'utf8'), name, table))

@@ -44,7 +44,9 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
     return [
       `<g fill="${colors[side]}">`,
       `<polyline points="${points.map(({ x, y }) => `${x},${y}`).join(' ')}" fill="none" stroke="${colors[side]}" stroke-width="2"${dashes}/>`,
-      ...points.map(({ x, y, labelY, label }) => `<circle cx="${x}" cy="${y}" r="4"/>${renderText(x, labelY, label)}`),
+      ...points.map(
+        ({ x, y, labelY, label }) => `<circle cx="${x}" cy="${y}" r="4"/>${renderText(x, labelY, label)}`,
+      ),
       renderText(right + 4, points.at(-1)?.labelY ?? top, `${side} (${names[side]})`, 'text-anchor="start"'),
       '</g>',
     ]
@@ -88,7 +90,9 @@ function modelRate(sample: Sample, operation: 'visit' | 'order', size: number): 
 }
 
 function renderModel(samples: Pair<Sample>): string {
-  const columns = (['visit', 'order'] as const).flatMap((operation) => sides.map((side) => ({ operation, side })))
+  const columns = (['visit', 'order'] as const).flatMap((operation) =>
+    sides.map((side) => ({ operation, side })),
+  )
   return renderRows(
     ['modeled', ...columns.map(({ operation, side }) => `${operation}s a second, ${side}`)],
     [...modeledSizes, Number.POSITIVE_INFINITY].map((size) => [

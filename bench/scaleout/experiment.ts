@@ -164,7 +164,10 @@ export class Experiment {
         })
         if (operation === 'add' || operation === 'order') await sleep(waitMs)
       })
-      costs.set(operation, spentMs.map((ms) => ms / count))
+      costs.set(
+        operation,
+        spentMs.map((ms) => ms / count),
+      )
     }
     return costs
   }

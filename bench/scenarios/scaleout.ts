@@ -21,7 +21,11 @@ export const scaleout = defineScenario({
       ratioTo050: { max: 0.25 },
     },
     skew: { name: 'processor time of the busiest of 12 nodes / mean', unit: '×', value: { max: 1.25 } },
-    joinSkew: { name: 'cart changes of the busiest node / mean, after a join', unit: '×', value: { max: 1.25 } },
+    joinSkew: {
+      name: 'cart changes of the busiest node / mean, after a join',
+      unit: '×',
+      value: { max: 1.25 },
+    },
     ownZonePercent: { name: 'cart changes with a home in the shopper’s zone', unit: '%', value: { min: 90 } },
     failures: { name: 'failed requests', unit: '', value: { max: 0 }, isCount: true },
   },
@@ -39,7 +43,8 @@ export const scaleout = defineScenario({
         await experiment.warmUp()
       })
       await mapBoth(sides, async ({ experiment, flows }) => flows.set(size, await experiment.measureFlow()))
-      if (size === 3) await mapBoth(sides, async (side) => (side.joinSkew = await side.experiment.measureJoin()))
+      if (size === 3)
+        await mapBoth(sides, async (side) => (side.joinSkew = await side.experiment.measureJoin()))
     }
     return await mapBoth(sides, async ({ experiment, flows, joinSkew }) => {
       const { visit, order, primaryIdlePercent } = await experiment.measureBursts()

@@ -32,7 +32,8 @@ async function settle(cluster: Cluster): Promise<MemberId> {
   if (!(await cluster.boot(limitMs))) throw new Error('the cluster did not bootstrap')
   const lamp = replace('lamp', { variants: [variant('LAMP', 1_000)] })
   await cluster.finish(cluster.host('n1').api.catalog.change([lamp], 'test'), limitMs)
-  const isSettled = (): boolean => cluster.hosts.every(({ stores }) => stores.shop.members.placements().length <= 1)
+  const isSettled = (): boolean =>
+    cluster.hosts.every(({ stores }) => stores.shop.members.placements().length <= 1)
   do await cluster.runFor(windowMs / 2)
   while (!isSettled() && cluster.nowMs < limitMs)
   const primary = cluster.hosts.find(({ parts }) => parts.raftDriver.isPrimary())
@@ -59,13 +60,21 @@ export async function countTraffic(nodes: number) {
     const total = visitsPerNode * nodes
     const visits = Array.from({ length: total }, async (_, number) => {
       await cluster.sleep((number * windowMs) / total)
-      await visit(cluster, number).catch((error: unknown) => cluster.violation(`a visit failed: ${String(error)}`))
+      await visit(cluster, number).catch((error: unknown) =>
+        cluster.violation(`a visit failed: ${String(error)}`),
+      )
     })
     if ((await cluster.finish(Promise.all(visits), limitMs)) === null) cluster.violation('a visit hangs')
     // Let the replication of the last visits finish.
     await cluster.runFor(windowMs)
-    const perVisit = tally(requests.map(({ kind }) => kind), total)
-    const perVisitAtPrimary = tally(requests.filter(({ to }) => to === primary).map(({ kind }) => kind), total)
+    const perVisit = tally(
+      requests.map(({ kind }) => kind),
+      total,
+    )
+    const perVisitAtPrimary = tally(
+      requests.filter(({ to }) => to === primary).map(({ kind }) => kind),
+      total,
+    )
     const frames: string[] = []
     cluster.network.note = (_from, _to, kind) => void frames.push(kind)
     await cluster.runFor(windowMs)

@@ -82,7 +82,9 @@ function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
       const users = [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)]
       return users.map((user) => ({ index, user }))
     })
-  const erasedGuests = inPage(erasures).flatMap(({ index, guests }) => guests.map((user) => ({ index, user })))
+  const erasedGuests = inPage(erasures).flatMap(({ index, guests }) =>
+    guests.map((user) => ({ index, user })),
+  )
   return {
     loggedOff: withGuests(loggedOff),
     erased: [...withGuests(erased), ...erasedGuests],

@@ -14,7 +14,7 @@ test('an erasure is sent once, however many pages of logouts precede it', async 
     accounts.delete(cluster.account(), end)
   })
   const erasedPerPage: number[] = []
-  for (let afterIndex = 0; afterIndex < end; ) {
+  for (let afterIndex = 0; afterIndex < end;) {
     const page = await cluster.request(node, node, revocationChanges.rpc, { afterIndex })
     erasedPerPage.push(page.erased.length)
     afterIndex = page.throughIndex

@@ -67,18 +67,21 @@ test('a new node pulls one page, and hides the sold entries of the carts that it
   })
 })
 
-test.each([false, true])('a voter that becomes a non-voter skips its history (listener: %s)', async (listens) => {
-  const cluster = await withSmallPages(3, false)
-  const voter = cluster.hosts.find((host) => host !== cluster.primary) as Host
-  await placeOrders(cluster, voter)
-  await cluster.runFor(1_000)
-  if (listens) new Customer(cluster, 3).listen(voter)
-  const seen = new Set<string>()
-  voter.parts.carts.applyOrderOutcome = async (_user, order) => void seen.add(order)
-  await cluster.run(voter.api.cluster.patchMember(voter.name, { eligible: false }))
-  await waitUntilCurrent(cluster, voter)
-  expect(seen.size).toBe(1)
-})
+test.each([false, true])(
+  'a voter that becomes a non-voter skips its history (listener: %s)',
+  async (listens) => {
+    const cluster = await withSmallPages(3, false)
+    const voter = cluster.hosts.find((host) => host !== cluster.primary) as Host
+    await placeOrders(cluster, voter)
+    await cluster.runFor(1_000)
+    if (listens) new Customer(cluster, 3).listen(voter)
+    const seen = new Set<string>()
+    voter.parts.carts.applyOrderOutcome = async (_user, order) => void seen.add(order)
+    await cluster.run(voter.api.cluster.patchMember(voter.name, { eligible: false }))
+    await waitUntilCurrent(cluster, voter)
+    expect(seen.size).toBe(1)
+  },
+)
 
 test('a home server that skips the sale of a cart that it serves hides the entries all the same', async () => {
   const cluster = await withSmallPages(3, true)

@@ -116,5 +116,5 @@ test('no outcome is skipped while a shopper listens', async () => {
   await placeOrders(cluster, home)
   await cluster.runFor(2_000)
   unblock()
-  await cluster.waitFor('the shopper is notified', () => received.at(-1)?.status === 'cancelled')
+  expect(await cluster.until(() => received.at(-1)?.status === 'cancelled')).toBe(true)
 })

@@ -139,7 +139,7 @@ export const orderFilterQuery = z.object({
     .max(queryTextLengthMax)
     .optional()
     .describe(
-      'Words that must each be part of the number, contact, note, a title or a SKU, ignoring case and accents. `123` lists S-000123 first',
+      'Words that must each be part of the number, contact, note, a title or a SKU, ignoring case and accents. `123` lists S-000123 first. A short or empty page may still have a `next`',
     ),
   from: timestampSchema.optional(),
   to: timestampSchema.optional(),

@@ -111,7 +111,10 @@ const actions = ({ status = '', payment }: FormValues): Html =>
   </div>`
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
-  if (found.items.length === 0) return html`<p class="empty-state">No orders found.</p>`
+  if (found.items.length === 0)
+    return html`<p class="empty-state">
+      ${found.next === null ? 'No orders found.' : 'No orders found so far. The next page searches further.'}
+    </p>`
   const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">

@@ -10,11 +10,15 @@ import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { parseOrderNumber } from './order-number.ts'
-import { createSearch } from './order-search.ts'
+import { createSearch, type Search } from './order-search.ts'
 import type { CommittedPage, OrderPageQuery, OrderRecord } from './order.ts'
 
 /** The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms). */
 export const sliceLengths = { first: 1_000, later: 10_000 }
+/** A page of a search ends after this many slices of whole orders, about half a second. */
+export const searchSlicesMax = 6
+/** Marks a cursor that is within the pass `customer`. */
+const customerPrefix = 'c_'
 /** A page of orders ends at this size. It leaves room in one RPC response for the order that crosses the limit. */
 const pageSizeBytesMax = 2_000_000
 
@@ -46,7 +50,16 @@ type Filter = {
 }
 /** With `slicesMax`, a page may end early, even without orders, and still have a `next`. */
 type Query = OrderPageQuery & { readonly timeline: Timeline | null; readonly slicesMax?: number }
-type Scan = { readonly limit: number; readonly after?: Value | undefined; readonly oldest?: boolean }
+/** A search first lists the orders whose contact or note matches, and then the rest. Other lists have only the rest. */
+type Pass = 'customer' | 'rest'
+type Position = { pass: Pass; cursor: string | undefined }
+type Conditions = { readonly filters: readonly Filter[]; readonly search: Search | null }
+type Scan = {
+  readonly limit: number
+  readonly after?: Value | undefined
+  readonly oldest?: boolean
+  readonly pass?: Pass
+}
 type FilterQuery = Pick<OrderPageQuery, 'number' | 'user' | 'open' | 'payment' | 'status'>
 
 /** Parses a stored order and adds its personal data. */
@@ -90,6 +103,8 @@ function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan):
     ? 'decided_index > ? ORDER BY decided_index LIMIT ?'
     : 'decided_index < ? ORDER BY decided_index DESC LIMIT ?'
   const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
+  if (filter === undefined && scan.pass === 'customer')
+    return reader.numbers(`SELECT decided_index FROM order_contacts WHERE ${range}`, start, limit)
   if (filter === undefined)
     return reader.numbers(`SELECT decided_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
   const sql = `SELECT decided_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
@@ -147,7 +162,7 @@ function listName(query: Query): string {
 }
 
 /** Returns the `query.limit` orders that follow the cursor in list order. It may skip orders that don't match. */
-function findCandidates(reader: Reader, filters: readonly Filter[], query: Query): LogIndex[] {
+function findCandidates(reader: Reader, filters: readonly Filter[], query: Query, pass: Pass): LogIndex[] {
   const { limit } = query
   if (isByTime(query)) return scanByTime(reader, filters, query)
   const after =
@@ -158,7 +173,7 @@ function findCandidates(reader: Reader, filters: readonly Filter[], query: Query
   const reach = (scan: readonly LogIndex[]): number => (scan[limit - 1] ?? 0) * (oldest ? 1 : -1)
   let best: LogIndex[] | null = null
   for (const filter of filters.length === 0 ? [undefined] : filters) {
-    const scan = scanByLogIndex(reader, filter, { limit, after, oldest })
+    const scan = scanByLogIndex(reader, filter, { limit, after, oldest, pass })
     if (scan.length < limit) return scan
     if (best === null || reach(scan) > reach(best)) best = scan
   }
@@ -176,18 +191,29 @@ function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null)
   return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
 }
 
-/** Returns a function that selects the first `limit` of the given orders that pass the filters and the search for `q`. */
-function createMatcher(reader: Reader, filters: readonly Filter[], q: string | undefined) {
-  const search = q === undefined ? null : createSearch(reader, q)
+/** Returns the first `limit` of the given orders that pass the filters, and the search's test for this pass. */
+function selectMatches(
+  reader: Reader,
+  { filters, search }: Conditions,
+  candidates: readonly LogIndex[],
+  { pass, limit }: { readonly pass: Pass; readonly limit: number },
+): LogIndex[] {
   const checks = ['true', ...filters.map(({ check }) => check)].join(' AND ')
-  const values = filters.flatMap((filter) => filter.values)
-  const sql = `SELECT decided_index FROM (SELECT value AS decided_index FROM json_each(?))
-    CROSS JOIN orders USING (decided_index) LEFT JOIN order_contacts USING (decided_index)
-    WHERE ${checks} ${search === null ? '' : `AND accepts(json, ifnull(contact, ''), ifnull(note, ''))`} LIMIT ?`
-  return (candidates: readonly LogIndex[], limit: number): LogIndex[] => {
-    const bound = [JSON.stringify(candidates), ...values, limit]
-    return search === null ? reader.numbers(sql, ...bound) : reader.filter(search, sql, ...bound)
-  }
+  const bound = [JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit]
+  const select = 'SELECT decided_index FROM (SELECT value AS decided_index FROM json_each(?))'
+  if (search === null)
+    return reader.numbers(
+      `${select} CROSS JOIN orders USING (decided_index) WHERE ${checks} LIMIT ?`,
+      ...bound,
+    )
+  const details = `ifnull(contact, ''), ifnull(note, '')`
+  const sql =
+    pass === 'customer'
+      ? `${select} CROSS JOIN order_contacts USING (decided_index) CROSS JOIN orders USING (decided_index)
+        WHERE accepts(${details}) AND ${checks} LIMIT ?`
+      : `${select} CROSS JOIN orders USING (decided_index) LEFT JOIN order_contacts USING (decided_index)
+        WHERE ${checks} AND accepts(${details}, json) LIMIT ?`
+  return reader.filter(pass === 'customer' ? search.byCustomer : search.byRest, sql, ...bound)
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
@@ -203,44 +229,59 @@ function findNumbered(reader: Reader, filters: readonly Filter[], query: Query):
   if (number === null) return null
   const sql = `SELECT decided_index FROM orders INDEXED BY orders_by_number
     WHERE json_extract(json, '$.number') = ? AND ${createdAt} >= ? AND ${createdAt} < ?`
-  return createMatcher(reader, filters, undefined)(reader.numbers(sql, number, from, to), 1)[0] ?? null
+  const found = reader.numbers(sql, number, from, to)
+  return selectMatches(reader, { filters, search: null }, found, { pass: 'rest', limit: 1 })[0] ?? null
+}
+
+/** Returns the pass and the cursor within it at which a page begins. */
+function findStart({ q, cursor }: Query): Position {
+  if (cursor === undefined) return { pass: q === undefined ? 'rest' : 'customer', cursor }
+  if (q === undefined || !cursor.startsWith(customerPrefix)) return { pass: 'rest', cursor }
+  return { pass: 'customer', cursor: cursor.slice(customerPrefix.length) }
 }
 
 /**
- * Returns the next `query.limit` matching orders, or fewer if they are large. It yields after each slice.
+ * Returns the next `query.limit` matching orders, or fewer if they are large or a search takes long. It yields after each slice.
  *
  * @throws `invalid-request` for a cursor of another list.
  */
 function* readPage(reader: Reader, query: Query): Steps<CommittedPage> {
   const filters = toFilters(reader, query)
-  const selectMatches = createMatcher(reader, filters, query.q)
+  const search = query.q === undefined ? null : createSearch(reader, query.q)
   // The order with that number comes first, because thousands of others may contain the same digits.
   const numbered = findNumbered(reader, filters, query)
   const items = numbered === null || query.cursor !== undefined ? [] : [toOrder(readRow(reader, numbered))]
-  let { cursor } = query
-  let last: LogIndex | null = null
+  let { pass, cursor } = findStart(query)
+  const toNext = (after: LogIndex | null, within: Pass): string =>
+    (within === 'customer' ? customerPrefix : '') + encodeCursorAfter(reader, query, after)
+  let last: Parameters<typeof toNext> = [null, pass]
   let sizeBytes = 0
   for (let slices = 1; ; slices += 1) {
     const limit = slices === 1 ? sliceLengths.first : sliceLengths.later
-    const candidates = findCandidates(reader, filters, { ...query, cursor, limit })
+    const candidates = findCandidates(reader, filters, { ...query, cursor, limit }, pass)
     const others = candidates.filter((index) => index !== numbered)
     // One more match than fits shows that there is a next page.
-    for (const index of selectMatches(others, query.limit - items.length + 1)) {
+    const wanted = { pass, limit: query.limit - items.length + 1 }
+    for (const index of selectMatches(reader, { filters, search }, others, wanted)) {
       if (items.length === query.limit || sizeBytes > pageSizeBytesMax)
-        return { items, next: encodeCursorAfter(reader, query, last) }
+        return { items, next: toNext(...last) }
       const row = readRow(reader, index)
       items.push(toOrder(row))
       sizeBytes += Buffer.byteLength(row.json)
-      last = index
+      last = [index, pass]
     }
-    if (candidates.length < limit) return { items, next: null }
-    cursor = encodeCursorAfter(reader, query, candidates.at(-1) ?? null)
-    if (slices === query.slicesMax) return { items, next: cursor }
-    yield
+    if (candidates.length === limit) {
+      const end = candidates.at(-1) ?? null
+      const isLong = search !== null && pass === 'rest' && slices >= searchSlicesMax
+      if (isLong || slices === query.slicesMax) return { items, next: toNext(end, pass) }
+      cursor = encodeCursorAfter(reader, query, end)
+      yield
+    } else if (pass === 'rest') return { items, next: null }
+    else [pass, cursor, slices] = ['rest', undefined, 0]
   }
 }
 
-/** Reads a page of orders, however many it has to examine. */
+/** Reads a page of orders. */
 export const pageReport: Report<Query, CommittedPage> = { url: import.meta.url, read: readPage }
 
 /** Reads only the first slice of a page. */

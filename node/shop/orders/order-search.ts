@@ -74,28 +74,44 @@ function parseWord(reader: Reader, text: string): Word {
   }
 }
 
-/** The stored columns that a search tests. A missing one is empty. */
-type SearchedColumns = [json: string, contact: string, note: string]
+/** Two disjoint tests of an order's stored columns. A missing column is empty. */
+export type Search = {
+  /** The contact and the note contain every word. This needs no row of `orders`, so it is several times as fast. */
+  readonly byCustomer: (contact: string, note: string) => boolean
+  /** The order contains every word, but its contact and note alone don't. */
+  readonly byRest: (contact: string, note: string, json: string) => boolean
+}
+
+function joinDetails(contact: string, note: string): string {
+  return [...Object.values(JSON.parse(contact || '{}') as Record<string, string>), note].join('\n')
+}
 
 /**
- * Returns a test of whether an order contains every word of `q`, each as part of its number, contact, note, or a line's
+ * Returns the search for orders that contain every word of `q`, each as part of the number, contact, note, or a line's
  * title or SKU. Case and accents are ignored. An account's whole e-mail address also matches the orders of that account.
  */
-export function createSearch(reader: Reader, q: string): (...columns: SearchedColumns) => boolean {
+export function createSearch(reader: Reader, q: string): Search {
   // The separators include every character that JSON escapes, so a word looks the same in JSON text.
   const texts = new Set(q.split(/[\s,"\\\p{Cc}]+/u).filter((text) => fold(text) !== ''))
   const words = [...texts].map((text) => parseWord(reader, text))
-  return (json, contact, note) => {
-    // Parsing costs more than reading the row, so first rule out the orders whose stored text lacks a word.
+  // Parsing costs more than reading the row, so both tests first rule out the orders whose stored text lacks a word.
+  const byCustomer: Search['byCustomer'] = (contact, note) =>
+    words.every(({ pattern, jsonPattern }) => jsonPattern.test(contact) || pattern.test(note)) &&
+    words.every(({ pattern }) => pattern.test(joinDetails(contact, note)))
+  const byRest: Search['byRest'] = (contact, note, json) => {
     const mayMatch = ({ pattern, jsonPattern, users }: Word): boolean =>
       jsonPattern.test(contact) ||
       jsonPattern.test(json) ||
       pattern.test(note) ||
       users.some((id) => json.includes(id))
-    if (!words.every(mayMatch)) return false
+    if (!words.every(mayMatch) || byCustomer(contact, note)) return false
     const { number, user, lines } = JSON.parse(json) as OrderRecord
-    const details = Object.values(JSON.parse(contact || '{}') as Record<string, string>)
-    const text = [number, ...details, note, ...lines.flatMap(({ title, sku }) => [title, sku])].join('\n')
+    const text = [
+      number,
+      joinDetails(contact, note),
+      ...lines.flatMap(({ title, sku }) => [title, sku]),
+    ].join('\n')
     return words.every(({ pattern, users }) => pattern.test(text) || users.includes(user))
   }
+  return { byCustomer, byRest }
 }

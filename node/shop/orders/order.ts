@@ -196,7 +196,7 @@ export type OrderPage = CommittedPage & { stale: boolean }
 
 /**
  * Schema of a query for orders. Filters are combined with AND. Orders are sorted newest first by log index, or by
- * `createdAt` if `from` or `to` is set. A page of large orders may be shorter than `limit` and still have a `next`.
+ * `createdAt` if `from` or `to` is set. A page of large orders, or of a long search, may be short and still have a `next`.
  */
 export const orderPageQuerySchema = z.object({
   user: userIdSchema.optional(),

@@ -1,12 +1,10 @@
 import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { reportTimeoutMs } from '../../core/log/limits.ts'
 import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
 import { isSoukError, type SoukError } from '../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
-import { overloaded } from '../../util/timing.ts'
 import { pendingOrder } from './checkout.ts'
 import { pendingOrdersRpc } from './messages.ts'
 import { pageReport } from './order-pages.ts'
@@ -30,6 +28,8 @@ const staleTimeoutMs = 1_000
 /** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
 const pendingTimeoutMs = 700
 const pendingOrdersMax = 100
+/** After this time without a match, a search returns an empty page with a cursor. */
+const searchMs = 3_000
 
 const orderQuery = query('order', {
   request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
@@ -128,20 +128,15 @@ export class OrderReads {
     )
   }
 
-  /** Asks a voter for a page. It skips the empty pages that a voter of release 0.8 returns. */
+  /** Asks a voter for a page. It skips empty pages for up to `searchMs`. */
   async #queryPage(query: OrderPageQuery, options: QueryOptions): Promise<CommittedPage> {
     const { log, clock } = this.#context
-    const deadlineMs = clock.monotonicMs() + reportTimeoutMs
-    for (let rest = query; clock.monotonicMs() < deadlineMs;) {
-      const page = await log.query(
-        pageQuery,
-        { ...rest, isFull: true },
-        { ...options, isReport: !isLookup(query) },
-      )
-      if (page.items.length > 0 || page.next === null) return page
-      rest = { ...query, cursor: page.next }
-    }
-    throw overloaded('the search took too long')
+    const deadlineMs = clock.monotonicMs() + searchMs
+    const routed = { ...options, isReport: !isLookup(query) }
+    let page = await log.query(pageQuery, { ...query, isFull: true }, routed)
+    while (page.items.length === 0 && page.next !== null && clock.monotonicMs() < deadlineMs)
+      page = await log.query(pageQuery, { ...query, cursor: page.next, isFull: true }, routed)
+    return page
   }
 
   /** Returns the sales summary by a stale read from a voter. */

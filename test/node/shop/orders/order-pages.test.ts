@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { personOrdersReport, contactsPerStep } from '../../../../node/shop/erasure/person-orders.ts'
 import { formatOrderNumber } from '../../../../node/shop/orders/order-number.ts'
-import { pageReport, sliceLengths } from '../../../../node/shop/orders/order-pages.ts'
+import { pageReport, searchSlicesMax, sliceLengths } from '../../../../node/shop/orders/order-pages.ts'
 import { rankedOrdersMax } from '../../../../node/shop/orders/order-summary.ts'
 import type { OrderPageQuery, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
@@ -233,6 +233,23 @@ test('searches, counts and erasure reach the oldest of many orders', () => {
     ids: [all[1]?.id, all.at(-1)?.id],
     next: null,
   })
+})
+
+test('the first page of a search has the oldest customer, and later pages have the oldest product', () => {
+  const { shop } = memoryStores()
+  const count = sliceLengths.first + (searchSlicesMax - 1) * sliceLengths.later + 10
+  const all = insertOrders(shop, count, (number) => ({
+    ...createOrder(number),
+    lines: [
+      { sku: sku('a'), title: [2, count].includes(number) ? 'Rose tea' : 't', quantity: 1, unitPrice: 1 },
+    ],
+    contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
+  }))
+  const query = { q: 'rose', limit: 50, timeline: null }
+  const first = runReport(shop, pageReport, query)
+  expect(first.items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id])
+  const second = runReport(shop, pageReport, { ...query, cursor: first.next ?? '' })
+  expect([second.items.map(({ id }) => id), second.next]).toEqual([[all[1]?.id], null])
 })
 
 test('the primary sends a search to another voter, and answers it itself if that voter is cut off', async () => {

@@ -1,5 +1,6 @@
 /** Waits for the healed cluster to converge, and records the final state of each node. */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import { until, type ChaosCluster } from './harness/cluster.ts'
 import type { Host } from './harness/host.ts'
 import type { CartSeen, OrderSeen, View } from './history.ts'
@@ -18,6 +19,9 @@ import type { ChaosShopper } from './workload/shopper.ts'
 const settleTimeoutMs = 60_000
 const pageSize = 200
 const cartTimeoutMs = 30_000
+/** A non-voter learns of a sale with the primary's next announcement, and counts as settled until then. */
+const saleDelayMs = 3_000
+const salePollMs = 100
 
 /** Describes how the nodes differ, or returns null if they agree. */
 function disagreement(cluster: ChaosCluster, views: readonly (View | null)[]): string | null {
@@ -83,23 +87,38 @@ async function completeCart(cluster: ChaosCluster, token: string): Promise<CartS
   return cart
 }
 
+/** Describes the replica of the user's cart on each node of `set`. */
+async function readCopies(
+  cluster: ChaosCluster,
+  user: string,
+  set: SessionDocument['serverSet'],
+): Promise<{ [node: string]: string }> {
+  const copies: { [node: string]: string } = {}
+  for (const { node } of set) {
+    const path = `/api/admin/carts/${user}?local=true`
+    const response = await sendRequest(`${cluster.host(node).url}${path}`, { token: cluster.adminToken })
+    const document = response.json as (CartDocument & { ordering: unknown[] }) | null
+    const items = (document?.items ?? []).map(({ sku, quantity }) => `${quantity} ${sku}`).sort()
+    copies[node] = [...items, ...(document?.ordering ?? []).map((one) => JSON.stringify(one))].join(', ')
+  }
+  return copies
+}
+
 async function recordCart(
   cluster: ChaosCluster,
   { process, user, token }: { process: string; user: string; token: string },
+  salesKnownAtMs: number,
 ): Promise<void> {
-  const { recorder, hosts, adminToken } = cluster
+  const { recorder, hosts } = cluster
   const cart = await completeCart(cluster, token)
   if (cart === null) return
   recorder.add({ type: 'final', of: 'cart', process, user, cart, atMs: recorder.nowMs() })
   const session = await sendRequest(`${(hosts[0] as Host).url}/api/session`, { token })
   const set = session.status === 200 ? (session.json as SessionDocument).serverSet : []
-  const copies: { [node: string]: string } = {}
-  for (const { node } of set) {
-    const path = `/api/admin/carts/${user}?local=true`
-    const response = await sendRequest(`${cluster.host(node).url}${path}`, { token: adminToken })
-    const document = response.json as (CartDocument & { ordering: unknown[] }) | null
-    const items = (document?.items ?? []).map(({ sku, quantity }) => `${quantity} ${sku}`).sort()
-    copies[node] = [...items, ...(document?.ordering ?? []).map((one) => JSON.stringify(one))].join(', ')
+  let copies = await readCopies(cluster, user, set)
+  while (new Set(Object.values(copies)).size > 1 && performance.now() < salesKnownAtMs) {
+    await sleep(salePollMs)
+    copies = await readCopies(cluster, user, set)
   }
   recorder.add({ type: 'final', of: 'replicas', user, copies, atMs: recorder.nowMs() })
 }
@@ -127,9 +146,10 @@ export async function recordEnd(cluster: ChaosCluster, shoppers: readonly ChaosS
       settleTimeoutMs,
     ),
   )
+  const salesKnownAtMs = performance.now() + saleDelayMs
   const views = (await cluster.views()).filter((view) => view !== null)
   recorder.add({ type: 'final', of: 'views', views, atMs: recorder.nowMs() })
   await noteStuck(cluster, () => recordCatalogAndOrders(cluster, views))
   for (const identity of shoppers.flatMap((shopper) => shopper.identities()))
-    await noteStuck(cluster, () => recordCart(cluster, identity))
+    await noteStuck(cluster, () => recordCart(cluster, identity, salesKnownAtMs))
 }

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
+import { shouldStartRebalancing, type Load } from '../../node/core/homes/placement.ts'
 import type { MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { until, withCluster, type TestCluster } from '../fixtures/real-cluster.ts'
 import { WebClient } from '../fixtures/web-client.ts'
@@ -103,12 +104,16 @@ describe('home servers', () => {
         await cluster.restart(leaving)
         for (const shopper of all) shopper.goThrough(everywhere)
         await draining(leaving, false)
-        // Only active users are rebalanced, so the others return.
+        const loadOf = (node: string): Load => {
+          const users = [...all, ...idle].filter(({ home }) => home === node).length
+          return { users, loadPercent: 0, capacity: 1 }
+        }
+        // Only active users are rebalanced, so the idle ones return. Of 79 users, the node must get at least 13.
         await until(
-          `${leaving} serves some of the users again`,
+          `${leaving} has its share of the users again`,
           async () => {
             await Promise.all(idle.map((shopper) => shopper.check()))
-            return idle.filter(({ home }) => home === leaving).length >= 5
+            return nodes.every((node) => !shouldStartRebalancing(loadOf(node), loadOf(leaving)))
           },
           rebalancingTimeoutMs,
         )

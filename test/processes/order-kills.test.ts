@@ -130,7 +130,8 @@ test(
       await api.putProduct('n1', sku.toLowerCase(), 1_000)
       const ledger = new Ledger()
       const shoppers: ApiShopper[] = []
-      for (let count = 0; count < shoppersCount; count += 1) shoppers.push(await ApiShopper.arrive(api))
+      // Spread the home servers: a guest usually stays on the node that creates it.
+      for (const node of nodes.slice(-shoppersCount)) shoppers.push(await ApiShopper.arrive(api, node))
       const shopping = shoppers.map((shopper) => ledger.shop(shopper))
       for (let kill = 0; kill < killsWanted; kill += 1)
         await killTogether(cluster, ledger, shoppers[kill % shoppersCount] as ApiShopper)

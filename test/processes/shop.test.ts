@@ -35,7 +35,8 @@ async function runScenario(cluster: TestCluster, nodes: readonly string[], toget
   await importSample(cluster, nodes.at(-1) as string)
   await waitForConvergence(cluster, nodes)
   const [first, second, third] = (await someSkus(cluster, 'n1')) as [string, string, string]
-  const shopper = await ApiShopper.arrive(new ApiClient(cluster, nodes))
+  // A guest usually stays on the node that creates it, and the first node is usually the primary.
+  const shopper = await ApiShopper.arrive(new ApiClient(cluster, nodes), nodes.at(-1))
   expect((await shopper.add(first, 2, 0)).status).toBe(200)
   const added = await shopper.add(second, 1, 1)
   expect(added.headers.get('souk-cart-acks')).toBe('2/2')

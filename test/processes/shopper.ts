@@ -20,8 +20,8 @@ export class ApiShopper {
     this.user = user
   }
 
-  static async arrive(api: ApiClient): Promise<ApiShopper> {
-    const { token, user } = await api.guest(api.nodes[0] as string)
+  static async arrive(api: ApiClient, node = api.nodes[0] as string): Promise<ApiShopper> {
+    const { token, user } = await api.guest(node)
     return new ApiShopper(api, token, user)
   }
 

@@ -37,7 +37,7 @@ export const memberResponse = z
     zone: z.string().nullable(),
     catalogVersion: z.int(),
     catalogDigest: z.string(),
-    users: z.int(),
+    users: z.int().describe('The users whose home server it is. While it drains, only the active ones'),
     carts: z.int(),
     undeliveredCarts: z.int(),
     underReplicatedCarts: z.int(),

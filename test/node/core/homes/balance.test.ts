@@ -67,14 +67,14 @@ describe.each([
       await cluster.replace(cluster.host('n3'))
       // Only active users count, so some keep making requests.
       const active = users.slice(0, guests / 10)
-      for (let round = 0; round < 6; round += 1) {
+      for (let round = 0; round < 9; round += 1) {
         await forEach(active, request)
         await cluster.runFor(4_000)
       }
-      expect(Math.max(...Object.values(differences(active)))).toBeLessThan(0.25)
+      expectEven(active, 'after the replacement')
       const moves = cluster.totals().get('migrations_total')
-      // Only the new node's share moves, and no user moves back and forth.
-      expect(moves).toBeLessThan(guests / 5)
+      // Users who moved back and forth would exceed this.
+      expect(moves).toBeLessThan(active.length)
     },
   )
 })

@@ -69,6 +69,42 @@ test('a guest who never uses a cart costs no message and no disk write', async (
   expect(at.stores.local.records.get(session.user)?.record).toEqual({ epoch: 1, home: at.id })
 })
 
+describe('an assignment that is only in memory', () => {
+  async function arrive(): Promise<{ home: Host; session: Session }> {
+    cluster = await stockedCluster(5)
+    await cluster.runFor(2_000)
+    const home = cluster.host('n4')
+    return { home, session: await cluster.run(createGuest(home)) }
+  }
+
+  test('is replaced after a restart, and all nodes then use one home server', async () => {
+    const { home, session } = await arrive()
+    home.kill()
+    home.start()
+    await cluster.runFor(3_000)
+    expect(home.parts.homes.record(session.user)).toBeNull()
+    for (const at of cluster.up) {
+      at.api.hintHome(session.user, session.home)
+      await cluster.run(at.api.carts.change(session.user, lamp))
+    }
+    const carts = await cluster.run(Promise.all(cluster.up.map((at) => read(session, at))))
+    for (const cart of carts)
+      expect(cart).toMatchObject({ complete: true, total: 5_000, home: carts[0]?.home })
+  })
+
+  test('is not stored if the user is erased before the deferred write', async () => {
+    const { home, session } = await arrive()
+    await cluster.run(read(session, home))
+    expect(home.stores.local.records.get(session.user)).toBeNull()
+    await cluster.run(home.parts.carts.erase(session.user))
+    await cluster.runFor(1_000)
+    expect([home.stores.local.records.get(session.user), home.parts.homes.record(session.user)]).toEqual([
+      null,
+      null,
+    ])
+  })
+})
+
 test.each(['drained', 'dead', 'another'])(
   'a hint that names a %s member costs one more hop at most',
   async (how) => {

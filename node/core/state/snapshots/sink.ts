@@ -117,9 +117,11 @@ export class FileSink implements SnapshotSink {
       .prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
       .catch(reject)
     const old = `${this.#path}.old`
+    // A backup or an integrity check may read `shop.db` for minutes, so let reports run while it does.
+    await this.#threads.waitForReaders()
     await this.#fileLock.run(async () => {
       try {
-        // Wait for worker threads that are still reading `shop.db`, which the snapshot is about to replace.
+        // Another reader may have begun during the wait for the lock.
         await this.#threads.waitForReaders()
         // Check the snapshot's age again, because this node's state may have advanced during validation.
         checkNotOlder(copy, own(), kind)

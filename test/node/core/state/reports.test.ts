@@ -1,9 +1,10 @@
 /** The report thread, on real files: its bounds, and what happens to the file while it reads. */
 
 import { readFileSync, rmSync } from 'node:fs'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { reportTimeoutMs } from '../../../../node/core/log/limits.ts'
 import { ReportRunner, idleMs, reportsMax } from '../../../../node/core/state/reports/runner.ts'
+import { SnapshotThreads } from '../../../../node/core/state/snapshots/thread.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
 import { UnlinkedFileError, type StorageError } from '../../../../node/util/errors.ts'
 import { copySnapshot, fileBackend, setCluster } from '../../../fixtures/stores.ts'
@@ -80,6 +81,19 @@ test('a snapshot replaces the file under a report, which fails, and the next one
   to.stores.shop.replaced.emit('catalog')
   expect(await running).toMatchObject({ code: 'overloaded' })
   expect((await to.run()).rows).toEqual([{ name: 'new' }])
+})
+
+test('reports run while a snapshot waits for a long reader', async () => {
+  const [from, to] = [setUp(), setUp()]
+  const waiting = vi.spyOn(SnapshotThreads.prototype, 'waitForReaders')
+  onTestFinished(() => waiting.mockRestore())
+  const reader = Promise.withResolvers<void>()
+  const reading = to.stores.shop.whileReading(reader.promise)
+  const installing = copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
+  await vi.waitUntil(() => waiting.mock.calls.length > 0, { timeout: 30_000 })
+  expect((await to.run()).rows).toEqual([])
+  reader.resolve()
+  await Promise.all([reading, installing])
 })
 
 test('a deleted file is a storage failure', async () => {

@@ -30,9 +30,13 @@ function publish(
 
 async function measureLarge(large: LargeOptions, options: Options): Promise<string[]> {
   const head = findHead()
-  const { text, missed } = await runLarge(head.root, large)
-  publish('large', `${text}\n\n<sub>${head.name}, ${describeRun()}</sub>`, head, options)
-  return options.isQuick ? [] : missed.map((figure) => `large missed an aim: ${figure}`)
+  const { missed, unfinished } = await runLarge(head.root, large, (text) =>
+    publish('large', `${text}\n\n<sub>${head.name}, ${describeRun()}</sub>`, head, options),
+  )
+  return [
+    ...unfinished.map((phase) => `large did not finish the phase ${phase}`),
+    ...(options.isQuick ? [] : missed.map((figure) => `large missed an aim: ${figure}`)),
+  ]
 }
 
 /** Runs a scenario and reports it at once, so that an interrupted run keeps it. Returns the missed aims. */
@@ -77,7 +81,8 @@ try {
   if (options === null) console.log(usage)
   const problems = options === null ? [] : await measureAll(options)
   for (const problem of problems) console.error(`bench: ${problem}`)
-  if (problems.length > 0) process.exitCode = 1
+  // The work of a failed or interrupted phase may still be polling.
+  if (problems.length > 0) process.exit(1)
 } catch (error) {
   if (!(error instanceof UsageError)) throw error
   console.error(`bench: ${error.message}\nSee npm run bench -- --help.`)

@@ -9,7 +9,7 @@ const flags = {
   quick: { help: 'only check that the scenarios work: meaningless figures, no aims, and --print-only' },
   orders: { value: 'N', help: 'with large: the size of the shop (default 1000000); implies --print-only' },
   phases: { value: 'A,B', help: 'with large: run only these phases; implies --print-only' },
-  limit: { value: 'SECONDS', help: 'with large: how long to observe exports and moving carts (default 60)' },
+  limit: { value: 'SECONDS', help: 'with large: how long to observe slow work (default 60; snapshots: 4 ×)' },
   profile: { help: 'with large: print the call stacks of the longest turns; implies --print-only' },
   help: { help: 'print this help', short: 'h' },
 } as const satisfies FlagTable
@@ -54,8 +54,11 @@ function parseLarge(values: Values): Options {
   const chosen = values.phases?.split(',') ?? Object.keys(phases)
   const unknown = chosen.find((name) => !Object.hasOwn(phases, name))
   if (unknown !== undefined) throw new UsageError(`unknown phase ${unknown}`)
-  if (chosen.includes('removal') && !chosen.includes('join'))
-    throw new UsageError('the phase removal needs join')
+  for (const name of chosen) {
+    const needs = phases[name]?.needs
+    if (needs !== undefined && !chosen.includes(needs))
+      throw new UsageError(`the phase ${name} needs ${needs}`)
+  }
   const isWhole = !quick && !profile && values.orders === undefined && values.phases === undefined
   const limitMs = 1_000 * parseCount('limit', limit, 1)
   const large = { orders: parseCount('orders', orders, 1_000), phases: chosen, limitMs, isProfiled: profile }

@@ -31,11 +31,18 @@ export type Run = {
 }
 
 /** A row of the report. `run` resolves to false if its work was cut off at the limit. */
-type Phase = { readonly askedElections?: number; readonly run: (run: Run) => Promise<boolean> }
+export type Phase = {
+  readonly askedElections?: number
+  /** An earlier phase, without which this one can't run. */
+  readonly needs?: string
+  readonly run: (run: Run) => Promise<boolean>
+}
 
 const pollMs = 250
 /** The timeout of work that must complete. */
 const timeoutMs = 600_000
+/** A backup and a new voter each need a whole snapshot, so they get this multiple of the limit. */
+const snapshotLimitFactor = 4
 /** The number of an early order of a guest, who placed no other. */
 const oldOrder = 7
 
@@ -46,16 +53,25 @@ async function observe(limitMs: number, isDone: () => Promise<boolean>): Promise
   return false
 }
 
-/** Polls a count until it reaches `target`. Returns its growth per second, from when it first grew if that was observed. */
-async function observeRate(limitMs: number, target: number, read: () => Promise<number>) {
+/**
+ * Polls a count until it reaches `target`, or returns false after `limitMs`. After each poll, it records the growth per
+ * second, from when the count first grew if that was observed.
+ */
+async function observeRate(
+  limitMs: number,
+  target: number,
+  read: () => Promise<number>,
+  record: (perSecond: number) => void,
+): Promise<boolean> {
   const first = { count: await read(), atMs: performance.now() }
-  let count = first.count
-  const isDone = await observe(limitMs, async () => {
-    count = await read()
-    if (count === first.count && count < target) first.atMs = performance.now()
+  // In a small shop, the work may be done before the first poll.
+  if (first.count >= target) return true
+  return await observe(limitMs, async () => {
+    const count = await read()
+    if (count === first.count) first.atMs = performance.now()
+    record(count === first.count ? 0 : (1_000 * (count - first.count)) / (performance.now() - first.atMs))
     return count >= target
   })
-  return { isDone, perSecond: (1_000 * (count - first.count)) / (performance.now() - first.atMs) }
 }
 
 async function readMetric({ http }: Cluster, url: string, name: string): Promise<number> {
@@ -72,10 +88,12 @@ async function findSecondary(cluster: Cluster): Promise<{ node: string; url: str
 
 async function expireGuests({ cluster, built, limitMs, figures }: Run): Promise<boolean> {
   const read = () => readMetric(cluster, cycle(cluster.urls, 2), 'guests_deleted_total')
-  const { isDone, perSecond } = await observeRate(limitMs / 2, built.size.expiredGuests, read)
-  // A small shop's guests may be gone before the first poll.
-  if (perSecond > 0 || !isDone) figures.guestsPerSecond = perSecond
-  return isDone
+  return await observeRate(
+    limitMs / 2,
+    built.size.expiredGuests,
+    read,
+    (rate) => (figures.guestsPerSecond = rate),
+  )
 }
 
 async function openPages({ staff, built: { size, nowMs } }: Run): Promise<boolean> {
@@ -169,11 +187,8 @@ async function join({ cluster, shoppers, built: { size }, limitMs, figures }: Ru
     await observe(timeoutMs, () => responds('/healthz'))
     // The fourth member is in three quarters of the server sets, give or take chance.
     const target = 0.72 * (size.carts - size.expiredGuests)
-    const { isDone, perSecond } = await observeRate(limitMs, target, () =>
-      readMetric(cluster, url, 'carts_held'),
-    )
-    figures.cartsPerSecond = perSecond
-    return isDone
+    const read = () => readMetric(cluster, url, 'carts_held')
+    return await observeRate(limitMs, target, read, (rate) => (figures.cartsPerSecond = rate))
   }
   const [isDone] = await Promise.all([countCarts(), serve()])
   return isDone
@@ -190,23 +205,29 @@ async function remove({ cluster, shoppers, limitMs }: Run): Promise<boolean> {
   const isRemoved = async () => (await cluster.http.send(cycle(others, 0), path, request)).status === 204
   const isReplaced = async () =>
     (await cluster.views()).every((view) => view.node === node || view.orders !== null)
-  if (!(await observe(timeoutMs, isRemoved)) || !(await observe(timeoutMs, isReplaced)))
-    throw new Error(`${node} was not replaced as a voter`)
+  const observeUntil = (endMs: number, isDone: () => Promise<boolean>) =>
+    observe(Math.max(pollMs, endMs - performance.now()), isDone)
+  const replacedByMs = startedMs + snapshotLimitFactor * limitMs
+  if (!(await observeUntil(replacedByMs, isRemoved))) throw new Error(`${node} was not removed`)
+  if (!(await observeUntil(replacedByMs, isReplaced))) {
+    console.error(`${node} is removed, but no new voter has its snapshot yet`)
+    return false
+  }
   const isHandedOff = async () => (await cluster.views()).some((view) => view.node === node && view.settled)
-  return await observe(Math.max(pollMs, startedMs + limitMs - performance.now()), isHandedOff)
+  return await observeUntil(startedMs + limitMs, isHandedOff)
 }
 
-/** The phases by name, in the order in which they run. `removal` needs `join`. */
+/** The phases by name, in the order in which they run. */
 export const phases: { readonly [name: string]: Phase } = {
   expiry: { run: expireGuests },
   pages: { run: openPages },
   filters: { run: filterOrders },
   search: { run: searchOrders },
   exports: { run: exportAll },
-  backup: { run: ({ staff }) => staff.download('/api/admin/backup') },
+  backup: { run: ({ staff, limitMs }) => staff.download('/api/admin/backup', snapshotLimitFactor * limitMs) },
   erasure: { run: erase },
   restart: { run: restart },
   primary: { run: changePrimary, askedElections: 1 },
   join: { run: join },
-  removal: { run: remove },
+  removal: { run: remove, needs: 'join' },
 }

@@ -1,18 +1,19 @@
 /** `npm run bench -- large`: uses everything on a shop with a million orders. See docs/measurements.md. */
 
-import { copyFileSync, globSync, mkdirSync, rmSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../../test/fixtures/real-cluster.ts'
 import { Cluster } from '../cluster.ts'
 import { findOrBuildShop, type BuiltShop } from './build.ts'
+import { Elections } from './elections.ts'
 import { installShop, isSettled } from './install.ts'
-import { phases, type Run } from './phases.ts'
+import { phases, type Phase, type Run } from './phases.ts'
 import { toSize } from './rows.ts'
 import { readLines, type Cause, type ProbeSample } from './samples.ts'
 import { Shoppers } from './shoppers.ts'
 import { Staff } from './staff.ts'
-import { renderPhase, renderTables, type PhaseResult } from './table.ts'
+import { renderProgress, renderTables, type PhaseResult } from './table.ts'
 
 /** The size of the shop, the phases to run, and how long to observe work that takes minutes. */
 export type LargeOptions = {
@@ -37,48 +38,82 @@ async function startCluster(cluster: Cluster, built: BuiltShop): Promise<void> {
   installShop(built, directories)
 }
 
-/** Runs and prints a phase. `work` resolves to false if it was cut off. */
-async function measure(run: Run, name: string, work: () => Promise<boolean>) {
+/** Resolves at the first SIGTERM or SIGINT. It keeps listening, because npm repeats a signal to the process group. */
+function waitForSignal(): Promise<'interrupted'> {
+  return new Promise((resolve) => {
+    for (const signal of ['SIGTERM', 'SIGINT']) process.on(signal, () => resolve('interrupted'))
+  })
+}
+
+/** What watches all phases. */
+type Watchers = { readonly elections: Elections; readonly signal: Promise<'interrupted'> }
+
+/** Runs and prints a phase. The work of an interrupted phase goes on until the process exits. */
+async function measure(run: Run, watchers: Watchers, name: string, phase: Phase): Promise<PhaseResult> {
   const fromMs = Date.now()
-  const isComplete = await work()
+  const known = Object.keys(run.figures)
+  const work = phase.run(run).then(
+    (isComplete) => (isComplete ? 'complete' : 'cut off'),
+    (error: unknown) => {
+      console.error(error)
+      return 'failed' as const
+    },
+  )
+  const outcome = await Promise.race([watchers.signal, work])
   const toMs = Date.now()
   await sleep(flushMs)
   const [visits, requests] = [run.shoppers.failures.splice(0), run.staff.failures.splice(0)]
   for (const lines of [visits, requests])
     for (const line of lines.slice(0, printedLinesMax)) console.error(line)
-  const samples = readLines<ProbeSample>(run.probes, '*.jsonl').filter(({ atMs }) => atMs >= fromMs)
-  return {
+  const result = {
     name,
     fromMs,
     toMs,
-    isComplete,
-    samples,
+    outcome,
+    samples: readLines<ProbeSample>(run.probes, '*.jsonl').filter(({ atMs }) => atMs >= fromMs),
+    unaskedElections: Math.max(0, (await watchers.elections.take()) - (phase.askedElections ?? 0)),
     failedVisits: visits.length,
     failedStaffRequests: requests.length,
   }
+  const figures = Object.entries(run.figures).filter(([key]) => !known.includes(key))
+  console.error(renderProgress(result, Object.fromEntries(figures)))
+  return result
 }
 
+/** Starts the nodes and runs the phases. A failed phase skips only those that need it, and a signal skips the rest. */
 async function runPhases(run: Run, names: readonly string[]): Promise<PhaseResult[]> {
   const { cluster, shoppers } = run
-  const readTerm = async (): Promise<number> => Math.max(...(await cluster.views()).map(({ term }) => term))
-  const started = await measure(run, 'start', async () => {
+  using elections = new Elections(cluster)
+  const watchers = { elections, signal: waitForSignal() }
+  const start = async (): Promise<boolean> => {
     await cluster.launch('up', String(nodes.length))
+    await elections.start()
     await shoppers.sendTo(cluster.urls)
     return true
-  })
-  const results: PhaseResult[] = [{ ...started, unaskedElections: 0 }]
-  let term = await readTerm()
-  for (const [name, phase] of Object.entries(phases)) {
-    if (!names.includes(name)) continue
-    const measured = await measure(run, name, () => phase.run(run))
-    const expectedTerm = term + (phase.askedElections ?? 0)
-    term = await readTerm()
-    const result = { ...measured, unaskedElections: Math.max(0, term - expectedTerm) }
-    console.error(renderPhase(result))
-    results.push(result)
   }
-  await shoppers.sendTo([])
+  const results = [await measure(run, watchers, 'start', { run: start })]
+  for (const [name, phase] of Object.entries(phases)) {
+    const isBlocked = results.some(
+      (result) =>
+        result.outcome === 'interrupted' ||
+        (result.outcome === 'failed' && ['start', phase.needs].includes(result.name)),
+    )
+    if (names.includes(name) && !isBlocked) results.push(await measure(run, watchers, name, phase))
+  }
   return results
+}
+
+function keepLogs({ launcher: { directory } }: Cluster, probes: string): void {
+  for (const name of globSync('*.log*', { cwd: directory }))
+    copyFileSync(join(directory, name), join(probes, name))
+}
+
+/** Prints the first errors in the nodes' logs, and returns how many there are. */
+function countErrors(probes: string): number {
+  const logged = readLines<{ msg: string }>(probes, '*.log*', '{"level":"error"')
+  const errors = logged.filter(({ msg }) => !msg.includes('was removed from the cluster'))
+  for (const error of errors.slice(0, printedLinesMax)) console.error(error)
+  return errors.length
 }
 
 function printCauses(probes: string, results: readonly PhaseResult[]): void {
@@ -89,10 +124,14 @@ function printCauses(probes: string, results: readonly PhaseResult[]): void {
   }
 }
 
-/** Measures the Souk in `root`. Returns the tables, and the names of the figures that missed their aims. */
+/**
+ * Measures the Souk in `root`. It calls `publish` before the slow cleanup, also after a failed phase or a signal.
+ * The caller must exit the process, because the work of such a phase may still be running.
+ */
 export async function runLarge(
   root: string,
   options: LargeOptions,
+  publish: (tables: string) => void,
 ): Promise<ReturnType<typeof renderTables>> {
   const built = findOrBuildShop(join(root, '.bench'), toSize(options.orders))
   const probes = join(root, '.bench', 'large-run')
@@ -104,33 +143,18 @@ export async function runLarge(
     BENCH_PROFILE: String(options.isProfiled),
   }
   await using cluster = await Cluster.prepare(root, { nodes: nodes.length, disablesBudgets: true, env })
-  try {
-    await startCluster(cluster, built)
-    await using shoppers = new Shoppers(cluster, built.size)
-    const run = {
-      cluster,
-      built,
-      shoppers,
-      staff: new Staff(cluster),
-      probes,
-      limitMs: options.limitMs,
-      figures: {},
-    }
-    const results = await runPhases(run, options.phases)
-    const logged = readLines<{ level: string; msg: string }>(
-      cluster.launcher.directory,
-      '*.log',
-      '{"level":"error"',
-    )
-    const errors = logged.filter(({ msg }) => !msg.includes('was removed from the cluster'))
-    for (const error of errors.slice(0, printedLinesMax)) console.error(error)
-    if (options.isProfiled) {
-      await cluster.launch('down')
-      printCauses(probes, results)
-    }
-    return renderTables(results, { ...run.figures, loggedErrors: errors.length })
-  } finally {
-    for (const name of globSync('*.log', { cwd: cluster.launcher.directory }))
-      copyFileSync(join(cluster.launcher.directory, name), join(probes, name))
+  await startCluster(cluster, built).finally(() => keepLogs(cluster, probes))
+  using shoppers = new Shoppers(cluster, built.size)
+  const { limitMs } = options
+  const run = { cluster, built, shoppers, staff: new Staff(cluster), probes, limitMs, figures: {} }
+  const results = await runPhases(run, options.phases).finally(() => keepLogs(cluster, probes))
+  const skipped = options.phases.filter((name) => results.every((result) => result.name !== name))
+  const tables = renderTables(results, skipped, { ...run.figures, loggedErrors: countErrors(probes) })
+  writeFileSync(join(probes, 'tables.md'), `${tables.text}\n`)
+  publish(tables.text)
+  if (options.isProfiled) {
+    await cluster.launch('down')
+    printCauses(probes, results)
   }
+  return tables
 }

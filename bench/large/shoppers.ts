@@ -22,9 +22,8 @@ export class Shoppers {
     this.#timer = setInterval(() => this.#arrive(), visitIntervalMs)
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  [Symbol.dispose](): void {
     clearInterval(this.#timer)
-    await this.sendTo([])
   }
 
   /** Sends new visits to these nodes, as a load balancer would. Resolves when the earlier visits have ended. */

@@ -28,7 +28,7 @@ export class Staff {
   }
 
   /** Downloads and discards a file. Returns false if it was cut off after `limitMs`. */
-  async download(path: string, limitMs = timeoutMs): Promise<boolean> {
+  async download(path: string, limitMs: number): Promise<boolean> {
     const signal = AbortSignal.timeout(limitMs)
     try {
       const response = await this.#fetch(path, { signal })

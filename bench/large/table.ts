@@ -11,7 +11,8 @@ export type PhaseResult = {
   readonly name: string
   readonly fromMs: number
   readonly toMs: number
-  readonly isComplete: boolean
+  /** Work that is cut off has reached its time limit. A signal interrupts it. */
+  readonly outcome: 'complete' | 'cut off' | 'failed' | 'interrupted'
   readonly unaskedElections: number
   readonly failedVisits: number
   readonly failedStaffRequests: number
@@ -19,6 +20,7 @@ export type PhaseResult = {
 }
 
 const figures = {
+  unfinished: { name: 'phases that failed, were interrupted or did not run', unit: '', value: { max: 0 } },
   turnMs: { name: 'longest turn', unit: 'ms', value: { max: turnMsMax } },
   memoryMib: { name: 'peak memory of a node', unit: 'MiB', value: { max: 500 } },
   unaskedElections: { name: 'unasked elections', unit: '', value: { max: 0 } },
@@ -40,12 +42,12 @@ function findMax(
 }
 
 /** Renders a phase as a row of the first table. */
-export function renderPhase(result: PhaseResult): string {
-  const { name, fromMs, toMs, isComplete, samples } = result
+function renderPhase(result: PhaseResult): string {
+  const { name, fromMs, toMs, outcome, samples } = result
   const turnMs = findMax(samples, 'turnMs')
   const cells = [
     name,
-    `${formatValue((toMs - fromMs) / 1_000, 's')}${isComplete ? '' : ', cut off'}`,
+    `${formatValue((toMs - fromMs) / 1_000, 's')}${outcome === 'complete' ? '' : `, ${outcome}`}`,
     `${formatValue(turnMs, 'ms')} (${samples.find((sample) => sample.turnMs === turnMs)?.node ?? 'no node'})`,
     formatValue(findMax(samples, 'turnCpuMs'), 'ms'),
     formatValue(findMax(samples, 'wallMs'), 'ms'),
@@ -56,11 +58,30 @@ export function renderPhase(result: PhaseResult): string {
   return `| ${cells.join(' | ')} |`
 }
 
-/** Returns the Markdown tables of the phases and of the figures, and the names of the figures that missed their aims. */
-export function renderTables(results: readonly PhaseResult[], measured: Figures & { loggedErrors: number }) {
+/** Renders a phase that has just ended, and the figures that it measured. */
+export function renderProgress(result: PhaseResult, measured: Figures): string {
+  const lines = Object.entries(measured).map(([key, value]) => {
+    const { name, unit } = figures[key as keyof Figures]
+    return `  ${name}: ${formatValue(value, unit)}`
+  })
+  return [renderPhase(result), ...lines].join('\n')
+}
+
+/**
+ * Returns the Markdown tables of the phases and of the figures, the names of the figures that missed their aims, and the
+ * names of the phases that failed, were interrupted or were `skipped`.
+ */
+export function renderTables(
+  results: readonly PhaseResult[],
+  skipped: readonly string[],
+  measured: Figures & { loggedErrors: number },
+) {
+  const broken = results.filter(({ outcome }) => outcome === 'failed' || outcome === 'interrupted')
+  const unfinished = [...broken.map(({ name }) => name), ...skipped]
   const samples = results.flatMap((result) => result.samples)
   const values: { readonly [key: string]: number | undefined } = {
     ...measured,
+    unfinished: unfinished.length,
     turnMs: findMax(samples, 'turnMs'),
     memoryMib: findMax(samples, 'memoryMib'),
     unaskedElections: sum(results.map((result) => result.unaskedElections)),
@@ -80,10 +101,11 @@ export function renderTables(results: readonly PhaseResult[], measured: Figures 
     '| phase | duration | longest turn | in CPU time | with waits for a core | memory | unasked elections | failed requests |',
     '|---|--:|--:|--:|--:|--:|--:|--:|',
     ...results.map(renderPhase),
+    ...skipped.map((name) => `| ${name} | not run | | | | | | |`),
     '',
     '| | measured | aim | met |',
     '|---|--:|---|---|',
     ...rows,
   ]
-  return { text: lines.join('\n'), missed }
+  return { text: lines.join('\n'), missed, unfinished }
 }

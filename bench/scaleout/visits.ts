@@ -31,8 +31,8 @@ export class Visits {
   }
 
   async #send(path: string, request: Request, url = this.#random.pick(this.urls)): Promise<Response | null> {
-    const response = await this.#cluster.http.send(url, path, request)
-    if (response.status < 300) return response
+    const response = await this.#cluster.http.send(url, path, request).catch(() => null)
+    if (response !== null && response.status < 300) return response
     this.failures += 1
     return null
   }

@@ -4,6 +4,14 @@ import { productsCount } from '../scaleout/visits.ts'
 import { defineScenario, mapBoth, noise } from '../scenario.ts'
 import { cycle, generateCatalog, importCatalog } from '../shop.ts'
 
+const noCosts = { fixedMs: Number.NaN, sharedMs: Number.NaN }
+
+/** Reports no figures for bursts that have failed, so that the run keeps its curve. */
+function skipBursts(error: unknown) {
+  console.error(error)
+  return { visit: noCosts, order: noCosts, primaryIdlePercent: Number.NaN }
+}
+
 /** Whether servers add up. Both clusters take each step at the same time. docs/scaling.md explains the method. */
 export const scaleout = defineScenario({
   cluster: {
@@ -43,11 +51,14 @@ export const scaleout = defineScenario({
         await experiment.warmUp()
       })
       await mapBoth(sides, async ({ experiment, flows }) => flows.set(size, await experiment.measureFlow()))
+      // Print each size at once, so that an interrupted run keeps it.
+      for (const [name, { flows, joinSkew }] of Object.entries(sides))
+        console.error(`${name}, ${size} nodes: ${JSON.stringify({ ...flows.get(size), joinSkew })}`)
       if (size === 3)
         await mapBoth(sides, async (side) => (side.joinSkew = await side.experiment.measureJoin()))
     }
     return await mapBoth(sides, async ({ experiment, flows, joinSkew }) => {
-      const { visit, order, primaryIdlePercent } = await experiment.measureBursts()
+      const { visit, order, primaryIdlePercent } = await experiment.measureBursts().catch(skipBursts)
       const { visitMs = Number.NaN, skew = Number.NaN, ownZonePercent = Number.NaN } = flows.get(12) ?? {}
       const curve = [...flows].flatMap(([size, flow]) => [
         [`visitMs${size}`, flow.visitMs] as const,

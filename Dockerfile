@@ -10,7 +10,7 @@ USER node
 # Loading the code fills Node's compile cache. With the cache in the image, a node starts faster and takes less memory.
 ENV NODE_COMPILE_CACHE=/var/cache/souk
 # The cache is valid only for the V8 flags that scripts/souk passes.
-RUN scripts/with-node node --no-memory-reducer --heap-growing-percent=100 node/main.ts
+RUN scripts/with-node node --no-memory-reducer --heap-growing-percent=50 --max-semi-space-size=8 node/main.ts
 VOLUME /var/lib/souk
 EXPOSE 8080 9080
 # [::] is every interface, over IPv4 and IPv6, or whichever of the two the machine has.

@@ -35,6 +35,16 @@ test.each([image, 'scripts/souk'])('%s runs Node.js with the V8 flags of a node'
   expect(/with-node"? node ((?:--\S+ )*)/.exec(read(file))?.[1]).toBe(`${v8Flags.join(' ')} `)
 })
 
+test('a node inherits the malloc settings, and the operator can override them', () => {
+  const env = { PATH: process.env['PATH'], MALLOC_ARENA_MAX: '8' }
+  const { stdout } = spawnSync(join(root, 'scripts/with-node'), ['env'], { env, encoding: 'utf8' })
+  expect(stdout.match(/^MALLOC_.*/gm)?.sort()).toEqual([
+    'MALLOC_ARENA_MAX=8',
+    'MALLOC_MMAP_THRESHOLD_=1048576',
+    'MALLOC_TRIM_THRESHOLD_=4194304',
+  ])
+})
+
 test('health checks use existing paths on the served port', () => {
   const paths = systemRoutes.map(({ path }) => path)
   const request = [...read(image).matchAll(/127\.0\.0\.1:(\d+)(\/\w+)/g)].map(([, port, path]) => [

@@ -12,9 +12,6 @@ export type StepResponse =
   | { readonly step: IteratorResult<void, unknown> }
   | { readonly code: ErrorCode | 'corrupt' | 'bug'; readonly message: string }
 
-/** Without a limit, a scan's short-lived strings grow the young generation to several times this size. */
-const resourceLimits = { maxYoungGenerationSizeMb: 8 }
-
 /** Runs steps on a worker thread, which starts with the first step. The thread has the file open only during a step. */
 export class ReportThread implements StepExecutor {
   readonly #connection: Connection
@@ -50,8 +47,7 @@ export class ReportThread implements StepExecutor {
   }
 
   #start() {
-    const options = { workerData: this.#connection.file, resourceLimits }
-    const worker = new Worker(new URL('./worker.ts', import.meta.url), options)
+    const worker = new Worker(new URL('./worker.ts', import.meta.url), { workerData: this.#connection.file })
     const thread = { worker, pending: null as PromiseWithResolvers<StepResponse> | null }
     let failure: unknown = new SoukError('internal', 'the report thread has stopped')
     worker.on('message', (response: StepResponse) => thread.pending?.resolve(response))

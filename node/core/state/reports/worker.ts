@@ -6,6 +6,7 @@ import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { CorruptDatabaseError, StorageError, assert, isSoukError } from '../../../util/errors.ts'
 import { Connection, translateError } from '../../sqlite/connection.ts'
+import { limitPageCache } from '../../sqlite/open.ts'
 import type { Report, Steps } from './report.ts'
 import type { StepRequest, StepResponse, ThreadRequest } from './thread.ts'
 
@@ -23,6 +24,7 @@ async function loadReport(url: string): Promise<Report<unknown, unknown>> {
 async function runStep({ id, url, request }: StepRequest): Promise<IteratorResult<void, unknown>> {
   const report = await loadReport(url)
   using database = closing(new Database(file, { readonly: true }))
+  limitPageCache(database)
   // A temporary file could hold personal data, and erasure would not find it.
   database.exec('PRAGMA temp_store = MEMORY; BEGIN')
   connection?.replace(database)

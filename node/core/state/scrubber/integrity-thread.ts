@@ -6,6 +6,7 @@ import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { RunningDigest, emptyDigest } from '../../../util/digest.ts'
 import { assert } from '../../../util/errors.ts'
+import { limitPageCache } from '../../sqlite/open.ts'
 import type { RunningDigestSpec } from '../layout.ts'
 import type { IntegrityJob, IntegrityReport } from './integrity.ts'
 
@@ -46,6 +47,7 @@ async function check(
 async function findDamage(job: IntegrityJob): Promise<string | null> {
   using database = closing(new Database(job.file, { readonly: true }))
   try {
+    limitPageCache(database)
     return await check(database, job)
   } catch (error) {
     const { code = '', message } = error as NodeJS.ErrnoException

@@ -12,6 +12,8 @@ export const blockSizeBytes = 1024 * 1024
 const lengthSizeBytes = 4
 /** Level 1 compresses about 400 MB/s, and higher levels gain little. The checksum detects corruption. */
 const zstdOptions = {
+  // A frame that fits in one chunk is not copied, and the chunk's unused pages never become resident.
+  chunkSize: blockSizeBytes,
   params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 },
 }
 

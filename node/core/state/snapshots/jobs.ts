@@ -19,7 +19,7 @@ import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
-import { prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
+import { limitPageCache, prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
 import type { Layout } from '../layout.ts'
 import {
   validateSnapshot,
@@ -86,9 +86,11 @@ export function createFileReader(descriptor: number): (sizeBytes: number) => Uin
   }
 }
 
+/** Yields every block in the same buffer, because V8 lets 64 MiB of dead buffers pile up before it frees them. */
 function* readBlocks(descriptor: number): Generator<Uint8Array> {
-  const read = createFileReader(descriptor)
-  for (let block = read(blockSizeBytes); block.byteLength > 0; block = read(blockSizeBytes)) yield block
+  const block = Buffer.allocUnsafe(blockSizeBytes)
+  for (let count = readSync(descriptor, block); count > 0; count = readSync(descriptor, block))
+    yield block.subarray(0, count)
 }
 
 /** Writes and flushes in steps. Flushing gigabytes at once would delay the log's fsyncs for seconds. */
@@ -144,6 +146,7 @@ function copyDatabase(job: MakeJob, file: string): void {
   // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep personal data
   // that a later erasure would miss.
   shop.pragma('secure_delete = ON')
+  limitPageCache(shop)
   if (job.snapshot === 'catalog') copyPublicRows(shop, job.layout, file).close()
   else shop.prepare('VACUUM INTO ?').run(file)
 }

@@ -46,6 +46,12 @@ export class AssignmentStore {
       this.#local.records.put({ user, record, lastActiveAtMs: this.#clusterTime.nowMs() })
   }
 
+  /** Like `forget`, but call it within a transaction. */
+  delete(user: UserId): void {
+    this.#local.records.delete(user)
+    this.#cache.delete(user)
+  }
+
   /** Returns whether this node knows no assignment at all. */
   isEmpty(): boolean {
     return this.#cache.size === 0 && this.#local.records.page(null, 1).length === 0

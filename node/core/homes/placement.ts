@@ -12,8 +12,9 @@ const hashBits = 52
 
 /** Hashes a user and a member to a uniform number in the open interval (0, 1). */
 export function unitHash(user: UserId, member: MemberId): number {
-  const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'buffer')
-  const bits = Number(digest.readBigUInt64BE(0) >> BigInt(64 - hashBits))
+  // A digest in hex is faster than one in a buffer, which is allocated outside the heap.
+  const digest = hash('sha256', `souk placement\n${user}\n${member}`, 'hex')
+  const bits = Number.parseInt(digest.slice(0, hashBits / 4), 16)
   return (bits + 0.5) / 2 ** hashBits
 }
 

@@ -4,10 +4,11 @@ import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest, type MemberId, type UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
-import { pause, repeatingTask } from '../../util/timing.ts'
+import { repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { firstRetainedDay } from './guest-expiry.ts'
 import { guestMergeRpc } from './messages.ts'
+import { deletesPerCommitMax, pace } from './scans.ts'
 import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
@@ -25,9 +26,6 @@ const awaitingAccountsMax = 10_000
 const awaitTimeoutMs = 600_000
 /** Attempts to fetch a guest's cart while its home server keeps changing. */
 const fetchRoundsMax = 3
-/** Expired guests deleted per transaction, a few milliseconds of work. */
-const sweepBatchSize = 200
-const sweepPauseMs = 10
 const sweepIntervalMs = 10_000
 
 type MergeRequest = RequestOf<typeof guestMergeRpc>
@@ -226,16 +224,15 @@ export class GuestMerger {
 
   /** Deletes the carts and home assignments of guests past the grace period. */
   async #sweep(): Promise<void> {
-    const { clock, clusterTime, homes, metrics, nodeConfig, stores } = this.#context
+    const { clock, clusterTime, metrics, nodeConfig, stores } = this.#context
     const day = firstRetainedDay(clusterTime.persistedMs(), nodeConfig.guestCartDays)
     for (;;) {
-      const guests = stores.local.carts.guestsBefore(day, sweepBatchSize)
-      await Promise.all(
-        guests.flatMap((guest) => [this.#store.discard(guest), homes.assignments.forget(guest)]),
-      )
+      const startedMs = clock.monotonicMs()
+      const guests = stores.local.carts.guestsBefore(day, deletesPerCommitMax)
+      await Promise.all(guests.map((guest) => this.#store.discard(guest)))
       metrics.add('guests_deleted_total', guests.length)
-      if (guests.length < sweepBatchSize) return
-      await pause(clock, sweepPauseMs)
+      if (guests.length < deletesPerCommitMax) return
+      await pace(clock, startedMs)
     }
   }
 }

@@ -1,8 +1,8 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { UserId } from '../../util/ids.ts'
-import { repeatingTask } from '../../util/timing.ts'
+import { CoalescedTask, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
-import { inBackground, inPages } from './scans.ts'
+import { inPages } from './scans.ts'
 import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
@@ -15,6 +15,7 @@ export class UnfinishedCarts {
   readonly #store: CartStore
   /** User whose cart has a pending order intent → monotonic time at which this node first saw one there. */
   readonly #pendingSinceMs = new Map<UserId, number>()
+  #hasScanned = false
   /** Emitted for an unfinished cart that this node is responsible for. */
   readonly found = new Emitter<[cart: StoredCart]>()
   /** Emitted periodically while a cart has an order intent that should have had its outcome by now. */
@@ -26,13 +27,17 @@ export class UnfinishedCarts {
   }
 
   start(): void {
-    const { failureDetector, homes, nodeConfig } = this.#context
-    const scan = (): void => inBackground(this.#context, this.#scan())
+    const { clock, failureDetector, homes, logger, nodeConfig } = this.#context
+    const scan = new CoalescedTask(clock, () =>
+      this.#scan().catch((error: unknown) => {
+        if (!clock.isStopped) logger.error({ reason: String(error) }, 'failed to scan the stored carts')
+      }),
+    )
     failureDetector.changed.on((_member, alive) => {
-      if (!alive) scan()
+      if (!alive) scan.schedule()
     })
-    homes.setsChanged.on(scan)
-    scan()
+    homes.setsChanged.on(() => scan.schedule())
+    scan.schedule()
     const errorMessage = 'failed to report the pending orders in carts; retrying'
     repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, () => this.#reportOverdue(), errorMessage)
   }
@@ -47,10 +52,12 @@ export class UnfinishedCarts {
     if (homes.isResponsibleFor(user)) this.found.emit(cart)
   }
 
+  /** The first scan finds all pending orders. Later ones load only the carts that this node is responsible for. */
   async #scan(): Promise<void> {
-    const { clock, stores } = this.#context
+    const { clock, homes, stores } = this.#context
     for await (const users of inPages(clock, stores.local.carts.unfinished()))
-      for (const user of users) this.check(user)
+      for (const user of users) if (!this.#hasScanned || homes.isResponsibleFor(user)) this.check(user)
+    this.#hasScanned = true
   }
 
   async #reportOverdue(): Promise<void> {

@@ -1,37 +1,37 @@
 import { batches } from '../../../util/batches.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import { KeyedMutex } from '../../../util/keyed-mutex.ts'
-import { pause, repeatingTask } from '../../../util/timing.ts'
-import type { CartContext, CartVersion, HandOffCursor } from '../carts-table.ts'
+import { repeatingTask, yieldToEventLoop } from '../../../util/timing.ts'
+import type { CartContext, HandOffCursor } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
-import { cartBatches, type CartTransfer } from '../messages.ts'
+import { cartBatches, cartsPerMessageMax, type CartTransfer } from '../messages.ts'
+import { deletesPerCommitMax, pace } from '../scans.ts'
 import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart } from './cursors.ts'
 import type { CartReplicator } from './replicator.ts'
 
-/** Carts read per event loop tick, a few milliseconds of work. */
-const pageSize = 200
-/** Pages in flight. The cursors advance when the members have responded to all of them. */
-const windowPages = 4
+/** Most users that one page of a hand-off examines. They come from the index, and only some of their carts are read. */
+const usersPerPageMax = 400
+/** Rows read per event loop tick. In the order of users, each is on another page of the file, which may not be cached. */
+const readsPerTickMax = 25
+const deleteLimits = { countMax: deletesPerCommitMax, sizeBytesMax: Infinity }
 /** A member gets one such batch of full states at a time, because both sides load the documents. */
 const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
 const sendOptions = { timeoutMs: 5_000, lane: 'bulk' } as const
 
-/** One window of a scan, for the members whose cursors are in the same pass. */
-type Scan = {
+/** The next carts ahead of the cursors of `members`, at most one message for each. */
+type Page = {
   readonly members: readonly MemberId[]
+  readonly carts: readonly PlacedCart[]
   /** The members are unlikely to have the carts, so probes would be wasted. */
-  readonly skipsProbes: boolean
-  /** At its end the node waits for an interval, so that the other senders have begun before it checks their work. */
-  readonly isFirstPass: boolean
-  read(after: CartVersion | undefined): CartVersion[]
-  includes(cart: PlacedCart): boolean
-  /** Moves the cursors past `count` more carts, to `last`, or to their end without one. */
-  advance(last: CartVersion | undefined, count: number): void
+  readonly skipsProbes?: boolean
+  /** The node then waits for an interval, so that the other senders have begun before it checks their work. */
+  readonly endsFirstPass?: boolean
+  /** Moves the cursors past the page. */
+  advance(): void
 }
 
-/** A cart in flight. `acks` lists the members that have acknowledged it during this scan. */
+/** A cart in flight. `acks` lists the members that have acknowledged it from this page. */
 type Delivery = {
   readonly cart: PlacedCart
   readonly holders: readonly MemberId[]
@@ -48,7 +48,6 @@ export class BulkTransfer {
   readonly #replicator: CartReplicator
   readonly #backlog: CartBacklog
   readonly #cursors: CartCursors
-  readonly #merges = new KeyedMutex<MemberId>()
   #foundUnderReplicated = false
 
   constructor(
@@ -66,26 +65,28 @@ export class BulkTransfer {
   }
 
   start(): void {
+    const { clock, nodeConfig } = this.#context
     const run = async (): Promise<void> => {
-      for (let scan = this.#nextScan(); scan !== null; scan = this.#nextScan())
-        if (!(await this.#runWindow(scan)) && scan.isFirstPass) return
-      this.#foundUnderReplicated = false
+      for (;;) {
+        const startedMs = clock.monotonicMs()
+        if (!(await this.#transferPage())) return
+        await pace(clock, startedMs)
+      }
     }
-    const { cartSyncIntervalMs } = this.#context.nodeConfig
-    repeatingTask(this.#context, cartSyncIntervalMs, run, 'failed to transfer carts; retrying')
+    repeatingTask(this.#context, nodeConfig.cartSyncIntervalMs, run, 'failed to transfer carts; retrying')
   }
 
-  /** Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last window had one. */
+  /** Estimates the under-replicated carts ahead of the moving cursors: all of them, if the last page had one. */
   countUnderReplicated(): number {
     if (!this.#foundUnderReplicated) return 0
     return this.#cursors.progress((member) => !this.#backlog.isFull(member)).pending
   }
 
-  /** Returns the scan for the cursor that is furthest behind. Ranges come first, because their carts changed recently. */
-  #nextScan(): Scan | null {
+  /** Reads the page of the cursor that is furthest behind. Ranges come first, because their carts changed recently. */
+  async #readPage(): Promise<Page | null> {
     const ready = [...this.#cursors.byMember].filter(([member]) => !this.#backlog.isFull(member))
     const ranged = ready.filter(([, { range }]) => range !== null)
-    if (ranged.length > 0) return this.#scanRange(ranged)
+    if (ranged.length > 0) return this.#readRange(ranged)
     const toKey = ({ pass, after }: HandOffCursor): string => `${pass} ${after ?? ''}`
     const [first] = ready
       .flatMap(([, { handOff }]) => handOff ?? [])
@@ -94,110 +95,106 @@ export class BulkTransfer {
     const alike = ready.filter(
       ([, { handOff }]) => handOff?.from === first.from && handOff.pass === first.pass,
     )
-    return this.#scanHandOff(first, alike)
+    return await this.#readHandOff(first, alike)
   }
 
-  #scanRange(cursors: readonly [MemberId, Cursor][]): Scan {
+  #readRange(cursors: readonly [MemberId, Cursor][]): Page {
     const ranges = cursors.flatMap(([, { range }]) => range ?? [])
     const start = Math.min(...ranges.map(({ after }) => after))
     const end = Math.max(...ranges.map(({ through }) => through))
-    return {
-      members: cursors.map(([member]) => member),
-      skipsProbes: false,
-      isFirstPass: false,
-      read: (after) => this.#context.stores.local.carts.bySequence(after?.sequence ?? start, end, pageSize),
-      includes: () => true,
-      advance: (last) => {
-        for (const range of ranges) range.after = Math.max(range.after, last?.sequence ?? end)
-        for (const [, cursor] of cursors)
-          if (cursor.range !== null && cursor.range.after >= cursor.range.through) cursor.range = null
-      },
+    const rows = this.#context.stores.local.carts.bySequence(start, end, cartsPerMessageMax)
+    const last = rows[cartsPerMessageMax - 1]?.sequence ?? end
+    const advance = (): void => {
+      for (const range of ranges) range.after = Math.max(range.after, last)
+      for (const [, cursor] of cursors)
+        if (cursor.range !== null && cursor.range.after >= cursor.range.through) cursor.range = null
     }
+    const members = cursors.map(([member]) => member)
+    return { members, carts: rows.map((row) => this.#cursors.place(row)), advance }
   }
 
-  #scanHandOff(first: HandOffCursor, cursors: readonly [MemberId, Cursor][]): Scan {
+  /** Reads only the carts whose server set has gained one of the members, or lost this node. */
+  async #readHandOff(first: HandOffCursor, cursors: readonly [MemberId, Cursor][]): Promise<Page> {
+    const { clock, selfId, stores } = this.#context
     const { from, pass } = first
-    return {
-      members: cursors.map(([member]) => member),
-      // After a second change of the server sets, the members may have many of the carts from the first.
-      skipsProbes: pass === 1 && this.#cursors.getAge(from) === 1,
-      isFirstPass: pass === 1,
-      read: (after) => this.#context.stores.local.carts.byUser(after?.user ?? first.after, pageSize),
-      includes: (cart) => this.#cursors.getPass(cart, from) === pass,
-      advance: (last, count) => {
-        const moved = { ...first, after: last?.user ?? null, left: first.left - count }
-        for (const [, cursor] of cursors) {
-          if (last === undefined) cursor.handOff = pass === 1 ? { ...moved, pass: 2 } : null
-          else if ((cursor.handOff?.after ?? '') < last.user) cursor.handOff = moved
-        }
-      },
+    const members = cursors.map(([member]) => member)
+    const users = stores.local.carts.users(first.after, usersPerPageMax)
+    const carts: PlacedCart[] = []
+    let { after, left } = first
+    for (const user of users) {
+      if (carts.length === cartsPerMessageMax) break
+      after = user
+      const set = this.#cursors.getSets(user)
+      if (this.#cursors.getPass(set, from) !== pass) continue
+      left -= 1
+      const isNew = (member: MemberId): boolean =>
+        members.includes(member) && !this.#cursors.hasStayed(member, set, from)
+      const head = set().some(isNew) || !set().includes(selfId) ? stores.local.carts.head(user) : null
+      if (head === null) continue
+      carts.push(this.#cursors.place(head, set))
+      if (carts.length % readsPerTickMax === 0) await yieldToEventLoop(clock)
     }
+    const isLast = users.length < usersPerPageMax && after === (users.at(-1) ?? after)
+    const advance = (): void => {
+      for (const [, cursor] of cursors) {
+        if (isLast) cursor.handOff = pass === 1 ? { ...first, pass: 2, after: null, left } : null
+        else if ((cursor.handOff?.after ?? '') < (after ?? '')) cursor.handOff = { ...first, after, left }
+      }
+    }
+    // After a second change of the server sets, the members may have many of the carts from the first.
+    const skipsProbes = pass === 1 && this.#cursors.getAge(from) === 1
+    return { members, carts, skipsProbes, endsFirstPass: isLast && pass === 1, advance }
   }
 
-  /** Returns whether the scan has more carts. */
-  async #runWindow(scan: Scan): Promise<boolean> {
-    const { clock, clusterTime, nodeConfig } = this.#context
+  /** Sends the next page, and deletes its carts that are handed off. Returns whether to go on. */
+  async #transferPage(): Promise<boolean> {
     const { byMember } = this.#cursors
+    // A page is void once the server sets have changed.
     const isCurrent = (): boolean => this.#cursors.byMember === byMember
-    const pages: Promise<Delivery[]>[] = []
-    let last: CartVersion | undefined
-    do {
-      const rows = scan.read(last)
-      last = rows[pageSize - 1]
-      const timeMs = clusterTime.persistedMs()
-      const carts = rows
-        .filter(({ user }) => !isOverdueGuest(user, timeMs, nodeConfig.guestCartDays))
-        .map((row) => this.#cursors.place(row))
-        .filter((cart) => scan.includes(cart))
-      const page = this.#deliver(scan, carts, isCurrent)
-      // `Promise.all` reports a failure below, but not before the pause.
-      page.catch(() => undefined)
-      pages.push(page)
-      await pause(clock, 1)
-    } while (last !== undefined && pages.length < windowPages && isCurrent())
-    const deliveries = (await Promise.all(pages)).flat()
-    if (isCurrent()) this.#finishWindow(scan, last, deliveries)
-    return last !== undefined
+    const page = await this.#readPage()
+    if (page === null) this.#foundUnderReplicated = false
+    if (page === null || !isCurrent()) return false
+    const deliveries = await this.#deliver(page)
+    const leaving = deliveries.filter(({ cart }) => !cart.set().includes(this.#context.selfId))
+    const drop = ({ cart, holders, acks }: Delivery): Promise<void> =>
+      this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks])
+    for (const batch of batches(leaving, deleteLimits, () => 0))
+      if (isCurrent()) await Promise.all(batch.map(drop))
+    if (isCurrent()) this.#finish(page, deliveries)
+    return page.endsFirstPass !== true
   }
 
   /** Runs in one tick, so that every undelivered cart is always in the backlog or ahead of a cursor. */
-  #finishWindow(scan: Scan, last: CartVersion | undefined, deliveries: readonly Delivery[]): void {
+  #finish(page: Page, deliveries: readonly Delivery[]): void {
     const undelivered = deliveries.flatMap(({ cart, acks }) => {
       const holders = [...this.#backlog.findHolders(cart), ...acks]
-      const isLacking = cart
-        .set()
-        .some((member) => scan.members.includes(member) && !holders.includes(member))
-      return isLacking ? [{ cart, holders }] : []
+      const isLacking = (member: MemberId): boolean =>
+        page.members.includes(member) && !holders.includes(member)
+      return cart.set().some(isLacking) ? [{ cart, holders }] : []
     })
     this.#foundUnderReplicated = deliveries.some(({ cart, holders }) =>
       this.#backlog.isUnderReplicated(cart.set(), holders),
     )
-    scan.advance(last, deliveries.length)
+    page.advance()
     for (const { cart, holders } of undelivered)
       // A cart that has changed meanwhile went through the backlog with that change.
       if (this.#store.peekHash(cart.user) === cart.hash) this.#backlog.addUndelivered(cart.user, holders)
   }
 
-  /** Sends one page to the members that may lack its carts, and deletes the carts that are handed off. */
-  async #deliver(scan: Scan, carts: readonly PlacedCart[], isCurrent: () => boolean): Promise<Delivery[]> {
-    const { homes } = this.#context
-    const deliveries = carts.map((cart): Delivery => ({
-      cart,
-      holders: this.#backlog.findHolders(cart),
-      acks: [],
-    }))
+  /** Sends the page's carts to the members that may lack them. */
+  async #deliver({ members, carts, skipsProbes = false }: Page): Promise<Delivery[]> {
+    const { clusterTime, homes, nodeConfig } = this.#context
+    const timeMs = clusterTime.persistedMs()
+    const deliveries = carts
+      .filter(({ user }) => !isOverdueGuest(user, timeMs, nodeConfig.guestCartDays))
+      .map((cart): Delivery => ({ cart, holders: this.#backlog.findHolders(cart), acks: [] }))
     const byMember = new Map<MemberId, Delivery[]>()
     for (const delivery of deliveries)
       for (const member of delivery.cart.set())
-        if (!delivery.holders.includes(member) && scan.members.includes(member))
+        if (!delivery.holders.includes(member) && members.includes(member))
           byMember.getOrInsert(member, []).push(delivery)
     const live = [...byMember].filter(([member]) => !homes.lookup.isKnownDead(member))
-    await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, scan.skipsProbes)))
-    if (!isCurrent()) return []
-    const drops = deliveries.map(({ cart, holders, acks }) =>
-      this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks]),
-    )
-    await Promise.all(drops)
+    await Promise.all(live.map(([member, own]) => this.#sendAll(member, own, skipsProbes)))
     return deliveries
   }
 
@@ -207,8 +204,6 @@ export class BulkTransfer {
       ? deliveries
       : await this.#send(member, deliveries, (each) => this.#toProbe(each))
     const differing = await this.#send(member, lacking, (each) => this.#toRow(each))
-    if (differing.length === 0) return
-    using _lock = await this.#merges.lock(member)
     for (const batch of batches(differing, mergeLimits, () => 0))
       await this.#send(member, batch, ({ cart }) => this.#replicator.createItem(cart.user, null))
   }

@@ -1,13 +1,13 @@
 import { serverSet } from '../../../core/homes/placement.ts'
-import type { LogIndex, MemberId } from '../../../util/ids.ts'
+import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
 import type { CartContext, CartVersion, HandOffCursor, StoredCursors, WatermarkRow } from '../carts-table.ts'
 import type { CartStore } from '../store.ts'
 
+/** Returns a cart's server set under the current placement, or under the one `age` changes ago. */
+type ServerSets = (age?: number) => readonly MemberId[]
+
 /** A cart with its server sets, which are computed on demand and enter no shared cache. */
-export type PlacedCart = CartVersion & {
-  /** Returns the server set under the current placement, or under the one `age` changes ago. */
-  set(age?: number): readonly MemberId[]
-}
+export type PlacedCart = CartVersion & { readonly set: ServerSets }
 
 /** The carts that one member may lack, besides those in the backlog. */
 export type Cursor = {
@@ -86,20 +86,29 @@ export class CartCursors {
     return this.#context.members.placements().findIndex(({ since }) => since === placement)
   }
 
-  place({ user, hash, sequence }: CartVersion): PlacedCart {
+  getSets(user: UserId): ServerSets {
     const placements = this.#context.members.placements()
     const { serverSetSize } = this.#context.nodeConfig
     const sets: MemberId[][] = []
-    const set = (age = 0): MemberId[] =>
-      (sets[age] ??= serverSet(user, placements[age]?.members ?? [], serverSetSize))
+    return (age = 0) => (sets[age] ??= serverSet(user, placements[age]?.members ?? [], serverSetSize))
+  }
+
+  place({ user, hash, sequence }: CartVersion, set = this.getSets(user)): PlacedCart {
     return { user, hash, sequence, set }
   }
 
   /** Returns 1 if this node is the first remaining member of the cart's server set under the placement `from`, else 2. */
-  getPass(cart: PlacedCart, from: LogIndex): 1 | 2 {
+  getPass(set: ServerSets, from: LogIndex): 1 | 2 {
     const { members, selfId } = this.#context
     const age = this.getAge(from)
-    return age >= 0 && cart.set(age).find((member) => members.get(member) !== null) === selfId ? 1 : 2
+    return age >= 0 && set(age).find((member) => members.get(member) !== null) === selfId ? 1 : 2
+  }
+
+  /** Returns whether a member has been in every server set since the placement `from`. If not, it may have no replica. */
+  hasStayed(member: MemberId, set: ServerSets, from: LogIndex): boolean {
+    let age = this.getAge(from)
+    while (age > 0 && set(age).includes(member)) age -= 1
+    return age === 0
   }
 
   /** Returns whether a member of the cart's server set has the cart, provided that it is not in the backlog. */
@@ -108,12 +117,8 @@ export class CartCursors {
     if (cursor === undefined || cart.sequence > this.#store.storedSequence()) return false
     const { range, handOff } = cursor
     if (range !== null && range.after < cart.sequence && cart.sequence <= range.through) return false
-    if (handOff === null) return true
-    // A member that has been outside the server set may have deleted its replica.
-    let age = this.getAge(handOff.from)
-    while (age > 0 && cart.set(age).includes(member)) age -= 1
-    if (age === 0) return true
-    const pass = this.getPass(cart, handOff.from)
+    if (handOff === null || this.hasStayed(member, cart.set, handOff.from)) return true
+    const pass = this.getPass(cart.set, handOff.from)
     return pass === handOff.pass ? cart.user <= (handOff.after ?? '') : pass < handOff.pass
   }
 

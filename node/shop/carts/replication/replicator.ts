@@ -114,7 +114,7 @@ export class CartReplicator {
     const { placement } = this.#cursors
     const isUnchanged = (): boolean =>
       this.#cursors.placement === placement && this.#store.peekHash(user) === hash
-    if (await this.#store.discard(user, isUnchanged)) await homes.assignments.forget(user)
+    await this.#store.discard(user, isUnchanged)
   }
 
   async #adopt(user: UserId, record: CartTransfer['record']): Promise<void> {
@@ -130,10 +130,8 @@ export class CartReplicator {
       await yieldToEventLoop(clock)
     }
     // Probes and rows come by the million during a hand-off, and must not displace the cached sets of active users.
-    const isMine = ({ user, hash, bytes }: CartTransfer): boolean =>
-      bytes === null
-        ? this.#cursors.place({ user, hash, sequence: 0 }).set().includes(selfId)
-        : homes.isInSet(user)
+    const isMine = ({ user, bytes }: CartTransfer): boolean =>
+      bytes === null ? this.#cursors.getSets(user)().includes(selfId) : homes.isInSet(user)
     let mine = request.items.filter(isMine)
     if (mine.length < request.items.length) {
       await members.learn(request.membersVersion, from)

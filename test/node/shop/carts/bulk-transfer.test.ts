@@ -2,11 +2,12 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { CartDocument } from '../../../../crdt/cart.ts'
-import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
+import { CartTable, type CartContent } from '../../../../node/shop/carts/carts-table.ts'
 import { cartPushRpc, type CartTransfer } from '../../../../node/shop/carts/messages.ts'
 import { CartBacklog, entriesPerMemberMax } from '../../../../node/shop/carts/replication/backlog.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
+import { pause } from '../../../../node/util/timing.ts'
 import { startRejectingCarts } from '../../../fixtures/rejected-carts.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -79,6 +80,44 @@ test('a new member gets each cart once, and no node loads, caches or relays it',
   expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
   expect(joined.parts.homes.record(moved[0] as UserId)).toEqual(record)
   expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
+})
+
+test('a hand-off reads only the carts that move, each once', async () => {
+  const head = vi.spyOn(CartTable.prototype, 'head')
+  onTestFinished(() => head.mockRestore())
+  const cluster = await stockedCluster(3)
+  const users = await fill(cluster, 600)
+  const joined = await cluster.join()
+  await cluster.waitFor('it has begun', () => joined.stores.local.carts.count() > 0)
+  await cluster.waitFor('it is through', () => cluster.host('n1').parts.members.placements().length === 1)
+  const reads = Map.groupBy(head.mock.calls, ([user]) => user)
+  // Three senders read the cart, the receiver looks it up for each, and the deletion checks that it is unchanged.
+  const getExpected = (user: UserId): number => (has(joined, user) ? 7 : 0)
+  expect(users.map((user) => reads.get(user)?.length ?? 0)).toEqual(users.map(getExpected))
+  await expectPlaced(cluster, users)
+})
+
+test('a hand-off deletes 50 carts per transaction, and pauses for as long as a page took', async () => {
+  const cluster = await stockedCluster(4, { hasOwnVoters: true })
+  const leaving = cluster.host('n4')
+  await fill(cluster, 400)
+  const { homes, clock } = leaving.parts
+  const { carts } = leaving.stores.local
+  const write = homes.commit.write.bind(homes.commit)
+  vi.spyOn(homes.commit, 'write').mockImplementation((work) => pause(clock, 100).then(() => write(work)))
+  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+  const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
+  await cluster.waitFor('it has deleted its carts', () => {
+    if (carts.count() !== steps.at(-1)?.count) steps.push({ count: carts.count(), atMs: cluster.nowMs })
+    return carts.count() === 0
+  })
+  const gaps = steps.slice(1).map(({ count, atMs }, at) => ({
+    deleted: (steps[at]?.count ?? 0) - count,
+    waitedMs: atMs - (steps[at]?.atMs ?? 0),
+  }))
+  expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
+  // The last full page has two slow commits, so the next deletion follows after 200 ms and a commit of its own.
+  expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
 })
 
 test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {

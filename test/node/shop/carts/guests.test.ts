@@ -30,7 +30,7 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
     sizes.add(deleted(node))
     return deleted(node) === 1_200
   })
-  expect([...sizes]).toEqual([200, 400, 600, 800, 1_000, 1_200])
+  expect([...sizes]).toEqual(Array.from({ length: 24 }, (_, batch) => 50 * (batch + 1)))
   expect(cluster.nowMs - beganAtMs).toBeLessThan(200)
   expect(local.records.page(null, 10).map(({ user }) => user)).toEqual([young])
 })

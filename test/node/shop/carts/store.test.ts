@@ -8,7 +8,7 @@ import { seededRandom } from '../../../sim/machines/random.ts'
 
 function createSlowStore(isHome = (of: UserId) => of === user) {
   const { scheduler, local, commit, life } = slowDisk(100)
-  const homes = { commit, isHome }
+  const homes = { commit, isHome, assignments: { delete: () => undefined } }
   const context = { stores: { local }, homes, random: seededRandom(1), life } as unknown as CartContext
   const store = new CartStore(context)
   const add = (sku: string, users = [user]): Promise<unknown> => {

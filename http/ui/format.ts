@@ -1,14 +1,6 @@
-import { createRequire } from 'node:module'
 import { html, raw } from 'hono/html'
-import type sanitizeHtml from 'sanitize-html'
+import sanitizeHtml from 'sanitize-html'
 import type { Html } from './layout.ts'
-
-const load = createRequire(import.meta.url)
-
-/** Sanitizes HTML. The library is loaded on first use, to keep startup fast. */
-export function sanitize(text: string, rules: sanitizeHtml.IOptions): string {
-  return (load('sanitize-html') as typeof sanitizeHtml)(text, rules)
-}
 
 /** The HTML that product descriptions may contain. Other tags are stripped, leaving their text. */
 const descriptionRules: sanitizeHtml.IOptions = {
@@ -38,7 +30,7 @@ export function safeDescription(description: string): Html | string {
   }
   const onCloseTag = (): void => void (open -= 1)
   try {
-    return raw(sanitize(description, { ...descriptionRules, onOpenTag, onCloseTag }))
+    return raw(sanitizeHtml(description, { ...descriptionRules, onOpenTag, onCloseTag }))
   } catch (error) {
     if (error instanceof TooDeep) return description
     throw error

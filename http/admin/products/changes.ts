@@ -1,10 +1,10 @@
 /** Formats the field-level diffs of the product history for display. */
 
 import { html } from 'hono/html'
+import sanitizeHtml from 'sanitize-html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
 import type { I18n } from '../../i18n/messages.ts'
-import { sanitize } from '../../ui/format.ts'
 import type { Html } from '../../ui/layout.ts'
 import { capitalize, formatCount } from '../components.ts'
 
@@ -38,7 +38,7 @@ function formatList(text: string): string {
 /** Display formatters by product field. They must accept invalid JSON, because the history truncates long values. */
 const formatters: { readonly [field: string]: (text: string) => string } = {
   description: (text) =>
-    sanitize(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
+    sanitizeHtml(text, { allowedTags: [], disallowedTagsMode: 'discard', parser: { decodeEntities: true } })
       .replaceAll('&amp;', '&')
       .replace(/\s+/g, ' '),
   tags: formatList,

@@ -164,6 +164,7 @@ export class ChangeStreams {
       request: (afterIndex) => ({ afterIndex }),
       since: ({ afterIndex }) => readTablePage(table, afterIndex, stream.pageSize),
       store: async ({ items }) => {
+        await shop.pendingRestart()
         // Skip the page if this node became a voter while fetching it, because it now gets the rows from the log.
         if (appliesLog()) return
         // No fsync is needed: the rows are durable on the voters.

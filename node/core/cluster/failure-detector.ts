@@ -19,6 +19,8 @@ const missedHeartbeatsMax = 3.2
 const warmUpMs = 5_000
 /** The delay between checks of whether a disconnected member's port refuses connections, which proves it exited. */
 const probeRetryDelayMs = 500
+/** The age advances this long before a heartbeat, so that it is usually durable in time. No heartbeat waits for it. */
+const ageLeadMs = 100
 
 /** A member's progress in moving users' data: the newest member lists for which it has scanned and replicated it. */
 export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersion'>
@@ -279,7 +281,6 @@ export class FailureDetector {
   }
 
   #tick(): void {
-    this.#options.incarnations.advanceAge()
     this.announce()
     const nowMs = this.#options.clock.monotonicMs()
     // If this process stalled, extend each peer's heartbeat deadline by the stall, so that none is wrongly marked dead.
@@ -292,7 +293,10 @@ export class FailureDetector {
       else if (seen.alive && nowMs - seen.receivedAtMs > missedHeartbeatsMax * intervalMs)
         this.#setAlive(id, seen, false)
     }
-    this.#options.clock.timer(alignedDelayMs(this.#options.clock, intervalMs), () => this.#tick())
+    const { clock, incarnations } = this.#options
+    const delayMs = alignedDelayMs(clock, intervalMs)
+    clock.timer(Math.max(0, delayMs - ageLeadMs), () => incarnations.advanceAge())
+    clock.timer(delayMs, () => this.#tick())
   }
 
   /** Returns the time between two heartbeats of a member. */

@@ -12,6 +12,7 @@ export type HomeLocal = ClusterLocal & {
   isErased(user: UserId): boolean
   transaction<T>(work: () => T, durability?: Durability): T
   flushed(): Promise<void>
+  pendingRestart(): Promise<void> | null
 }
 
 /** The lower layers of the core, as home servers use them. */

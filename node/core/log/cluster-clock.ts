@@ -1,5 +1,5 @@
 import type { Clock, Logger, ClusterTime } from '../../util/clock.ts'
-import { ignoreDiskFull } from '../sqlite/disk-full.ts'
+import { writeDurably } from '../sqlite/group-commit.ts'
 import { advanceClusterTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
 import type { LogRows } from './rows.ts'
 
@@ -84,8 +84,8 @@ export class ClusterClock implements ClusterTime {
     const { shop, logger } = this.#options
     const nowMs = this.nowMs()
     if (nowMs - shop.logTimeMs() < clusterTimePersistIntervalMs) return
-    ignoreDiskFull(logger, 'cluster time is not persisted', () =>
-      shop.transaction((tables) => tables.setLogTimeMs(nowMs)),
+    writeDurably(shop, () => shop.setLogTimeMs(Math.max(nowMs, shop.logTimeMs()))).catch((error: unknown) =>
+      logger.warn({ reason: String(error) }, 'cluster time is not persisted'),
     )
   }
 }

@@ -8,29 +8,19 @@ import { Raft } from '../raft/raft.ts'
 import type { RaftConfig, RaftEffects, RaftInput, RaftMessage } from '../raft/types.ts'
 import { isDiskFull, ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { AppliedEntry, StateMachine } from './commands.ts'
-import { planCompaction } from './compaction.ts'
+import { Compactor, type CompactorOptions } from './compaction.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
-import type { Limits } from './limits.ts'
+import { keepAliveDuring, keepAliveMessages } from './keep-alive.ts'
 import { RaftWaiters, type LogPosition } from './pending.ts'
 import { ProposalBatcher } from './proposal-batcher.ts'
-import type { LogRows } from './rows.ts'
 import { RaftSender, partitionAppends } from './sender.ts'
-import { hasWrites, type LogStore } from './store.ts'
+import { hasWrites } from './store.ts'
 import { Ticker, toRaftTiming } from './ticks.ts'
 
 /** The limit of queued Raft inputs. Beyond it, messages are dropped (Raft resends them) and proposals rejected. */
 const inboxInputsMax = 20_000
 
-type RaftDriverOptions = Environment & {
-  limits: Limits
-  transport: Transport
-  stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
-  applier: StateMachine
-  /** Returns the log index of the oldest snapshot being downloaded, or null. Compaction keeps the entries after it. */
-  oldestRead: () => LogIndex | null
-  /** Called when a database cannot be written. The node must stop serving and exit with an error. */
-  fatal: (error: unknown) => void
-}
+type RaftDriverOptions = Environment & CompactorOptions & { transport: Transport; applier: StateMachine }
 
 /** Runs the Raft core against the disk, the network and the clock. Each cycle steps, persists, sends and applies. */
 export class RaftDriver {
@@ -53,6 +43,7 @@ export class RaftDriver {
   readonly #batcher: ProposalBatcher
   readonly #sender: RaftSender
   readonly #ticks: Ticker
+  readonly #compactor: Compactor
   #inbox: RaftInput[] = []
   readonly #cycleTask: CoalescedTask
   #stopped = false
@@ -75,6 +66,7 @@ export class RaftDriver {
       submit: (proposal) => this.input(proposal),
     })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
+    this.#compactor = new Compactor(options, () => this.#cycleTask.schedule())
     this.#ticks = new Ticker({
       ...options,
       wake: (isLate) => this.#wake(isLate),
@@ -266,6 +258,9 @@ export class RaftDriver {
   async #runCycle(): Promise<void> {
     if (this.#stopped) return
     try {
+      const restart = this.#options.stores.log.pendingRestart()
+      if (restart !== null) await this.#waitForDisk(restart, true)
+      if (this.#stopped) return
       const inputs = this.#fullDisk.admit(this.#inbox, this.#raft.term, (ref, error) =>
         this.#waiters.proposals.reject(ref, () => error),
       )
@@ -299,14 +294,24 @@ export class RaftDriver {
       this.#rollBack(effects, error, sentThrough)
       return false
     }
-    await stores.log.flushed()
-    // Time spent in fsync must not count toward the election timeout: heartbeats may be waiting in the inbox.
-    if (this.#raft.role !== 'primary') this.#ticks.discardElapsed()
+    await this.#waitForDisk(stores.log.flushed(), effects.hardState === null)
     metrics.observe('log_flush_duration_seconds', clock.monotonicMs() - startMs)
     this.#fullDisk.recordSuccess()
     const last = effects.append.at(-1)
     // Check that the log still has the appended entries: a snapshot install may have reset it during the fsync.
     return !this.#stopped && (last === undefined || stores.log.covers(last))
+  }
+
+  /** Waits for `log.db`. Heartbeats continue meanwhile, so that a slow disk costs neither the lease nor an election. */
+  async #waitForDisk(disk: Promise<void>, isTermDurable: boolean): Promise<void> {
+    const { clock, nodeConfig } = this.#options
+    const send = (): void => {
+      if (!isTermDurable || this.#stopped || this.diskFull !== null) return
+      this.#sender.send(keepAliveMessages(this.#raft, this.#inbox, clock.monotonicMs()), false)
+    }
+    const wasSlow = await keepAliveDuring(disk, { clock, intervalMs: nodeConfig.heartbeatMs / 2, send })
+    // The wait must not count toward a timeout: heartbeats or their replies may be in the inbox.
+    if (wasSlow || this.#raft.role !== 'primary') this.#ticks.discardElapsed()
   }
 
   /**
@@ -354,7 +359,9 @@ export class RaftDriver {
   #apply(): void {
     // A non-voter gets the catalog by gossip. Also applying its old log entries would apply catalog versions twice.
     if (this.#options.stores.shop.replicationMode() !== 'log') return
-    const { clock, metrics } = this.#options
+    const { clock, metrics, stores } = this.#options
+    const restart = stores.shop.pendingRestart()
+    if (restart !== null) return void restart.then(() => this.#cycleTask.schedule())
     const startMs = clock.monotonicMs()
     const apply = (): AppliedEntry[] => this.#applier.applyNext(this.#raft.commitIndex)
     const batch = this.#fullDisk.tryApply(apply, () => this.#cycleTask.schedule()) ?? []
@@ -366,17 +373,8 @@ export class RaftDriver {
     if (this.#applier.applied.index < this.#raft.commitIndex) this.#cycleTask.schedule()
   }
 
-  /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
   #compact(): void {
-    const { stores, oldestRead, logger } = this.#options
-    const { index, config } = this.#applier.applied
-    const through = planCompaction(stores, index, this.#raft.progress(), oldestRead(), this.#options.limits)
-    if (through === null) return
-    ignoreDiskFull(logger, 'log compaction is postponed', () => {
-      stores.shop.flush()
-      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the same `config`.
-      stores.log.compact(through.index, through.term, config)
-    })
+    this.#compactor.step(this.#applier.applied, this.#raft.progress())
   }
 
   #emitIfChanged(): void {

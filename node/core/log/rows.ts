@@ -32,9 +32,19 @@ export class LogRows {
     return this.meta.transaction(() => work(this), durability)
   }
 
-  /** Makes the applied rows durable. Call it before log compaction, which deletes the entries that could redo them. */
+  /** Like `flushed`, but blocks. */
   flush(): void {
     this.connection.flush()
+  }
+
+  /** Resolves once the applied rows are durable. Await it before log compaction deletes the entries that could redo them. */
+  async flushed(): Promise<void> {
+    await this.connection.flushed()
+  }
+
+  /** See `Connection.pendingRestart`. */
+  pendingRestart(): Promise<void> | null {
+    return this.connection.pendingRestart()
   }
 
   clusterId(): ClusterId | null {

@@ -115,7 +115,7 @@ export function hasWrites({ hardState, truncateFrom, append }: Write): boolean {
   return hardState !== null || truncateFrom !== null || append.length > 0
 }
 
-/** The storage for the Raft log in `log.db`. Writes are durable on return, except with `persist`'s `isFlushed: false`. */
+/** The storage for the Raft log in `log.db`. Writes are durable on return, except with `isFlushed: false`. */
 export class LogStore implements LogReader {
   readonly #connection: Connection
   readonly #tail = new LogTail()
@@ -124,6 +124,8 @@ export class LogStore implements LogReader {
   #snapshot: SnapshotPoint
   #lastIndex: LogIndex
   #incarnation: Incarnation
+  /** The age that was last written. `#incarnation` has the last one that is durable. */
+  #writtenAge: number
   #recoveryRecords: readonly RecoveryRecord[]
   /** The last measured database size, or null after a deletion. */
   #measuredBytes: number | null = null
@@ -135,6 +137,7 @@ export class LogStore implements LogReader {
     if (incarnationId !== null) this.#beginIncarnation(incarnationId)
     const sql = 'SELECT starts, id, age FROM lives ORDER BY starts DESC LIMIT 1'
     this.#incarnation = connection.one<Incarnation>(sql) ?? { starts: 0, id: '' as IncarnationId, age: 0 }
+    this.#writtenAge = this.#incarnation.age
     const row = connection.one<NodeRow>('SELECT * FROM node')
     assert(row !== undefined, 'log.db has its identity from the moment it exists')
     this.#identity = {
@@ -253,14 +256,21 @@ export class LogStore implements LogReader {
   }
 
   async flushed(): Promise<void> {
+    const age = this.#writtenAge
     await this.#connection.flushed()
+    if (age > this.#incarnation.age) this.#incarnation = { ...this.#incarnation, age }
   }
 
-  compact(index: LogIndex, term: Term, config: RaftConfig): void {
+  /** See `Connection.pendingRestart`. */
+  pendingRestart(): Promise<void> | null {
+    return this.#connection.pendingRestart()
+  }
+
+  compact(index: LogIndex, term: Term, config: RaftConfig, durability?: Durability): void {
     if (index <= this.#snapshot.index) return
     assert(index <= this.#lastIndex, 'only entries that exist are dropped')
     assert(this.termAt(index) === term, 'the applied state matches the compacted entries')
-    this.#writeSnapshotPoint({ index, term, config }, index + 1)
+    this.#writeSnapshotPoint({ index, term, config }, index + 1, durability)
     this.#setSnapshotPoint({ index, term, config })
     this.#tail.dropThrough(index)
   }
@@ -279,12 +289,16 @@ export class LogStore implements LogReader {
     this.#lastIndex = index
   }
 
-  #writeSnapshotPoint({ index, term, config }: SnapshotPoint, keepFrom: LogIndex): void {
+  #writeSnapshotPoint(
+    { index, term, config }: SnapshotPoint,
+    keepFrom: LogIndex,
+    durability?: Durability,
+  ): void {
     this.#connection.transaction(() => {
       this.#connection.run('DELETE FROM entries WHERE "index" < ?', keepFrom)
       const sql = 'UPDATE node SET snapshot_index = ?, snapshot_term = ?, snapshot_config = ?'
       this.#connection.run(sql, index, term, JSON.stringify(config))
-    })
+    }, durability)
   }
 
   /** Caches where the log starts. Call it only after the SQLite transaction commits, which fails on a full disk. */
@@ -321,10 +335,14 @@ export class LogStore implements LogReader {
 
   /**
    * Stores the latest known incarnation (run) of each peer; null deletes it. With `incrementAge`, it also advances the
-   * counter by which peers detect a rollback of this node's data.
+   * counter by which peers detect a rollback of this node's data. `incarnation` returns the new age only once it is durable.
    */
-  saveIncarnations(incrementAge: boolean, known: ReadonlyMap<MemberId, KnownIncarnation | null>): void {
-    const own = { ...this.#incarnation, age: this.#incarnation.age + (incrementAge ? 1 : 0) }
+  saveIncarnations(
+    incrementAge: boolean,
+    known: ReadonlyMap<MemberId, KnownIncarnation | null>,
+    durability?: Durability,
+  ): void {
+    const own = { ...this.#incarnation, age: this.#writtenAge + (incrementAge ? 1 : 0) }
     this.#connection.transaction(() => {
       if (incrementAge) this.#connection.run('UPDATE lives SET age = ? WHERE starts = ?', own.age, own.starts)
       for (const [peer, incarnation] of known) {
@@ -337,8 +355,9 @@ export class LogStore implements LogReader {
            VALUES (?, ?, ?, ?, ?, ?)`
         this.#connection.run(sql, peer, starts, id, age, lastTerm, lastIndex)
       }
-    })
-    this.#incarnation = own
+    }, durability)
+    this.#writtenAge = own.age
+    if (incrementAge && durability?.isFlushed !== false) this.#incarnation = own
   }
 
   recoveryRecords(): readonly RecoveryRecord[] {

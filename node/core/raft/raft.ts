@@ -133,6 +133,25 @@ export class Raft {
     if (core.role === 'primary') finishAsPrimary(core)
     return core.endStep()
   }
+
+  /**
+   * Extends the lease by the replies in `waiting`, and returns the heartbeats of a new round. The driver calls it while it
+   * waits for the disk, and passes `waiting` to a later step all the same.
+   */
+  renewLease(waiting: readonly RaftInput[], nowMs: number): RaftEffects['messages'] {
+    const core = this.#core
+    assert(core.role === 'primary', 'only a primary has a lease')
+    core.beginStep(nowMs)
+    for (const input of waiting) {
+      if (input.kind !== 'message' || input.message.term !== core.term) continue
+      const { from, message } = input
+      if (message.kind === 'heartbeat-reply' || message.kind === 'append-reply')
+        core.progress.get(from)?.recordContact(core.tick, message.round, core.lease.latestRound)
+    }
+    broadcastHeartbeat(core)
+    core.lease.confirm(confirmedRound(core))
+    return core.endStep().messages
+  }
 }
 
 function handleInput(core: RaftState, input: RaftInput): void {

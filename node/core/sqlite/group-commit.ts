@@ -1,7 +1,7 @@
 import type { CancelTimer } from '../../util/clock.ts'
 import type { Environment } from '../../util/environment.ts'
 import { afterBurst } from '../../util/timing.ts'
-import type { Connection } from './connection.ts'
+import type { Connection, Durability } from './connection.ts'
 import { isDiskFull } from './disk-full.ts'
 
 /** How long a `writeLater` write waits for others to share its fsync. A longer wait means more redo after a crash. */
@@ -11,7 +11,17 @@ const retryDelayMs = 1_000
 
 type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unknown) => void }
 
-type Database = Pick<Connection, 'transaction' | 'flushed'>
+type Database = Pick<Connection, 'flushed' | 'pendingRestart'> & {
+  transaction(work: () => void, durability: Durability): void
+}
+
+/** Runs `work` in a transaction of its own, at once unless the WAL is restarting. Resolves when that is durable. */
+export async function writeDurably(database: Database, work: () => void): Promise<void> {
+  const restart = database.pendingRestart()
+  if (restart !== null) await restart
+  database.transaction(work, { isFlushed: false })
+  await database.flushed()
+}
 
 /** Batches the writes that arrive together, or during an fsync, into one transaction. */
 export class GroupCommit {
@@ -65,10 +75,20 @@ export class GroupCommit {
     })
   }
 
+  #flushAfterRestart(restart: Promise<void>): void {
+    this.#isFlushing = true
+    void restart.then(() => {
+      this.#isFlushing = false
+      this.#flushSoon()
+    })
+  }
+
   #flush(): void {
     const batch = this.#waiting
     const later = this.#later
     if (this.#isFlushing || batch.length + later.length === 0) return
+    const restart = this.#local.pendingRestart()
+    if (restart !== null) return this.#flushAfterRestart(restart)
     this.#waiting = []
     this.#cancelLater?.()
     this.#cancelLater = null

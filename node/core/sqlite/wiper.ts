@@ -2,7 +2,6 @@ import { closeSync, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
 import { assert } from '../../util/errors.ts'
-import type { Checkpointer } from './checkpoints.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
 import { WriteAheadLogReader } from './wal-reader.ts'
 
@@ -16,22 +15,9 @@ const pagesPerStep = 1_024
  */
 const pagesMax = 2 ** 25
 
-/** Checkpoints and truncates the WAL. Returns false, without waiting, if a reader blocks that. */
-export function truncateWriteAheadLog(database: Database.Database): boolean {
-  const timeoutMs = database.pragma('busy_timeout', { simple: true }) as number
-  database.pragma('busy_timeout = 0')
-  try {
-    const [result] = database.pragma('wal_checkpoint(TRUNCATE)') as { busy: number }[]
-    return result?.busy === 0
-  } finally {
-    database.pragma(`busy_timeout = ${timeoutMs}`)
-  }
-}
-
 /** Erases the remnants of deleted rows from a database file and its WAL while the database is in use. */
 export class Wiper {
   readonly #file: string
-  readonly #checkpoints: Checkpointer
   /** Stays open as long as the database: closing any descriptor of a file releases all locks that the process has on it. */
   #descriptor: number | null = null
   /** Reads the WAL to find the pages that are written while the file is being wiped. Null at other times. */
@@ -43,9 +29,8 @@ export class Wiper {
    */
   readonly #rewritten = new Set<number>()
 
-  constructor(file: string, checkpoints: Checkpointer) {
+  constructor(file: string) {
     this.#file = file
-    this.#checkpoints = checkpoints
   }
 
   /**
@@ -58,12 +43,11 @@ export class Wiper {
   }
 
   /**
-   * Wipes the next pages of a pass over the file, or none if the file is busy. Call it between transactions.
+   * Wipes the next pages of a pass over the file. Call it only while the WAL is empty.
    *
    * @returns whether the pass is complete.
    */
   step(database: Database.Database): boolean {
-    if (!this.#emptyWriteAheadLog(database)) return false
     const pageCount = Number(database.pragma('page_count', { simple: true }))
     assert(pageCount < pagesMax, 'overflow pages are distinguishable from b-tree pages')
     const pageSizeBytes = Number(database.pragma('page_size', { simple: true }))
@@ -77,15 +61,6 @@ export class Wiper {
     // Drop SQLite's page cache after zeroing. Otherwise it would write a cached page's old bytes back on its next change.
     if (zeroUnusedBytes({ descriptor, pageSizeBytes }, pages)) database.pragma('shrink_memory')
     return last === pageCount && this.#rewritten.size === 0
-  }
-
-  #emptyWriteAheadLog(database: Database.Database): boolean {
-    if (!this.#checkpoints.isIdle) return false
-    const [log] = database.pragma('wal_checkpoint(NOOP)') as { log: number; checkpointed: number }[]
-    if (log === undefined || log.log - log.checkpointed <= pagesPerStep)
-      return truncateWriteAheadLog(database)
-    this.#checkpoints.begin()
-    return false
   }
 
   /** Makes the next step begin at the first page. */

@@ -30,6 +30,11 @@ export class LocalDatabase {
     await this.#connection.flushed()
   }
 
+  /** See `Connection.pendingRestart`. */
+  pendingRestart(): Promise<void> | null {
+    return this.#connection.pendingRestart()
+  }
+
   clusterId(): ClusterId | null {
     return this.#meta.clusterId()
   }

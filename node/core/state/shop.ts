@@ -90,7 +90,7 @@ export class ShopDatabase extends CoreRows {
 
   /** Overwrites the bytes of deleted rows in the files. See `Connection.wipe`. */
   async wipe(pause: () => Promise<void>): Promise<void> {
-    await this.connection.wipe(pause, (step) => this.exclusively(async () => step()))
+    await this.connection.wipe(pause, (step) => this.exclusively(step))
   }
 
   /**

@@ -1,5 +1,6 @@
 import { pageEnd } from '../../core/log/change-puller.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
+import { writeDurably } from '../../core/sqlite/group-commit.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
@@ -50,7 +51,7 @@ async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise
   const { loggedOff, revoked, erased, erasures = [], throughIndex } = page
   // Revoke sessions before erasing users: erasing may wait for a cart's lock, and a stolen session must end at once.
   if (loggedOff.length > 0 || revoked.length > 0)
-    local.transaction(() => {
+    await writeDurably(local, () => {
       for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)
       for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
     })
@@ -58,8 +59,10 @@ async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise
   await Promise.all(users.map((user) => eraser.erase(user)))
   for (const id of [...users, ...erasures.flatMap(({ orders }) => orders)]) eraser.erased.emit(id)
   const erasedIndex = [...erased, ...erasures].reduce((newest, { index }) => Math.max(newest, index), 0)
-  if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)
-  local.revocations.setWatermark(throughIndex)
+  await writeDurably(local, () => {
+    if (erasedIndex > local.revocations.erasedIndex()) local.revocations.setErasedIndex(erasedIndex)
+    local.revocations.setWatermark(throughIndex)
+  })
 }
 
 function readPage({ shop }: Stores, afterIndex: LogIndex): Page {

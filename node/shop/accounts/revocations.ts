@@ -1,5 +1,6 @@
 import type { GossipVerdict, MessageOf } from '../../core/network/messages.ts'
 import { ignoreDiskFull } from '../../core/sqlite/disk-full.ts'
+import { writeDurably } from '../../core/sqlite/group-commit.ts'
 import { isSoukError } from '../../util/errors.ts'
 import { revokedGraceMs, revokedTokensMax, type RevokedToken } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
@@ -48,6 +49,11 @@ export class Revocations {
     this.#proposeBatch()
   }
 
+  async #store(tokens: readonly RevokedToken[], options: { isInLog: boolean }): Promise<void> {
+    const { local } = this.#context.stores
+    await writeDurably(local, () => local.revocations.revoke(tokens, options))
+  }
+
   /** Gossips the next batch of revoked tokens and proposes it to the log, unless a proposal is in flight. */
   #proposeBatch(): void {
     if (this.#isProposing) return
@@ -74,13 +80,10 @@ export class Revocations {
     return batch
   }
 
-  #onCommitted(tokens: readonly RevokedToken[]): void {
-    if (this.#context.clock.isStopped) return
-    const { stores, logger } = this.#context
-    const isWritten = ignoreDiskFull(logger, 'revocations will be proposed again', () =>
-      stores.local.revocations.revoke(tokens, { isInLog: true }),
-    )
-    if (!isWritten) return this.#retry()
+  async #onCommitted(tokens: readonly RevokedToken[]): Promise<void> {
+    const { clock } = this.#context
+    if (!clock.isStopped) await this.#store(tokens, { isInLog: true })
+    if (clock.isStopped) return
     this.#isProposing = false
     this.#proposeBatch()
   }
@@ -101,14 +104,14 @@ export class Revocations {
 
   /** Stores token revocations received by gossip, which is faster than the log and works without a primary. */
   #onGossip({ tokens }: MessageOf<typeof revocationsTopic>): GossipVerdict {
-    const { stores, clusterTime, logger } = this.#context
+    const { clusterTime, logger } = this.#context
     const nowMs = clusterTime.nowMs()
     const useful = tokens.filter(
       ({ expiresAtMs }) => expiresAtMs > nowMs && expiresAtMs <= nowMs + lifetimeMaxMs,
     )
     if (useful.length === 0) return 'ignore'
-    ignoreDiskFull(logger, 'gossiped revocations will arrive through the log', () =>
-      stores.local.revocations.revoke(useful, { isInLog: false }),
+    this.#store(useful, { isInLog: false }).catch((error: unknown) =>
+      logger.warn({ reason: String(error) }, 'gossiped revocations will arrive through the log'),
     )
     this.#schedule(fallbackProposeDelayMs)
     return 'accept'
@@ -118,9 +121,12 @@ export class Revocations {
     const { stores, clock, clusterTime, logger } = this.#context
     const beforeMs = clusterTime.persistedMs() - revokedGraceMs
     let dropped = 0
-    ignoreDiskFull(logger, 'expired revocations are not purged', () => {
-      dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize)
-    })
+    const drop = (): void =>
+      void (dropped = stores.local.revocations.dropRevokedBefore(beforeMs, purgeBatchSize))
+    if (stores.local.pendingRestart() === null)
+      ignoreDiskFull(logger, 'expired revocations are not purged', () =>
+        stores.local.transaction(drop, { isFlushed: false }),
+      )
     const delayMs = dropped === purgeBatchSize ? purgeBatchDelayMs : purgeIntervalMs
     clock.timer(delayMs, () => this.#purgeExpired())
   }

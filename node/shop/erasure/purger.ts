@@ -1,3 +1,4 @@
+import { writeDurably } from '../../core/sqlite/group-commit.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
@@ -56,7 +57,7 @@ export class Purger {
       await store.wipe(() => this.#wait(stepPauseMs))
     // Don't record the purge as done if a snapshot was installed meanwhile: it may still contain the erased data.
     if (replacements !== this.#replacements) return
-    stores.local.revocations.setPurgedIndex(index)
+    await writeDurably(stores.local, () => stores.local.revocations.setPurgedIndex(index))
     logger.info({ index }, 'purged erased data from all files')
   }
 

@@ -87,7 +87,7 @@ export const logMutants: readonly Mutant[] = [
     name: 'the log is compacted before the applied rows are flushed',
     scenario: logCompaction,
     violation: /P2: n\d compacted its log through \d+, but its rows are durable only through/,
-    apply: () => mutate(LogRows.prototype, 'flush', () => undefined),
+    apply: () => mutate(LogRows.prototype, 'flushed', async () => undefined),
   },
   {
     name: 'the primary keeps its lease during a transfer',

@@ -135,7 +135,8 @@ export class IncarnationTracker {
 
   /**
    * Increments the counter `age` if this node has written to disk since its last heartbeat. Peers remember the counter, so
-   * a lower value later reveals an old copy of the data directory. An idle node writes nothing.
+   * a lower value later reveals an old copy of the data directory. An idle node writes nothing. Heartbeats carry the new
+   * value once it is durable.
    */
   advanceAge(): void {
     if (this.#options.clock.monotonicMs() < this.#retryAtMs) return
@@ -163,16 +164,21 @@ export class IncarnationTracker {
 
   #save(isOlder: boolean): void {
     const { stores, logger } = this.#options
+    // The next `advanceAge` saves what is skipped here.
+    if (stores.log.pendingRestart() !== null) return
     const before = this.#countRows()
     const incarnations = new Map([...this.#unsaved].map((peer) => [peer, this.#knownIncarnation(peer)]))
     const isSaved = ignoreDiskFull(logger, 'cannot store the incarnations of peers', () =>
-      stores.log.saveIncarnations(isOlder, incarnations),
+      stores.log.saveIncarnations(isOlder, incarnations, { isFlushed: false }),
     )
     if (!isSaved) {
       this.#retryAtMs = this.#options.clock.monotonicMs() + diskFullRetryDelayMs
       return
     }
     this.#unsaved.clear()
+    stores.log
+      .flushed()
+      .catch((error: unknown) => logger.error({ reason: String(error) }, 'failed to flush the incarnations'))
     // Don't count saving the age counters as a write, or two idle nodes would keep raising each other's counter forever.
     this.#writtenRows = isOlder ? this.#countRows() : this.#writtenRows + this.#countRows() - before
   }

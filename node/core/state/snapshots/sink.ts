@@ -8,7 +8,7 @@ import type { Semaphore } from '../../../util/semaphore.ts'
 import { overloaded } from '../../../util/timing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
 import { openMemory, reopenFile, syncDirectory, ownerOnly } from '../../sqlite/open.ts'
-import { truncateWriteAheadLog } from '../../sqlite/wiper.ts'
+import { truncateWriteAheadLog } from '../../sqlite/write-ahead-log.ts'
 import type { CoreRows } from '../rows.ts'
 import {
   validateSnapshot,

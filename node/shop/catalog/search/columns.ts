@@ -5,8 +5,8 @@ import type { ProductTable } from '../products-table.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 import { TermDictionary } from './term-dictionary.ts'
 
-/** Product rows loaded into memory per step. A step blocks the event loop for about 10 ms. */
-const stepRows = 2_500
+/** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
+export const stepRows = 500
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }
@@ -71,8 +71,8 @@ export class ProductColumns {
   readonly #products: ProductTable
   /** The database that the columns were loaded from. Installing a snapshot replaces it. */
   #database: Connection['database'] | null = null
-  /** While all products are being loaded into memory, the last row id loaded so far. Otherwise null. */
-  #readTo: number | null = null
+  /** The remaining steps while all products are being loaded into memory. Otherwise null. */
+  #fullLoad: Generator<void, void> | null = null
   /** The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it does. */
   generation = -1
   /** One more than the highest product row id in the columns. */
@@ -126,7 +126,7 @@ export class ProductColumns {
 
   /** Performs one step of a refresh, or of a rebuild that drops unused words. Returns false when up to date. */
   prepare(): boolean {
-    if (this.#readTo === null && this.dictionary.words.length > this.#wordsMax) {
+    if (this.#fullLoad === null && this.dictionary.words.length > this.#wordsMax) {
       // Increment the generation to invalidate cached results, whose word ids the rebuild changes.
       this.#products.generation += 1
       this.#startFullLoad()
@@ -136,18 +136,18 @@ export class ProductColumns {
 
   #step(): boolean {
     if (this.#database !== this.#connection.database) this.#startFullLoad()
-    if (this.#readTo !== null) {
-      const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
-      const rows = this.#connection.all<Row>(sql, this.#readTo, stepRows)
-      this.#load(null, rows)
-      this.#readTo = rows.length < stepRows ? null : (rows.at(-1)?.id ?? null)
-      this.#wordsMax = this.dictionary.words.length + newWordsMax
+    if (this.#fullLoad !== null) {
+      // A generator that has thrown can't continue, so a failed step must start the load over.
+      const database = this.#database
+      this.#database = null
+      if (this.#fullLoad.next().done === true) this.#fullLoad = null
+      this.#database = database
       return true
     }
     if (this.generation === this.#products.generation) return false
     const dirtyIds = this.#products.takeDirty(stepRows)
     const rows = this.#connection.all<Row>(`${rowSql} WHERE ${idInList}`, JSON.stringify([...dirtyIds]))
-    this.#load(dirtyIds, rows)
+    this.#reload(dirtyIds, rows)
     if (dirtyIds.size === stepRows) return true
     this.generation = this.#products.generation
     return false
@@ -174,7 +174,7 @@ export class ProductColumns {
   #startFullLoad(): void {
     this.#database = this.#connection.database
     this.#products.trackDirty()
-    this.#readTo = 0
+    this.#fullLoad = this.#loadAll()
     this.generation = -1
     this.end = 0
     this.title = []
@@ -190,14 +190,32 @@ export class ProductColumns {
     for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
-  /** Loads product rows into the columns. `dirtyIds` are the changed or deleted rows, or null when loading all. */
-  #load(dirtyIds: ReadonlySet<number> | null, rows: readonly Row[]): void {
+  /** Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic time. */
+  *#loadAll(): Generator<void, void> {
+    const ids: number[] = []
+    for (;;) {
+      const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
+      const rows = this.#connection.all<Row>(sql, ids.at(-1) ?? 0, stepRows)
+      this.#grow(Math.max(this.end, (rows.at(-1)?.id ?? -1) + 1))
+      for (const row of rows) this.#set(row)
+      ids.push(...rows.map(({ id }) => id))
+      if (rows.length < stepRows) break
+      yield
+    }
+    this.#wordsMax = this.dictionary.words.length + newWordsMax
+    const { handle, ...others } = this.orders
+    yield* handle.build(Int32Array.from(ids), { isInHandleOrder: false })
+    for (const order of Object.values(others)) yield* order.build(handle.ids, { isInHandleOrder: true })
+  }
+
+  /** Loads the `rows` that remain of the changed or deleted products `dirtyIds`. */
+  #reload(dirtyIds: ReadonlySet<number>, rows: readonly Row[]): void {
     const ids = rows.map(({ id }) => id)
     this.#grow(ids.reduce((end, id) => Math.max(end, id + 1), this.end))
-    const isChanged = dirtyIds === null ? null : new Uint8Array(this.end)
-    for (const id of dirtyIds ?? []) {
+    const isChanged = new Uint8Array(this.end)
+    for (const id of dirtyIds) {
       // A product created and deleted since the last refresh was never loaded.
-      if (isChanged === null || id >= this.end) continue
+      if (id >= this.end) continue
       isChanged[id] = 1
       this.status[id] = 0
       this.#textsLength -= this.#texts[id]?.length ?? 0

@@ -10,6 +10,9 @@ export function compareNumbers(a: number, b: number): number {
   return a - b
 }
 
+/** The number of ids that one step of `SortedIndex.build` moves. It takes a few milliseconds. */
+const movesPerStep = 20_000
+
 type Options<K extends string | number> = {
   readonly getKey: (id: number) => K
   /** Compares two keys. Passed in per key type, because one comparator for strings and numbers is three times slower. */
@@ -27,8 +30,34 @@ export class SortedIndex<K extends string | number = string | number> {
     this.#options = options
   }
 
+  /**
+   * Replaces the index with `ids`, by a merge sort that yields after each step. It is stable, so if `ids` are in handle
+   * order, it compares only keys.
+   */
+  *build(ids: Int32Array, { isInHandleOrder }: { isInHandleOrder: boolean }): Generator<void, void> {
+    const { getKey, compareKeys, getHandle } = this.#options
+    const compare = (a: number, b: number): number =>
+      compareKeys(getKey(a), getKey(b)) || (isInHandleOrder ? 0 : compareTexts(getHandle(a), getHandle(b)))
+    let [from, to] = [ids.slice(), new Int32Array(ids.length)]
+    let moves = 0
+    for (let width = 1; width < ids.length; width *= 2) {
+      for (let start = 0; start < ids.length; start += 2 * width) {
+        const middle = Math.min(start + width, ids.length)
+        const end = Math.min(middle + width, ids.length)
+        for (let left = start, right = middle, index = start; index < end; index += 1) {
+          const isLeft = right === end || (left < middle && compare(from[left] ?? 0, from[right] ?? 0) <= 0)
+          to[index] = from[isLeft ? left++ : right++] ?? 0
+          moves += 1
+          if (moves % movesPerStep === 0) yield
+        }
+      }
+      ;[from, to] = [to, from]
+    }
+    this.ids = from
+  }
+
   /** Updates the index: removes the ids flagged in `isChanged`, then inserts the ids in `present` in sort order. */
-  update(isChanged: Uint8Array | null, present: readonly number[]): void {
+  update(isChanged: Uint8Array, present: readonly number[]): void {
     const { getKey, compareKeys, getHandle } = this.#options
     const compare = (a: number, b: number): number =>
       compareKeys(getKey(a), getKey(b)) || compareTexts(getHandle(a), getHandle(b))
@@ -54,8 +83,7 @@ export class SortedIndex<K extends string | number = string | number> {
     return [...ids.subarray(start, start + limit)]
   }
 
-  #without(isChanged: Uint8Array | null): Int32Array {
-    if (isChanged === null) return this.ids
+  #without(isChanged: Uint8Array): Int32Array {
     const unchanged = new Int32Array(this.ids.length)
     let count = 0
     for (const id of this.ids) if (isChanged[id] !== 1) unchanged[count++] = id

@@ -32,6 +32,12 @@ type DiskState = 'fine' | 'full' | 'failing'
 
 const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setReplicationMode'])
 
+/** Returns a command that creates the product `id`. */
+export function toCommand(id: string): string {
+  const body = { kind: 'catalog.change', changes: [replace(id)], by: 'test' }
+  return JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, logTimeMs: 1, body })
+}
+
 /** One Raft driver with its stores and injectable disk faults. */
 export class DriverNode {
   readonly id: MemberId
@@ -172,9 +178,7 @@ export class DriverCluster {
 
   /** Proposes a command. Resolves with `INDEX TERM`, or with the error code. */
   async propose(node: DriverNode, id: string): Promise<string> {
-    const body = { kind: 'catalog.change', changes: [replace(id)], by: 'test' }
-    const data = JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, logTimeMs: 1, body })
-    const outcome = node.raftDriver.propose(data).then(
+    const outcome = node.raftDriver.propose(toCommand(id)).then(
       ({ index, term }) => `${index} ${term}`,
       (error: unknown) => (error instanceof SoukError ? error.code : String(error)),
     )

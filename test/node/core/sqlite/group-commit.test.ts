@@ -25,6 +25,7 @@ function createFixture() {
     defer: (callback: () => void) => void turns.push(callback),
   }
   const database = {
+    pendingRestart: () => null,
     transaction<T>(work: () => T): T {
       open = []
       const value = work()

@@ -114,3 +114,41 @@ test('a power failure right after a restart rolls back nothing that the new proc
   host.kill({ dark: true })
   expect(host.stores.local.sales.watermark()).toBe(1_000)
 })
+
+test('an age is announced only once it is durable', async () => {
+  const stores = openStores(join(temporaryDirectory(), 'n1'), options())
+  const { log } = stores
+  const earlier = log.flushed()
+  log.saveIncarnations(true, new Map(), { isFlushed: false })
+  await earlier
+  expect(log.incarnation().age).toBe(0)
+  await log.flushed()
+  expect(log.incarnation().age).toBe(1)
+  stores.close()
+})
+
+test('catalog changes, log compaction and heartbeats block for no fsync', async () => {
+  const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 1, limits })
+  const [host] = cluster.hosts as [Host]
+  await cluster.runFor(5_000)
+  let blocking = 0
+  for (const connection of Object.values(host.stores.connections)) {
+    const [transaction, run] = [connection.transaction.bind(connection), connection.run.bind(connection)]
+    connection.flush = () => void (blocking += 1)
+    connection.transaction = (work, durability) => {
+      if (!connection.database.inTransaction && durability?.isFlushed !== false) blocking += 1
+      return transaction(work, durability)
+    }
+    connection.run = (sql, ...values) => {
+      if (!connection.database.inTransaction) blocking += 1
+      return run(sql, ...values)
+    }
+  }
+  const { age } = host.stores.log.incarnation()
+  for (let change = 0; change < 30; change += 1) await cluster.run(changeCatalog(host))
+  await cluster.runFor(3_000)
+  expect(host.stores.log.snapshotIndex()).toBeGreaterThan(10)
+  expect(host.stores.log.incarnation().age).toBeGreaterThan(age)
+  expect(blocking).toBe(0)
+})

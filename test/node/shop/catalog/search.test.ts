@@ -9,6 +9,7 @@ import { openMemory } from '../../../../node/core/sqlite/open.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
+import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import {
   handle,
@@ -186,7 +187,7 @@ test('a large catalog is loaded in steps, including changes made between steps',
 
   // A large change is also loaded in steps, without reloading the other products.
   shop.transaction(({ products }) => {
-    for (let number = 0; number < 5_100; number += 1) products.delete(handle(`p${number * 2}`))
+    for (let number = 0; number < 2 * stepRows + 100; number += 1) products.delete(handle(`p${number * 2}`))
   })
   expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
   expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))

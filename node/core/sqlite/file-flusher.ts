@@ -1,0 +1,58 @@
+import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs'
+import { promisify } from 'node:util'
+import { StorageError } from '../../util/errors.ts'
+
+const fdatasyncAsync = promisify(fdatasync)
+
+/** Fsyncs one file of a database. Any failure is final, even ENOSPC, because the kernel may have dropped the dirty pages. */
+export class FileFlusher {
+  readonly #databaseFile: string
+  /** The kernel reports a write error once per descriptor, so fsyncs that may overlap must not share one. */
+  readonly #descriptors: { readonly async: number; readonly sync: number }
+  #last: Promise<void> = Promise.resolve()
+  /** The fsync that has not begun yet. */
+  #next: Promise<void> | null = null
+  #failure: StorageError | null = null
+
+  constructor(databaseFile: string, suffix: '' | '-wal') {
+    this.#databaseFile = databaseFile
+    const path = databaseFile + suffix
+    this.#descriptors = { async: openSync(path, 'r'), sync: openSync(path, 'r') }
+  }
+
+  /** Resolves once earlier writes are durable. Callers share fsyncs, so a file takes at most one of libuv's four threads. */
+  flushed(): Promise<void> {
+    this.#next ??= this.#last.then(async () => {
+      this.#next = null
+      await fdatasyncAsync(this.#descriptors.async).catch((error: unknown) => this.#fail(error))
+    })
+    this.#last = this.#next
+    return this.#next
+  }
+
+  /** Like `flushed`, but blocks. */
+  flush(): void {
+    if (this.#failure !== null) throw this.#failure
+    try {
+      fdatasyncSync(this.#descriptors.sync)
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  /** Closes the descriptors, which releases all POSIX locks of this process on the file, including SQLite's. */
+  close(): void {
+    for (const descriptor of Object.values(this.#descriptors)) closeSync(descriptor)
+  }
+
+  /** Like `close`, but lets the pending fsyncs finish first. */
+  closeLater(): void {
+    const close = (): void => this.close()
+    this.#last.then(close, close)
+  }
+
+  #fail(error: unknown): never {
+    this.#failure = new StorageError(this.#databaseFile, "can't be flushed", error)
+    throw this.#failure
+  }
+}

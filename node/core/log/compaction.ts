@@ -1,11 +1,8 @@
 /** The log compaction policy (Raft dissertation, section 5.1.3). */
 
-import type { Logger } from '../../util/clock.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
 import type { MemberProgress } from '../raft/types.ts'
-import { ignoreDiskFull } from '../sqlite/disk-full.ts'
 import { productionLimits, type Limits } from './limits.ts'
-import type { AppliedState, LogRows } from './rows.ts'
 import type { LogStore } from './store.ts'
 
 /** The log is compacted when it exceeds this size, beyond which a compressed snapshot is faster than replaying it. */
@@ -55,7 +52,7 @@ export function compactionIndex(extent: LogExtent, limits = productionLimits): L
  * Returns the entry through which to compact now, or null. `oldestRead` is the index of the oldest snapshot being
  * downloaded.
  */
-function planCompaction(
+export function planCompaction(
   { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex } },
   appliedIndex: LogIndex,
   progress: ReadonlyMap<MemberId, MemberProgress>,
@@ -77,60 +74,4 @@ function planCompaction(
   const index = compactionIndex(extent, limits)
   const term = index === null ? undefined : log.termAt(index)
   return index === null || term === undefined ? null : { index, term }
-}
-
-/** What a `Compactor` needs from the node. */
-export type CompactorOptions = {
-  readonly limits: Limits
-  readonly logger: Logger
-  readonly stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
-  /** Returns the log index of the oldest snapshot being downloaded, or null. Compaction keeps the entries after it. */
-  readonly oldestRead: () => LogIndex | null
-  /** Called when a database cannot be written. The node must stop serving and exit with an error. */
-  readonly fatal: (error: unknown) => void
-}
-
-/** Compacts the log, but only through entries whose rows are durable. It never waits for an fsync. */
-export class Compactor {
-  readonly #options: CompactorOptions
-  readonly #onFlushed: () => void
-  /** The applied index that survives a power failure. A snapshot replaces the object, so a pending fsync can't change it. */
-  #durable = { index: 0 }
-  #isFlushing = false
-
-  /** `onFlushed` is called when `step` can continue. */
-  constructor(options: CompactorOptions, onFlushed: () => void) {
-    this.#options = options
-    this.#onFlushed = onFlushed
-    options.stores.shop.replaced.on(() => {
-      this.#durable = { index: 0 }
-    })
-  }
-
-  /** Compacts the log if due, retaining the entries that slow members and snapshot downloads still need. */
-  step({ index, config }: AppliedState, progress: ReadonlyMap<MemberId, MemberProgress>): void {
-    const { stores, oldestRead, logger, limits } = this.#options
-    const durableIndex = Math.min(index, this.#durable.index)
-    const isDurable = durableIndex > stores.log.snapshotIndex()
-    const through = planCompaction(stores, isDurable ? durableIndex : index, progress, oldestRead(), limits)
-    if (through === null) return
-    if (!isDurable) return this.#flushRows(index)
-    if (stores.log.pendingRestart() !== null) return
-    ignoreDiskFull(logger, 'log compaction is postponed', () =>
-      // `config` may be newer than entry `through`. That is safe: replaying the later entries ends in the same `config`.
-      // No fsync is needed: a power failure only brings the entries back.
-      stores.log.compact(through.index, through.term, config, { isFlushed: false }),
-    )
-  }
-
-  #flushRows(appliedIndex: LogIndex): void {
-    if (this.#isFlushing) return
-    this.#isFlushing = true
-    const durable = this.#durable
-    this.#options.stores.shop.flushed().then(() => {
-      this.#isFlushing = false
-      durable.index = appliedIndex
-      this.#onFlushed()
-    }, this.#options.fatal)
-  }
 }

@@ -69,7 +69,7 @@ async function replacingGuest(
   const { user, id, expiresAtMs } = credentials.claims
   const authenticated = await authenticate(user)
   try {
-    shop.node.users.revoke(id, expiresAtMs)
+    await shop.node.users.revoke(id, expiresAtMs)
   } catch (error) {
     rethrowAfterSideEffect('the guest was linked to the account', error)
   }
@@ -153,7 +153,7 @@ export async function logIn(
 /** Revokes all of the user's sessions. A guest has only the current session. */
 export async function logOutEverywhere(shop: AppContext, claims: SessionClaims): Promise<void> {
   const { users } = shop.node
-  if (isGuest(claims.user)) users.revoke(claims.id, claims.expiresAtMs)
+  if (isGuest(claims.user)) await users.revoke(claims.id, claims.expiresAtMs)
   else await users.logOutEverywhere(claims.user)
 }
 
@@ -265,7 +265,7 @@ export const accountRoutes = [
     problems: ['no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
-      else shop.node.users.revoke(claims.id, claims.expiresAtMs)
+      else await shop.node.users.revoke(claims.id, claims.expiresAtMs)
       return loggedOutResponse(shop, context)
     },
   }),

@@ -183,9 +183,9 @@ export const accountPages = [
   movedPage('post', '/log-on', '/login'),
   movedPage('post', '/log-off', '/logout'),
   movedPage('post', '/account/log-off', '/account/logout'),
-  visitors.post('/logout', (visit) => {
+  visitors.post('/logout', async (visit) => {
     const { shop, shopper } = visit
-    if (shopper !== null) shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
+    if (shopper !== null) await shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
   }),
   visitors.get('/account', async (visit) => {

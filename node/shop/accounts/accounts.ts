@@ -339,9 +339,9 @@ export class UserService {
     this.#mergeTimers.set(name, cancel)
   }
 
-  /** Revokes a session: here at once, on connected nodes within a second, on the others when they reconnect. */
-  revoke(tokenId: string, expiresAtMs: number): void {
-    this.#revocations.revoke({ id: tokenId, expiresAtMs })
+  /** Revokes a session: here before it resolves, on connected nodes within a second, on the others when they reconnect. */
+  async revoke(tokenId: string, expiresAtMs: number): Promise<void> {
+    await this.#revocations.revoke({ id: tokenId, expiresAtMs })
   }
 
   /** Returns the prefix of the cluster id that new session tokens carry. */

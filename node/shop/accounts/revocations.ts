@@ -41,12 +41,13 @@ export class Revocations {
     this.#purgeExpired()
   }
 
-  /** Revokes a token durably on this node, then spreads the revocation in the background. */
-  revoke(token: RevokedToken): void {
+  /** Resolves once the revocation is durable on this node, then spreads it in the background. */
+  async revoke(token: RevokedToken): Promise<void> {
+    const { clock, clusterTime } = this.#context
     // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be wrong.
-    if (token.expiresAtMs <= this.#context.clusterTime.persistedMs()) return
-    this.#context.stores.local.revocations.revoke([token], { isInLog: false })
-    this.#proposeBatch()
+    if (token.expiresAtMs <= clusterTime.persistedMs()) return
+    await this.#store([token], { isInLog: false })
+    if (!clock.isStopped) this.#proposeBatch()
   }
 
   async #store(tokens: readonly RevokedToken[], options: { isInLog: boolean }): Promise<void> {

@@ -87,7 +87,7 @@ export class AccountOwner {
     if (open.length === 0) return
     const session = this.#random.pick(open)
     const { outcome } = await this.#client.callAnyNode(async ({ users, clusterTime }, host) => {
-      users.revoke(session.id, session.expiresAtMs)
+      await users.revoke(session.id, session.expiresAtMs)
       // On a node whose clock is weeks ahead, the session has already expired.
       const isExpired = session.expiresAtMs <= clusterTime.nowMs()
       if (!isExpired && !users.isRevoked(session))

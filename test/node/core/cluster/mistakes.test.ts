@@ -86,7 +86,7 @@ test('a node that lost its rows neither expires nor revives data by its wrong cl
     cluster.hosts.some((host) => host.stores.local.records.get(user.id) !== null),
   )
   const session = { id: 'stolen', user: user.id, since: 0 }
-  api.users.revoke(session.id, api.clusterTime.nowMs() + dayMs)
+  await cluster.run(api.users.revoke(session.id, api.clusterTime.nowMs() + dayMs))
   const knows = (host: Host): boolean => host.api.users.isRevoked(session)
   await cluster.waitFor('all know it', () => cluster.hosts.every(knows))
   const holder = cluster.hosts.find((host) => host.stores.local.records.get(user.id) !== null) as Host

@@ -266,8 +266,9 @@ describe('logout', () => {
   test('takes effect locally at once, survives a restart, and spreads to other nodes', async () => {
     const cluster = await startCluster({ nodes: 2 })
     const [one, two] = cluster.hosts as [Host, Host]
-    one.api.users.revoke('token', wallStartMs + dayMs)
+    const logout = one.api.users.revoke('token', wallStartMs + dayMs)
     expect([one, two].map(({ api }) => isRevoked(api.users, 'token'))).toEqual([true, false])
+    await cluster.run(logout)
     await cluster.waitFor('the other knows', () => isRevoked(two.api.users, 'token'))
     for (const host of cluster.hosts) {
       host.kill()
@@ -276,12 +277,26 @@ describe('logout', () => {
     expect(isRevoked(one.api.users, 'other')).toBe(false)
   })
 
+  test('is acknowledged only after an fsync that does not block', async () => {
+    const { cluster, users } = await begin()
+    const fsync = Promise.withResolvers<void>()
+    const { local } = cluster.host('n1').stores.connections
+    const flushed = vi.spyOn(local, 'flushed').mockReturnValue(fsync.promise)
+    let isAcknowledged = false
+    const logout = users.revoke('token', wallStartMs + dayMs).then(() => void (isAcknowledged = true))
+    await cluster.runFor(1_000)
+    expect([isRevoked(users, 'token'), isAcknowledged]).toEqual([true, false])
+    flushed.mockRestore()
+    fsync.resolve()
+    await cluster.run(logout)
+  })
+
   test('spreads by gossip without a primary, and reaches the log once there is one, even after a crash', async () => {
     const cluster = await stockedCluster(2, { hasOwnVoters: true })
     const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
     const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
     for (const voter of voters) voter.kill()
-    for (const id of ids) one.api.users.revoke(id, wallStartMs + dayMs)
+    await cluster.run(Promise.all(ids.map((id) => one.api.users.revoke(id, wallStartMs + dayMs))))
     await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
     for (const host of [one, two]) host.kill()
     one.start()
@@ -319,7 +334,7 @@ describe('logout', () => {
 
   test('expired revocations are purged after the grace period', async () => {
     const { cluster, users } = await begin()
-    users.revoke('token', wallStartMs + 1_000)
+    await cluster.run(users.revoke('token', wallStartMs + 1_000))
     cluster.setLogTime(6 * dayMs)
     await cluster.runFor(1_300_000)
     expect(isRevoked(users, 'token')).toBe(true)

@@ -34,7 +34,7 @@ test('a gossiped logout reaches all nodes even if its origin never returns', asy
   const primary = cluster.primary as Host
   const second = [a, b, c].find((host) => host !== primary) as Host
   for (const host of [away, primary, second]) host.kill()
-  via.api.users.revoke('stolen', via.running.clock.wallMs() + 30 * dayMs)
+  await cluster.run(via.api.users.revoke('stolen', via.running.clock.wallMs() + 30 * dayMs))
   await cluster.waitFor('the revocation arrives', () => isOverAt(other))
   via.kill()
   for (const host of [primary, second, away]) host.start()

@@ -41,7 +41,7 @@ test('a password change, a logout everywhere and an erasure each revoke a stolen
   await cluster.run(users.register({ email, password }))
   const stolen = await logIn(cluster, other, 'stolen')
   const untilMs = via.running.clock.wallMs() + 30 * dayMs
-  for (let number = 0; number < guestsLoggedOut; number += 1) users.revoke(`guest-${number}`, untilMs)
+  for (let number = 0; number < guestsLoggedOut; number += 1) void users.revoke(`guest-${number}`, untilMs)
   await cluster.runFor(5_000)
   away.kill()
   const connected = cluster.hosts.filter((host) => host !== away)
@@ -88,11 +88,11 @@ test('no revocation is lost, however many there are, even on a node that was dow
     const session = { id: `guest-${number}`, user, since: 0 }
     sessions.push(session)
     const at = number % 2 === 0 ? via : other
-    at.api.users.revoke(session.id, expiresAtMs)
+    void at.api.users.revoke(session.id, expiresAtMs)
   }
   const last = { id: 'last', user, since: 0 }
   await cluster.runFor(5_000)
-  via.api.users.revoke(last.id, expiresAtMs)
+  void via.api.users.revoke(last.id, expiresAtMs)
   await expectRefused(
     cluster,
     cluster.hosts.filter((host) => host !== away),

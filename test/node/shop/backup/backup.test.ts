@@ -34,7 +34,7 @@ test('a restored shop has the orders, accounts, carts and catalog, but none of t
   await cluster.add(ada, n1, 3)
   await cluster.run(api.erasures.deleteAccount({ user: gone, password }))
   const untilMs = n1.running.clock.wallMs() + 1_000_000
-  api.users.revoke('logged-off', untilMs)
+  await cluster.run(api.users.revoke('logged-off', untilMs))
   await cluster.runFor(5_000)
 
   // Any node can take a backup, even a non-voter.

@@ -25,7 +25,7 @@ test('a logout at a node that has not joined yet later applies everywhere, regar
   expect(newcomer.parts.members.selfIsMember()).toBe(false)
   const session = { id: 'stolen', user: cluster.guest(), since: 0 }
   const [first] = cluster.up
-  newcomer.api.users.revoke(session.id, (first?.running.clock.wallMs() ?? 0) + 30 * dayMs)
+  await cluster.run(newcomer.api.users.revoke(session.id, (first?.running.clock.wallMs() ?? 0) + 30 * dayMs))
   await cluster.waitFor('all refuse it', () => cluster.up.every(({ api }) => api.users.isRevoked(session)))
 })
 

@@ -75,6 +75,8 @@ export class WriteAheadLog {
   }
 
   get #log(): FileFlusher {
+    // The WAL is opened by its path. A deleted one must be reported as lost, so that the database is rescued.
+    if (this.#logFlusher === null) this.#options.verify()
     return (this.#logFlusher ??= new FileFlusher(this.#options.file, '-wal'))
   }
 

@@ -214,9 +214,8 @@ export class DirectoryStorage implements StorageBackend {
   }
 
   create(name: StoreName): Connection {
-    const connection = new Connection(this.#path(name), openFile(this.#path(name), this.#schemas[name], true))
-    syncDirectory(this.directory)
-    return connection.watchFiles()
+    const path = this.#path(name)
+    return new Connection(path, openFile(path, this.#schemas[name], true)).watchFiles()
   }
 
   setAside(name: StoreName, label: 'damaged' | 'replaced' = 'damaged'): void {

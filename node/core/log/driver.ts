@@ -10,7 +10,7 @@ import { isDiskFull, ignoreDiskFull } from '../sqlite/disk-full.ts'
 import type { AppliedEntry, StateMachine } from './commands.ts'
 import { Compactor, type CompactorOptions } from './compactor.ts'
 import { DiskFullGuard, chooseSuccessor } from './full-disk.ts'
-import { keepAliveDuring, keepAliveMessages } from './keep-alive.ts'
+import { KeepAlive, keepAliveMessages } from './keep-alive.ts'
 import { RaftWaiters, type LogPosition } from './pending.ts'
 import { ProposalBatcher } from './proposal-batcher.ts'
 import { RaftSender, partitionAppends } from './sender.ts'
@@ -44,6 +44,7 @@ export class RaftDriver {
   readonly #sender: RaftSender
   readonly #ticks: Ticker
   readonly #compactor: Compactor
+  readonly #keepAlive: KeepAlive
   #inbox: RaftInput[] = []
   readonly #cycleTask: CoalescedTask
   #stopped = false
@@ -67,6 +68,12 @@ export class RaftDriver {
     })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
     this.#compactor = new Compactor(options, () => this.#cycleTask.schedule())
+    this.#keepAlive = new KeepAlive({
+      ...options,
+      raft: () => this.#raft,
+      inbox: () => this.#inbox,
+      transfer: () => this.transfer(null),
+    })
     this.#ticks = new Ticker({
       ...options,
       wake: (isLate) => this.#wake(isLate),
@@ -304,12 +311,12 @@ export class RaftDriver {
 
   /** Waits for `log.db`. Heartbeats continue meanwhile, so that a slow disk costs neither the lease nor an election. */
   async #waitForDisk(disk: Promise<void>, isTermDurable: boolean): Promise<void> {
-    const { clock, nodeConfig } = this.#options
+    const { clock } = this.#options
     const send = (): void => {
       if (!isTermDurable || this.#stopped || this.diskFull !== null) return
       this.#sender.send(keepAliveMessages(this.#raft, this.#inbox, clock.monotonicMs()), false)
     }
-    const wasSlow = await keepAliveDuring(disk, { clock, intervalMs: nodeConfig.heartbeatMs / 2, send })
+    const wasSlow = await this.#keepAlive.during(disk, send)
     // The wait must not count toward a timeout: heartbeats or their replies may be in the inbox.
     if (wasSlow || this.#raft.role !== 'primary') this.#ticks.discardElapsed()
   }

@@ -1,9 +1,13 @@
-import type { Clock } from '../../util/clock.ts'
+import type { Environment } from '../../util/environment.ts'
+import type { MemberId } from '../../util/ids.ts'
+import { isMajority } from '../raft/quorum.ts'
 import type { Raft } from '../raft/raft.ts'
 import type { RaftEffects, RaftInput } from '../raft/types.ts'
 
 /** How long heartbeats continue during one wait for the disk. A primary whose disk hangs for longer is replaced. */
 const keepAliveMsMax = 5_000
+/** A primary transfers its role once a majority has waited this long for its disk, in consecutive writes. */
+const lagMsMax = 30_000
 
 /** Returns whether processing `input` leaves the member's term, its vote and its trust in its peers as they are. */
 function isRoutine(input: RaftInput, raft: Raft): boolean {
@@ -30,25 +34,66 @@ export function keepAliveMessages(
   if (last?.kind !== 'message' || (last.message.kind !== 'heartbeat' && last.message.kind !== 'append'))
     return []
   const { term, round } = last.message
-  return [{ to: last.from, message: { kind: 'heartbeat-reply', term, round, lastIndex: raft.lastIndex } }]
+  // Rejecting index 0 only acknowledges the round. After a `heartbeat-reply`, the primary would take the appends that wait
+  // for this disk as lost, and send them again.
+  const rejection = { ok: false, matchIndex: 0, conflictIndex: 0, conflictTerm: 0 }
+  return [{ to: last.from, message: { kind: 'append-reply', term, ...rejection, round } }]
 }
 
-/** Calls `send` every `intervalMs` until `disk` settles, for at most `keepAliveMsMax`. Returns whether it called it. */
-export async function keepAliveDuring(
-  disk: Promise<void>,
-  { clock, intervalMs, send }: { clock: Clock; intervalMs: number; send: () => void },
-): Promise<boolean> {
-  let count = 0
-  const repeat = (): void => {
-    count += 1
-    send()
-    if (count * intervalMs < keepAliveMsMax) cancel = clock.timer(intervalMs, repeat)
+/** Returns whether this member is primary, and a majority without it has already stored its whole log. */
+function isLagging(raft: Raft, inbox: readonly RaftInput[]): boolean {
+  if (raft.role !== 'primary') return false
+  const stored = new Set<MemberId>()
+  for (const input of inbox) {
+    if (input.kind !== 'message' || input.message.kind !== 'append-reply') continue
+    if (input.message.ok && input.message.matchIndex >= raft.lastIndex) stored.add(input.from)
   }
-  let cancel = clock.timer(intervalMs, repeat)
-  try {
-    await disk
-  } finally {
-    cancel()
+  return isMajority(raft.config.voters, (voter) => stored.has(voter))
+}
+
+type KeepAliveOptions = Pick<Environment, 'clock' | 'nodeConfig' | 'logger'> & {
+  readonly raft: () => Raft
+  readonly inbox: () => readonly RaftInput[]
+  readonly transfer: () => Promise<boolean>
+}
+
+/** Keeps a slow disk from costing an election, but moves the primary role away from a disk that stays the slowest. */
+export class KeepAlive {
+  readonly #options: KeepAliveOptions
+  /** How long the primary's disk has lagged behind a majority, over consecutive waits. */
+  #lagMs = 0
+
+  constructor(options: KeepAliveOptions) {
+    this.#options = options
   }
-  return count > 0
+
+  /** Calls `send` twice per heartbeat interval until `disk` settles, up to `keepAliveMsMax`. Returns whether it did. */
+  async during(disk: Promise<void>, send: () => void): Promise<boolean> {
+    const { clock, nodeConfig, raft, inbox } = this.#options
+    const intervalMs = nodeConfig.heartbeatMs / 2
+    let waitedMs = 0
+    let lagMs = 0
+    const repeat = (): void => {
+      waitedMs += intervalMs
+      if (isLagging(raft(), inbox())) lagMs += intervalMs
+      send()
+      if (waitedMs < keepAliveMsMax) cancel = clock.timer(intervalMs, repeat)
+    }
+    let cancel = clock.timer(intervalMs, repeat)
+    try {
+      await disk
+    } finally {
+      cancel()
+    }
+    this.#lagMs = lagMs === 0 ? 0 : this.#lagMs + lagMs
+    if (this.#lagMs >= lagMsMax) this.#handOver()
+    return waitedMs > 0
+  }
+
+  #handOver(): void {
+    const { logger, transfer } = this.#options
+    this.#lagMs = 0
+    logger.warn({}, 'the disk is slower than those of the other voters; transferring the primary role')
+    transfer().catch((error: unknown) => logger.debug({ reason: String(error) }, 'the transfer failed'))
+  }
 }

@@ -86,12 +86,14 @@ export class Ticker {
     return this.#countThrough(this.#expectedMs)
   }
 
-  /** Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat intervals. */
+  /** Skips the ticks that have elapsed but not reached the Raft core, rounded down to whole heartbeat intervals if that is safe. */
   discardElapsed(): void {
     const { clock, nodeConfig } = this.#options
+    const nowMs = clock.monotonicMs()
+    // After a missed wake-up, a queued heartbeat precedes ticks that are older. They would end stickiness before the lease.
+    const unitMs = nowMs > this.#expectedMs ? this.#tickMs : nodeConfig.heartbeatMs
     // Truncate toward zero: the last tick may have been delivered early, and must not be delivered twice.
-    const uncounted = Math.trunc((clock.monotonicMs() - this.#countedMs) / nodeConfig.heartbeatMs)
-    this.#countedMs += uncounted * nodeConfig.heartbeatMs
+    this.#countedMs += Math.trunc((nowMs - this.#countedMs) / unitMs) * unitMs
   }
 
   #countThrough(lastMs: number): readonly RaftInput[] {

@@ -27,6 +27,37 @@ test.for(['primary', 'followers', 'all'])(
   },
 )
 
+/** Proposes a command, and waits until it commits or `primary` has lost its lease. Returns its index. */
+async function commit(cluster: DriverCluster, primary: DriverNode): Promise<number> {
+  const { raftDriver } = primary
+  const index = raftDriver.raft.lastIndex + 1
+  raftDriver.propose(toCommand(`c${index}`)).catch(() => undefined)
+  await cluster.until('the entry commits', () => raftDriver.raft.commitIndex >= index || !primary.isPrimary)
+  return index
+}
+
+test('an entry that waits for the disk of a follower is not sent again', async () => {
+  const cluster = new DriverCluster(3)
+  const primary = await cluster.elected()
+  for (const node of cluster.nodes) if (node !== primary) node.flushMs = 1_000
+  const index = await commit(cluster, primary)
+  const appends = primary.sent.filter(
+    ({ message }) => message.kind === 'append' && message.entries.some((entry) => entry.index === index),
+  )
+  expect(appends).toHaveLength(2)
+})
+
+test('a primary whose disk stays slow is replaced, unless the other disks are as slow', async () => {
+  const cluster = new DriverCluster(3)
+  const primary = await cluster.elected()
+  for (const node of cluster.nodes) node.flushMs = 2_000
+  for (let count = 0; count < 20; count += 1) await commit(cluster, primary)
+  expect(primary.isPrimary).toBe(true)
+  for (const node of cluster.nodes) if (node !== primary) node.flushMs = 0
+  for (let count = 0; count < 20 && primary.isPrimary; count += 1) await commit(cluster, primary)
+  await cluster.elected(10_000, primary)
+})
+
 test('a primary whose disk hangs is replaced', async () => {
   const cluster = new DriverCluster(3)
   const primary = await cluster.elected()

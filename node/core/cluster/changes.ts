@@ -25,7 +25,7 @@ type Names = {
   readonly label: string
   /** The announcement field that carries the log index of the newest change. */
   readonly field: string
-  /** Leaves the changes to the periodic announcement. Each extra announcement costs a pull by every non-voter. */
+  /** Spares the primary: the changes wait for the periodic announcement, and are pulled from the followers. */
   readonly isFrequent?: true
 }
 
@@ -119,6 +119,7 @@ export class ChangeStreams {
     const { kind, label, field, announcement } = stream
     const puller = new ChangePuller<Page>(this.#options, {
       kind,
+      prefersFollowers: stream.isFrequent === true,
       watermark: () => follower.watermark(),
       localPage: (afterIndex) => follower.since(follower.request(afterIndex)),
       fetchPage: (member, afterIndex, options) =>

@@ -26,6 +26,8 @@ export type ChangePullerContext = Environment & {
 interface ChangeSource<Page extends ChangePage> {
   /** The name of the changes in log messages. */
   readonly kind: string
+  /** Asks the followers first. That spares the primary, but a paused follower delays the pull. */
+  readonly prefersFollowers?: boolean
   watermark(): LogIndex
   /** Reads a page from this node's own rows. */
   localPage(afterIndex: LogIndex): Page
@@ -149,7 +151,7 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
     return null
   }
 
-  /** Returns the members to ask: the other voters from a random offset, then the primary, then a few eligible members. */
+  /** Returns the members to ask: the primary, the other voters from a random offset, then a few eligible members. */
   #sources(): MemberId[] {
     const { log, members, primaryTracker, failureDetector, selfId, random } = this.#context
     const rotate = (ids: readonly MemberId[]): MemberId[] => {
@@ -162,9 +164,10 @@ export class ChangePuller<Page extends ChangePage = ChangePage> {
       .list()
       .filter(({ id, eligible }) => eligible && id !== selfId && id !== primary && failureDetector.alive(id))
       .map(({ id }) => id)
+    const followers = rotate(others.filter((id) => voters.includes(id)))
+    const first = primary === undefined || primary === selfId ? [] : [primary]
     return [
-      ...rotate(others.filter((id) => voters.includes(id))),
-      ...(primary === undefined || primary === selfId ? [] : [primary]),
+      ...(this.#source.prefersFollowers === true ? [...followers, ...first] : [...first, ...followers]),
       ...rotate(others.filter((id) => !voters.includes(id))).slice(0, nonVotersAskedMax),
     ]
   }

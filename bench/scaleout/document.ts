@@ -2,8 +2,10 @@
 
 import type { Appendix, Pair, Sample } from '../scenario.ts'
 
+/** The cluster size that the others are compared with. */
+export const referenceSize = 3
 /** The cluster sizes that are measured. */
-export const measuredSizes = [3, 6, 9, 12] as const
+export const measuredSizes = [referenceSize, 6, 12] as const
 const modeledSizes = [3, 6, 12, 25, 50, 100]
 const sides = ['base', 'head'] as const
 
@@ -28,12 +30,12 @@ function renderText(x: number, y: number, content: string, attributes = ''): str
 
 function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
   const { width, height, left, right, top, bottom } = frame
-  const getCost = (side: keyof typeof samples, size: number): number => read(samples[side], `visitMs${size}`)
-  const highestMs = Math.max(...sides.flatMap((side) => measuredSizes.map((size) => getCost(side, size))))
-  const stepMs = [1, 2, 5, 10, 20, 50].find((step) => 5 * step >= highestMs) ?? highestMs
-  const ticks = Array.from({ length: Math.ceil(highestMs / stepMs) + 1 }, (_, tick) => tick * stepMs)
+  const getCost = (side: keyof typeof samples, size: number): number => read(samples[side], `cost${size}`)
+  const highest = Math.max(...sides.flatMap((side) => measuredSizes.map((size) => getCost(side, size))))
+  const step = [0.25, 0.5, 1].find((candidate) => 8 * candidate >= highest) ?? highest
+  const ticks = Array.from({ length: Math.ceil(highest / step) + 1 }, (_, tick) => tick * step)
   const toX = (size: number): number => Math.round(left + ((right - left) * (size - 2.5)) / 10)
-  const toY = (ms: number): number => Math.round(bottom - ((bottom - top) * ms) / Math.max(...ticks))
+  const toY = (cost: number): number => Math.round(bottom - ((bottom - top) * cost) / Math.max(...ticks))
   const curves = sides.map((side) => {
     const points = measuredSizes.map((size) => {
       const isUpper = side === (getCost('base', size) > getCost('head', size) ? 'base' : 'head')
@@ -51,13 +53,13 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
       '</g>',
     ]
   })
-  const title = 'Processor time of a visit over all nodes, in ms. A flat line means that servers add up.'
+  const title = 'Processor time of a visit over all nodes, against 3 nodes. If servers add up, it is flat.'
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" font-family="system-ui, sans-serif" font-size="14" text-anchor="middle" fill="${colors.text}">`,
     `<title>${title}</title>`,
     renderText(8, 20, title, 'text-anchor="start"'),
-    ...ticks.map((ms) => `<path d="M${left} ${toY(ms)}H${right}" stroke="${colors.text}" opacity="0.3"/>`),
-    ...ticks.map((ms) => renderText(left - 10, toY(ms) + 5, format(ms), 'text-anchor="end"')),
+    ...ticks.map((cost) => `<path d="M${left} ${toY(cost)}H${right}" stroke="${colors.text}" opacity="0.3"/>`),
+    ...ticks.map((cost) => renderText(left - 10, toY(cost) + 5, format(cost), 'text-anchor="end"')),
     ...measuredSizes.map((size) => renderText(toX(size), bottom + 24, `${size} nodes`)),
     ...curves.flat(),
     '</svg>\n',
@@ -66,7 +68,7 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
 
 function renderMeasured(samples: Pair<Sample>, names: Pair<string>): string {
   const rows = [
-    ...measuredSizes.map((size) => [`a visit over all nodes, ${size} nodes`, `visitMs${size}`, 'ms']),
+    ...measuredSizes.map((size) => [`a visit over all nodes, ${size} nodes / ${referenceSize} nodes`, `cost${size}`, '×']),
     ...measuredSizes.map((size) => [`an idle node, ${size} nodes`, `idlePercent${size}`, '% of a core']),
     ['in bursts: a visit, shared', 'visitSharedMs', 'ms'],
     ['in bursts: a visit, fixed', 'visitFixedMs', 'ms'],

@@ -11,16 +11,16 @@ import { Visits, operationsPerVisit, type Visitor } from './visits.ts'
 /** Nodes get these zones in turn. */
 export const zones = ['a', 'b', 'c']
 /** The arrival rate grows with the cluster, so that a node's own share is the same at every size. */
-const visitsPerNodeSecond = 2
+const visitsPerNodeSecond = 1.5
 /** The visits that a new node gets before it is measured, so that its code is compiled. */
-const warmUpVisits = 150
+const warmUpVisits = 100
 /** Longer than a visit, so that all its steps are under way when the measurement begins. */
 const rampMs = 7_000
 const steadyMs = 18_000
 const idleMs = 4_000
 /** The primary's fixed cost is a small difference from idling, so both need a larger sample. */
 const idleBeforeBurstsMs = 10_000
-const burstCount = 2_000
+const burstCount = 1_500
 /** The time for the last replica of a cart to sync it: three times `--cart-sync-interval`. */
 const deferredWorkMs = 6_000
 

@@ -1,7 +1,8 @@
-import { measuredSizes, renderScaling } from '../scaleout/document.ts'
+import { Cluster } from '../cluster.ts'
+import { measuredSizes, referenceSize, renderScaling } from '../scaleout/document.ts'
 import { Experiment, zones } from '../scaleout/experiment.ts'
 import { productsCount } from '../scaleout/visits.ts'
-import { defineScenario, mapBoth, noise } from '../scenario.ts'
+import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
 import { cycle, generateCatalog, importCatalog } from '../shop.ts'
 
 const noCosts = { fixedMs: Number.NaN, sharedMs: Number.NaN }
@@ -12,16 +13,60 @@ function skipBursts(error: unknown) {
   return { visit: noCosts, order: noCosts, primaryIdlePercent: Number.NaN }
 }
 
-/** Whether servers add up. Both clusters take each step at the same time. docs/scaling.md explains the method. */
+const clusterOptions = {
+  nodes: 1,
+  disablesBudgets: true,
+  // Long election timeouts, so that a busy machine causes no election.
+  env: { SOUK_ZONE: cycle(zones, 0), SOUK_ELECTION_TIMEOUT_MIN: '4s', SOUK_ELECTION_TIMEOUT_MAX: '6s' },
+}
+
+async function startExperiment(cluster: Cluster, scale: Run['scale']): Promise<Experiment> {
+  await importCatalog(cluster, generateCatalog(0, productsCount), productsCount)
+  const experiment = new Experiment(cluster, scale)
+  await experiment.growTo(referenceSize)
+  await experiment.warmUp()
+  return experiment
+}
+
+/**
+ * Measures the flow at each larger size, at the same time as a reference cluster of the same tree. On a calm machine a request
+ * costs up to twice as much as on a busy one, so sizes that are measured in turn can't be compared.
+ */
+async function measureCurve({ clusters, scale }: Run) {
+  await using stack = new AsyncDisposableStack()
+  const sides = await mapBoth(clusters, async (cluster) => {
+    const small = stack.use(await Cluster.prepare(cluster.launcher.release, clusterOptions))
+    await small.launch('up', '1', '--no-sample')
+    const [experiment, reference] = [await startExperiment(cluster, scale), await startExperiment(small, scale)]
+    return { experiment, reference, sample: { [`cost${referenceSize}`]: 1 } as Record<string, number> }
+  })
+  await mapBoth(sides, async ({ experiment, sample }) => (sample['joinSkew'] = await experiment.measureJoin()))
+  for (const size of measuredSizes.slice(1)) {
+    await mapBoth(sides, async ({ experiment }) => {
+      // `--quick` stops at six nodes, because starting them takes most of its time.
+      await experiment.growTo(scale(size) < size ? Math.min(size, 6) : size)
+      await experiment.warmUp()
+    })
+    await mapBoth(sides, async ({ experiment, reference, sample }) => {
+      const [flow, small] = await Promise.all([experiment.measureFlow(), reference.measureFlow()])
+      Object.assign(sample, flow, {
+        [`cost${size}`]: flow.visitMs / small.visitMs,
+        [`idlePercent${size}`]: flow.idlePercent,
+        [`idlePercent${referenceSize}`]: small.idlePercent,
+      })
+    })
+    // Print each size at once, so that an interrupted run keeps it.
+    for (const [name, { sample }] of Object.entries(sides))
+      console.error(`${name}, ${size} nodes: ${JSON.stringify(sample)}`)
+  }
+  return sides
+}
+
+/** Whether servers add up. Both trees take each step at the same time. docs/scaling.md explains the method. */
 export const scaleout = defineScenario({
-  cluster: {
-    nodes: 1,
-    disablesBudgets: true,
-    // Long election timeouts, so that a busy machine causes no election.
-    env: { SOUK_ZONE: cycle(zones, 0), SOUK_ELECTION_TIMEOUT_MIN: '4s', SOUK_ELECTION_TIMEOUT_MAX: '6s' },
-  },
+  cluster: clusterOptions,
   figures: {
-    growth: { name: 'cost of a visit over all nodes, 12 nodes / 3 nodes', unit: '×', value: { max: 1.1 } },
+    cost12: { name: 'cost of a visit over all nodes, 12 nodes / 3 nodes', unit: '×', value: { max: 1.1 } },
     visitFixedMs: {
       name: 'the primary’s cost of a visit that no server can take over',
       unit: 'ms',
@@ -38,47 +83,18 @@ export const scaleout = defineScenario({
     failures: { name: 'failed requests', unit: '', value: { max: 0 }, isCount: true },
   },
   renderAppendix: renderScaling,
-  async run({ clusters, scale }) {
-    const sides = await mapBoth(clusters, async (cluster) => {
-      await importCatalog(cluster, generateCatalog(0, productsCount), productsCount)
-      const flows = new Map<number, Awaited<ReturnType<Experiment['measureFlow']>>>()
-      return { experiment: new Experiment(cluster, scale), flows, joinSkew: Number.NaN }
-    })
-    for (const size of measuredSizes) {
-      await mapBoth(sides, async ({ experiment }) => {
-        // `--quick` stops at six nodes, because starting them takes most of its time.
-        await experiment.growTo(scale(size) < size ? Math.min(size, 6) : size)
-        await experiment.warmUp()
-      })
-      await mapBoth(sides, async ({ experiment, flows }) => flows.set(size, await experiment.measureFlow()))
-      // Print each size at once, so that an interrupted run keeps it.
-      for (const [name, { flows, joinSkew }] of Object.entries(sides))
-        console.error(`${name}, ${size} nodes: ${JSON.stringify({ ...flows.get(size), joinSkew })}`)
-      if (size === 3)
-        await mapBoth(sides, async (side) => (side.joinSkew = await side.experiment.measureJoin()))
-    }
-    return await mapBoth(sides, async ({ experiment, flows, joinSkew }) => {
+  async run(run) {
+    return await mapBoth(await measureCurve(run), async ({ experiment, reference, sample }) => {
       const { visit, order, primaryIdlePercent } = await experiment.measureBursts().catch(skipBursts)
-      const { visitMs = Number.NaN, skew = Number.NaN, ownZonePercent = Number.NaN } = flows.get(12) ?? {}
-      const curve = [...flows].flatMap(([size, flow]) => [
-        [`visitMs${size}`, flow.visitMs] as const,
-        [`idlePercent${size}`, flow.idlePercent] as const,
-      ])
-      const growth = visitMs / (flows.get(3)?.visitMs ?? Number.NaN)
-      const sample = {
-        ...Object.fromEntries(curve),
-        growth,
-        skew,
-        joinSkew,
-        ownZonePercent,
-        failures: experiment.visits.failures,
+      const { cost12 = Number.NaN, skew = Number.NaN, joinSkew = Number.NaN, ownZonePercent = Number.NaN } = sample
+      const costs = {
         visitSharedMs: visit.sharedMs,
         visitFixedMs: visit.fixedMs,
         orderSharedMs: order.sharedMs,
         orderFixedMs: order.fixedMs,
-        primaryIdlePercent,
       }
-      return [sample]
+      const failures = experiment.visits.failures + reference.visits.failures
+      return [{ ...sample, ...costs, cost12, skew, joinSkew, ownZonePercent, failures, primaryIdlePercent }]
     })
   },
 })

@@ -8,10 +8,9 @@ import { renderScaling } from '../../bench/scaleout/document.ts'
 import { root } from '../repository/sources.ts'
 
 const sample = {
-  visitMs3: 10,
-  visitMs6: 11,
-  visitMs9: 12,
-  visitMs12: 13,
+  cost3: 1,
+  cost6: 1.1,
+  cost12: 1.3,
   visitSharedMs: 5.7,
   visitFixedMs: 0.1,
   orderSharedMs: 3,
@@ -27,7 +26,7 @@ test('the model divides the shared cost among the servers, but not the fixed one
 })
 
 test('the chart has a point for each tree and size', () => {
-  expect(files['docs/scaling.svg']?.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(8)
+  expect(files['docs/scaling.svg']?.match(/<circle cx="\d+" cy="\d+"/g)).toHaveLength(6)
 })
 
 test.each(Object.entries(sections))('the document has a place for the section %s', (name, text) => {

@@ -1,6 +1,7 @@
-import { open, rename, rm, type FileHandle } from 'node:fs/promises'
+import { open, rename, type FileHandle } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { ownerOnly } from '../core/sqlite/open.ts'
+import { removeInSteps } from '../core/state/large-files.ts'
 
 /**
  * Writes a file atomically: fills and fsyncs `part`, renames it to `path`, and fsyncs the directory. On failure it removes
@@ -22,7 +23,7 @@ export async function writeAtomically<T>(
     await directory.sync()
     return result
   } catch (error) {
-    await rm(part, { force: true }).catch(() => undefined)
+    await removeInSteps(part).catch(() => undefined)
     throw error
   }
 }

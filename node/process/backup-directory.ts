@@ -2,6 +2,7 @@ import { readFileSync, readdirSync } from 'node:fs'
 import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ownerOnly } from '../core/sqlite/open.ts'
+import { createFlushCounter, removeInSteps } from '../core/state/large-files.ts'
 import { makeDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import type { BackupStorage } from '../shop/backup/schedule.ts'
@@ -47,14 +48,19 @@ export class BackupDirectory implements BackupStorage {
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
     // A node writes one backup at a time, so an existing file of this name was left by a crash.
     const part = join(this.#path, `unfinished-${this.#node}.part`)
-    await rm(part, { force: true })
+    await removeInSteps(part)
     return await writeAtomically(join(this.#path, toFileName(atMs)), part, async (file) => {
-      await writeFile(file, pieces)
+      const isFlushDue = createFlushCounter()
+      for await (const piece of pieces) {
+        await file.appendFile(piece)
+        if (isFlushDue(piece.byteLength)) await file.datasync()
+      }
       return (await file.stat()).size
     })
   }
 
   async delete(atMs: number): Promise<void> {
+    // Don't truncate it in steps, because a restore or a copy to another site may be reading it.
     await rm(join(this.#path, toFileName(atMs)), { force: true })
   }
 

@@ -19,6 +19,7 @@ import { logSchema } from '../log/store.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '../sqlite/open.ts'
+import { removeInStepsSync } from './large-files.ts'
 import type { Layout } from './layout.ts'
 import { incomingFilePrefix, snapshotFilePrefix } from './shop.ts'
 
@@ -186,7 +187,7 @@ export class DirectoryStorage implements StorageBackend {
     }
     for (const name of readdirSync(directory))
       if (name.startsWith(snapshotFilePrefix) || name.startsWith(incomingFilePrefix))
-        rmSync(join(directory, name))
+        removeInStepsSync(join(directory, name))
     if (isRestoring || existsSync(join(directory, 'creating'))) {
       for (const name of storeNames)
         for (const sidecar of sidecars) rmSync(this.#path(name) + sidecar, { force: true })

@@ -9,7 +9,6 @@ import {
   fsyncSync,
   openSync,
   readSync,
-  rmSync,
   statSync,
   statfsSync,
   writeFileSync,
@@ -20,6 +19,7 @@ import { closing } from '../../../util/closing.ts'
 import { SoukError, StorageError } from '../../../util/errors.ts'
 import { translateError } from '../../sqlite/connection.ts'
 import { limitPageCache, prepareDatabase, ownerOnly } from '../../sqlite/open.ts'
+import { createFlushCounter, removeInSteps } from '../large-files.ts'
 import type { Layout } from '../layout.ts'
 import {
   validateSnapshot,
@@ -47,21 +47,16 @@ export type PrepareJob = JobFiles & {
 
 /** How long a snapshot thread waits for a SQLite lock on `shop.db`. The main thread holds locks only briefly. */
 const busyTimeoutMs = 10_000
-const unflushedBytesMax = 16 * 1024 * 1024
 
 /** Returns the path of the uncompressed database that belongs to the snapshot at `path`. */
 export function toDatabasePath(path: string): string {
   return `${path}.db`
 }
 
-/** Returns the paths of a compressed snapshot and all of its temporary files. */
-export function listSnapshotFiles(path: string): string[] {
-  const file = toDatabasePath(path)
-  return [path, ...['', '-journal', '-wal', '-shm'].map((sidecar) => file + sidecar)]
-}
-
-function removeSnapshotFiles(path: string): void {
-  for (const file of listSnapshotFiles(path)) rmSync(file, { force: true })
+/** Deletes a compressed snapshot and all of its temporary files. The jobs leave that to the main thread. */
+export async function removeSnapshotFiles(path: string): Promise<void> {
+  await removeInSteps(path)
+  for (const sidecar of ['', '-journal', '-wal', '-shm']) await removeInSteps(toDatabasePath(path) + sidecar)
 }
 
 function withFile<T>(path: string, flags: string, work: (descriptor: number) => T): T {
@@ -93,15 +88,11 @@ function* readBlocks(descriptor: number): Generator<Uint8Array> {
     yield block.subarray(0, count)
 }
 
-/** Writes and flushes in steps. Flushing gigabytes at once would delay the log's fsyncs for seconds. */
 function writeAll(descriptor: number, parts: Iterable<Uint8Array>): void {
-  let unflushedBytes = 0
+  const isFlushDue = createFlushCounter()
   for (const bytes of parts) {
     writeFileSync(descriptor, bytes)
-    unflushedBytes += bytes.byteLength
-    if (unflushedBytes < unflushedBytesMax) continue
-    fdatasyncSync(descriptor)
-    unflushedBytes = 0
+    if (isFlushDue(bytes.byteLength)) fdatasyncSync(descriptor)
   }
 }
 
@@ -114,7 +105,7 @@ function freeBytesAt(path: string): number {
 }
 
 /**
- * Writes a consistent, compressed snapshot to `job.path`. Removes its files on failure.
+ * Writes a consistent, compressed snapshot to `job.path`. The caller deletes the uncompressed database.
  * @throws `disk-full` if a backup would use up the space that the log needs.
  */
 export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): CreatedSnapshot {
@@ -130,10 +121,8 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
     withFile(file, 'r', (from) =>
       withFile(job.path, 'ax', (to) => writeAll(to, compressBlocks(readBlocks(from)))),
     )
-    rmSync(file)
     return { state, sizeBytes: statSync(job.path).size }
   } catch (error) {
-    removeSnapshotFiles(job.path)
     throw translateError(job.path, error)
   }
 }
@@ -141,7 +130,7 @@ export function createSnapshotFile(job: MakeJob, freeBytes = freeBytesAt): Creat
 function copyDatabase(job: MakeJob, file: string): void {
   // Open `shop.db` read-only, so that this connection never checkpoints, even if it is the last one to close.
   using shop = closing(new Database(job.shopFile, { timeout: busyTimeoutMs, readonly: true }))
-  // Skip fsync for the temporary file, because it would delay the log's fsyncs.
+  // SQLite would fsync the whole temporary file at the end. The main thread flushes it while it grows.
   shop.pragma('synchronous = OFF')
   // Zero deleted bytes in the snapshot file, which inherits this setting. Otherwise its free pages could keep personal data
   // that a later erasure would miss.
@@ -163,13 +152,11 @@ export function prepareSnapshotFile(job: PrepareJob): ShopState {
     withFile(job.path, 'r', (from) =>
       withFile(file, 'ax', (to) => writeAll(to, decompressBlocks(createFileReader(from)))),
     )
-    rmSync(job.path)
     const state = validateFile(file, job)
     withFile(file, 'r+', fsyncSync)
     checkpoint(job.shopFile)
     return state
   } catch (error) {
-    removeSnapshotFiles(job.path)
     throw translateError(file, error)
   }
 }

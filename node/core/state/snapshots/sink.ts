@@ -9,6 +9,7 @@ import { overloaded } from '../../../util/timing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
 import { openMemory, reopenFile, syncDirectory, ownerOnly } from '../../sqlite/open.ts'
 import { truncateWriteAheadLog } from '../../sqlite/write-ahead-log.ts'
+import { createFlushCounter, removeInSteps } from '../large-files.ts'
 import type { CoreRows } from '../rows.ts'
 import {
   validateSnapshot,
@@ -18,7 +19,7 @@ import {
   type SnapshotKind,
 } from './copy.ts'
 import { snapshotRejected, createChunkReader, decompressBlocks } from './format.ts'
-import { toDatabasePath, listSnapshotFiles } from './jobs.ts'
+import { toDatabasePath, removeSnapshotFiles } from './jobs.ts'
 import type { SnapshotThreads } from './thread.ts'
 
 /** Receives a snapshot's chunks in order and installs it atomically: a crash leaves either the old rows or the new. */
@@ -78,6 +79,7 @@ export class FileSink implements SnapshotSink {
   readonly #path: string
   readonly #threads: SnapshotThreads
   readonly #fileLock: Semaphore
+  readonly #isFlushDue = createFlushCounter()
   #ended = false
 
   /** `path` is a temporary file in the database's directory. The report thread has `shop.db` open only under `fileLock`. */
@@ -96,7 +98,7 @@ export class FileSink implements SnapshotSink {
   async write(bytes: Uint8Array): Promise<void> {
     assert(!this.#ended, 'a finished snapshot accepts no more bytes')
     try {
-      await appendFile(this.#path, bytes, { mode: ownerOnly })
+      await appendFile(this.#path, bytes, { mode: ownerOnly, flush: this.#isFlushDue(bytes.byteLength) })
     } catch (error) {
       // If the data directory was deleted, only reject the snapshot. A `StorageError` would end the process before it has
       // copied its deleted but still open databases back to disk.
@@ -116,10 +118,11 @@ export class FileSink implements SnapshotSink {
     const copy = await this.#threads
       .prepare({ kind: 'prepare', snapshot: kind, own: own(), ...files })
       .catch(reject)
+    await removeInSteps(this.#path).catch(reject)
     const old = `${this.#path}.old`
     // A backup or an integrity check may read `shop.db` for minutes, so let reports run while it does.
     await this.#threads.waitForReaders()
-    await this.#fileLock.run(async () => {
+    const isInUse = await this.#fileLock.run(async () => {
       try {
         // Another reader may have begun during the wait for the lock.
         await this.#threads.waitForReaders()
@@ -131,16 +134,17 @@ export class FileSink implements SnapshotSink {
         await reject(error)
       }
       this.#ended = true
-      this.#swap(old)
+      const isOpenElsewhere = this.#swap(old)
       swapped?.()
+      return isOpenElsewhere
     })
-    await rm(old, { force: true })
+    await (isInUse ? rm(old, { force: true }) : removeInSteps(old))
   }
 
   async abandon(): Promise<void> {
     if (this.#ended) return
     this.#ended = true
-    await Promise.all(listSnapshotFiles(this.#path).map((file) => rm(file, { force: true })))
+    await removeSnapshotFiles(this.#path)
   }
 
   #addNewerMembers(copy: ShopState): void {
@@ -160,14 +164,16 @@ export class FileSink implements SnapshotSink {
 
   /**
    * Replaces the database file. The old WAL must be durably deleted before the rename, or SQLite would replay it over the
-   * new rows.
+   * new rows. Returns whether another connection, such as an operator's `sqlite3`, still has the old file open.
    * @throws StorageError, because a failure leaves the node without a database.
    */
-  #swap(old: string): void {
+  #swap(old: string): boolean {
     const { connection } = this.#options
     const file = connection.file
     try {
       connection.close()
+      // The last connection to close deletes the WAL.
+      const isOpenElsewhere = existsSync(`${file}-wal`)
       rmSync(`${file}-wal`, { force: true })
       rmSync(`${file}-shm`, { force: true })
       syncDirectory(dirname(file))
@@ -178,6 +184,7 @@ export class FileSink implements SnapshotSink {
       assert(!existsSync(`${file}-wal`), 'the old write-ahead log must be gone before the new file is opened')
       connection.replace(reopenFile(file, this.#options.rows.layout.schemas.shop))
       connection.watchFiles()
+      return isOpenElsewhere
     } catch (error) {
       const translated = translateError(file, error)
       throw translated instanceof StorageError

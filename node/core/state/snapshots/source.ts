@@ -1,11 +1,12 @@
-import { open, rm } from 'node:fs/promises'
+import { open, type FileHandle } from 'node:fs/promises'
 import Database from 'better-sqlite3'
 import { closing } from '../../../util/closing.ts'
 import { translateError, type Connection } from '../../sqlite/connection.ts'
+import { flushWhile, removeInSteps } from '../large-files.ts'
 import type { Layout } from '../layout.ts'
 import { stripSnapshot, type CopyKind, type SnapshotMetadata } from './copy.ts'
 import { splitIntoBlocks, compressBlocks } from './format.ts'
-import type { MakeJob } from './jobs.ts'
+import { removeSnapshotFiles, toDatabasePath, type CreatedSnapshot, type MakeJob } from './jobs.ts'
 import { copyPublicRows } from './public-rows.ts'
 import type { SnapshotThreads } from './thread.ts'
 
@@ -33,14 +34,26 @@ export function memorySnapshot(connection: Connection, layout: Layout, kind: Cop
   }
 }
 
+async function createFile(
+  job: MakeJob,
+  threads: SnapshotThreads,
+): Promise<CreatedSnapshot & { file: FileHandle }> {
+  const { path } = job
+  try {
+    const created = await flushWhile(toDatabasePath(path), threads.make(job))
+    await removeInSteps(toDatabasePath(path))
+    return { ...created, file: await open(path, 'r') }
+  } catch (error) {
+    // After closing, the directory may belong to the node's next run, which uses the same names.
+    if (!threads.isClosed) await removeSnapshotFiles(path)
+    throw translateError(path, error)
+  }
+}
+
 /** Creates a snapshot in a temporary file, which is deleted on failure, on `close`, or at the next start. */
 export async function fileSnapshot(job: MakeJob, threads: SnapshotThreads): Promise<SnapshotSource> {
   const { path } = job
-  const { state, sizeBytes } = await threads.make(job)
-  const file = await open(path, 'r').catch(async (error: unknown) => {
-    await rm(path, { force: true })
-    throw translateError(path, error)
-  })
+  const { state, sizeBytes, file } = await createFile(job, threads)
   return {
     ...state,
     sizeBytes,
@@ -54,7 +67,7 @@ export async function fileSnapshot(job: MakeJob, threads: SnapshotThreads): Prom
     },
     close: async () => {
       await file.close()
-      await rm(path, { force: true })
+      await removeInSteps(path)
     },
   }
 }

@@ -32,6 +32,10 @@ export class SnapshotThreads {
   readonly #reading = new Set<Promise<unknown>>()
   #closed = false
 
+  get isClosed(): boolean {
+    return this.#closed
+  }
+
   /** Creates a snapshot file. @throws The job's error, `overloaded`, or `internal` if the database is closed meanwhile. */
   make(job: MakeJob): Promise<CreatedSnapshot> {
     return this.whileReading(this.#run(job) as Promise<CreatedSnapshot>)

@@ -13,7 +13,7 @@ import { repeatingTask } from '../../util/timing.ts'
 import { CartActivation } from './activation.ts'
 import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
-import { GuestMerger } from './guests.ts'
+import { GuestMerger, type Mutation } from './guests.ts'
 import { MergedNotices } from './merged-notices.ts'
 import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
 import { awaitsOutcome, getSales } from './order-outcome.ts'
@@ -75,7 +75,7 @@ export class CartService {
     this.#redactor = new CartRedactor(context, this.#store)
     this.#activation = new CartActivation(context, (user) => this.#fetch(user))
     this.#guests = new GuestMerger(context, this.#store, {
-      mutate: (user, work) => this.mutate(user, work),
+      mutate: (user, work) => this.#mutate(user, work),
       activate: (user) => this.#activation.activate(user),
       peek: (user) => this.peek(user),
     })
@@ -270,15 +270,19 @@ export class CartService {
 
   /** Locks the cart on the home server, runs `edit` in a transaction, and replicates the change. */
   async mutate<T>(user: UserId, edit: (document: CartDocument, writer: string) => T): Promise<T> {
+    return (await this.#mutate(user, edit)).value
+  }
+
+  async #mutate<T>(user: UserId, edit: (document: CartDocument, writer: string) => T): Promise<Mutation<T>> {
     using lock = await this.lock(user)
     using transaction = this.begin(user)
     const value = edit(transaction.cart.document, transaction.cart.writer)
     const change = await transaction.commit()
     lock.release()
-    const { metrics, nodeConfig } = this.#context
-    if ((await this.replicate(user, change)) < nodeConfig.cartAcks)
-      metrics.add('cart_changes_under_replicated_total')
-    return value
+    const { homes, metrics, nodeConfig } = this.#context
+    const acks = await this.replicate(user, change)
+    if (acks < nodeConfig.cartAcks) metrics.add('cart_changes_under_replicated_total')
+    return { value, isReplicated: acks >= Math.min(nodeConfig.cartAcks, homes.serverSet(user).length) }
   }
 
   /**

@@ -1,13 +1,14 @@
 import type { CartDocument } from '../../../crdt/cart.ts'
 import { noHome } from '../../core/homes/retry-policy.ts'
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
+import { batches } from '../../util/batches.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest, type MemberId, type UserId } from '../../util/ids.ts'
-import { LruMap } from '../../util/lru.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { firstRetainedDay } from './guest-expiry.ts'
-import { guestMergeRpc } from './messages.ts'
+import { MergeMarks, type MergeMark } from './merge-marks.ts'
+import { cartsPerMessageMax, guestMergeRpc } from './messages.ts'
 import { deletesPerCommitMax, pace } from './scans.ts'
 import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
@@ -18,8 +19,11 @@ const mergeTimeoutMs = 3_000
  * rare, and are stored safely until then.
  */
 const lateIntervalMs = 2_000
-/** Maximum guest carts queued to merge again after a post-login change. Others are queued at their next change. */
+/** Maximum guest carts queued to merge again after a post-login change. Others are found again in the table. */
 const lateGuestsMax = 10_000
+/** Unfinished carts examined per interval after the queue has overflowed. */
+const refillCountMax = 200
+const markLimits = { countMax: cartsPerMessageMax, sizeBytesMax: Infinity }
 /** Most accounts that wait for a guest's cart that was unreachable at login. */
 const awaitingAccountsMax = 10_000
 /** How long an account's cart is reported as incomplete while it waits for an unreachable guest cart. */
@@ -29,9 +33,13 @@ const fetchRoundsMax = 3
 const sweepIntervalMs = 10_000
 
 type MergeRequest = RequestOf<typeof guestMergeRpc>
+type MergeResponse = ResponseOf<typeof guestMergeRpc>
+
+/** The result of an edit, and whether `--cart-acks` replicas, or all of a smaller server set, have the cart after it. */
+export type Mutation<T> = { readonly value: T; readonly isReplicated: boolean }
 
 type GuestCarts = {
-  mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<T>
+  mutate<T>(user: UserId, work: (document: CartDocument) => T): Promise<Mutation<T>>
   activate(user: UserId): Promise<void>
   /** Returns the local replica, with its sold entries marked. */
   peek(user: UserId): CartDocument | null
@@ -44,8 +52,10 @@ export class GuestMerger {
   readonly #carts: GuestCarts
   /** Guests whose carts changed after they were merged into an account. */
   readonly #late = new Set<UserId>()
-  /** Guest → the content hash that was last merged into the account. */
-  readonly #mergedHashes = new LruMap<UserId, string>(lateGuestsMax)
+  #hasOverflowed = false
+  /** The rest of the pass over the table that finds the guests for which `#late` had no room. */
+  #overflow: Generator<UserId, void> | null = null
+  readonly #marks: MergeMarks
   /** Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for each. */
   readonly #awaited = new Map<UserId, Map<UserId, number>>()
 
@@ -53,12 +63,14 @@ export class GuestMerger {
     this.#context = context
     this.#store = store
     this.#carts = carts
+    this.#marks = new MergeMarks(context)
     context.rpc.handle(guestMergeRpc, (_from, request) => this.#handleMerge(request))
   }
 
   start(): void {
     const errorMessage = 'failed to merge or expire guest carts; retrying'
     const retryMerges = async (): Promise<void> => {
+      this.#refill()
       await this.#mergeLateChanges()
       await this.#fetchAwaited()
     }
@@ -102,18 +114,22 @@ export class GuestMerger {
     this.#stopWaiting(guest, account)
   }
 
-  /** Merges an encoded guest cart. Runs on the account's home server. */
-  async #mergeState(account: UserId, bytes: Uint8Array): Promise<void> {
+  /** Merges an encoded guest cart, and returns whether the result is replicated. Runs on the account's home server. */
+  async #mergeState(account: UserId, bytes: Uint8Array): Promise<boolean> {
     const document = this.#store.load(bytes)
-    await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))
+    return (await this.#carts.mutate(account, (cart) => cart.mergeGuest(document))).isReplicated
   }
 
-  /** Sends the local copy of a guest's cart to the account's home server. The guest's home server may be behind. */
-  async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<void> {
+  /**
+   * Sends the local copy of a guest's cart to the account's home server, because the guest's home server may be behind.
+   * Returns whether the merge is replicated.
+   */
+  async #pushReplica(guest: UserId, account: UserId, copy: Uint8Array): Promise<boolean> {
     const { home } = await this.#context.homes.find(account, { mustConfirm: true })
     if (home === this.#context.selfId) return await this.#mergeState(account, copy)
-    const bytes = await this.#requestMerge(home, { guest, account, copy: copy.toBase64() })
+    const { bytes, isReplicated } = await this.#requestMerge(home, { guest, account, copy: copy.toBase64() })
     if (bytes !== null) throw noHome('the account’s home server is changing')
+    return isReplicated === true
   }
 
   #startWaiting(guest: UserId, account: UserId): void {
@@ -141,27 +157,28 @@ export class GuestMerger {
     }
   }
 
-  async #attempt(merge: () => Promise<void>): Promise<boolean> {
+  /** Returns the result of `merge`, or null if it failed. */
+  async #attempt<T>(merge: () => Promise<T>): Promise<T | null> {
     try {
-      await merge()
-      return true
+      return await merge()
     } catch (error) {
       if (!isSoukError(error)) throw error
       this.#context.logger.debug({ code: error.code }, 'failed to merge a guest cart; retrying')
-      return false
+      return null
     }
   }
 
-  async #requestMerge(member: MemberId, request: MergeRequest): Promise<Uint8Array | null> {
-    const { rpc } = this.#context
-    const { bytes } = await rpc.request(member, guestMergeRpc, request, { timeoutMs: mergeTimeoutMs })
-    return bytes === null ? null : Buffer.from(bytes, 'base64')
+  #requestMerge(member: MemberId, request: MergeRequest): Promise<MergeResponse> {
+    return this.#context.rpc.request(member, guestMergeRpc, request, { timeoutMs: mergeTimeoutMs })
   }
 
   async #fetch(guest: UserId, account: UserId): Promise<Uint8Array | null> {
     for (let round = 0; round < fetchRoundsMax; round += 1) {
       const { home } = await this.#context.homes.find(guest, { mustConfirm: true })
-      if (home !== this.#context.selfId) return await this.#requestMerge(home, { guest, account })
+      if (home !== this.#context.selfId) {
+        const { bytes } = await this.#requestMerge(home, { guest, account })
+        return bytes === null ? null : Buffer.from(bytes, 'base64')
+      }
       await this.#carts.activate(guest)
       // Check again, because the quorum read of the guest's cart may have discovered a newer home server.
       if (this.#context.homes.isHome(guest)) return await this.#forwardCart(guest, account)
@@ -173,12 +190,13 @@ export class GuestMerger {
    * Handles `guest-merge`. The account's home server performs the merge. The guest's home server marks the cart as
    * forwarded and returns it.
    */
-  async #handleMerge({ guest, account, copy }: MergeRequest): Promise<ResponseOf<typeof guestMergeRpc>> {
+  async #handleMerge({ guest, account, copy }: MergeRequest): Promise<MergeResponse> {
     if (!isGuest(guest) || isGuest(account))
       throw new SoukError('invalid-request', 'only a guest’s cart merges into an account’s')
     if (this.#context.homes.isHome(account)) {
-      if (copy === undefined) await this.#mergeAtHome(guest, account)
-      else await this.#mergeState(account, Buffer.from(copy, 'base64'))
+      if (copy !== undefined)
+        return { bytes: null, isReplicated: await this.#mergeState(account, Buffer.from(copy, 'base64')) }
+      await this.#mergeAtHome(guest, account)
       return { bytes: null }
     }
     if (copy !== undefined || !this.#context.homes.isHome(guest))
@@ -191,35 +209,65 @@ export class GuestMerger {
    * replica may have entries that have not arrived yet.
    */
   async #forwardCart(guest: UserId, account: UserId): Promise<Uint8Array> {
-    return await this.#carts.mutate(guest, (cart) => {
+    const { value } = await this.#carts.mutate(guest, (cart) => {
       cart.setForwardedTo(account)
       return cart.encode()
     })
+    return value
   }
 
-  /** Queues a guest's cart for another merge if it changed after it was merged into an account. */
-  check({ user, document, hash }: StoredCart): void {
-    if (!isGuest(user) || document.forwardedTo === null || this.#mergedHashes.peek(user) === hash) return
+  /** Queues an unfinished cart that has no merge mark for another merge, if it is a guest's after a login. */
+  check({ user, document }: StoredCart): void {
+    if (!isGuest(user) || document.forwardedTo === null || this.#late.has(user)) return
     if (this.#late.size < lateGuestsMax) this.#late.add(user)
+    else this.#hasOverflowed = true
+  }
+
+  #refill(): void {
+    const { homes, stores } = this.#context
+    if (this.#overflow === null && this.#hasOverflowed) {
+      this.#overflow = stores.local.carts.unfinished()
+      this.#hasOverflowed = false
+    }
+    for (let count = 0; count < refillCountMax && this.#late.size < lateGuestsMax; count += 1) {
+      const user = this.#overflow?.next().value
+      if (user === undefined) return void (this.#overflow = null)
+      if (isGuest(user) && homes.isResponsibleFor(user)) this.#late.add(user)
+    }
   }
 
   async #mergeLateChanges(): Promise<void> {
-    for (const guest of Array.from(this.#late)) {
-      if (this.#context.clock.isStopped) return
-      const cart = this.#store.get(guest)
-      const account = cart?.document.forwardedTo ?? null
-      this.#late.delete(guest)
-      if (cart === null || account === null || !this.#context.homes.isResponsibleFor(guest)) continue
-      if (this.#context.stores.local.isErased(account)) continue
-      const { hash } = cart
-      const copy = (this.#carts.peek(guest) ?? cart.document).encode()
-      if (!(await this.#attempt(() => this.#pushReplica(guest, account, copy)))) {
-        this.#late.add(guest)
-        continue
+    for (const guests of batches(Array.from(this.#late), markLimits, () => 0)) {
+      const marks: MergeMark[] = []
+      for (const guest of guests) {
+        if (this.#context.clock.isStopped) return
+        const mark = await this.#mergeAgain(guest)
+        if (mark !== null) marks.push(mark)
       }
-      this.#mergedHashes.set(guest, hash)
-      if (this.#store.get(guest)?.hash === hash) this.#late.delete(guest)
+      if (marks.length > 0) await this.#marks.publish(marks)
     }
+  }
+
+  /** Merges the local replica. Without a mark as the result, the cart's next change or the next scan merges it again. */
+  async #mergeAgain(guest: UserId): Promise<MergeMark | null> {
+    const { homes, stores } = this.#context
+    // The lock keeps uncommitted changes out of the document, so that `hash` describes it.
+    using lock = await this.#store.lock(guest)
+    this.#late.delete(guest)
+    const cart = this.#store.get(guest)
+    const account = cart?.document.forwardedTo ?? null
+    if (cart === null || account === null || !homes.isResponsibleFor(guest)) return null
+    if (stores.local.isErased(account)) return null
+    const document = this.#carts.peek(guest) ?? cart.document
+    const { hash } = cart
+    const copy = document.encode()
+    // An intent may still have to be proposed, or its contact removed, so the scans must keep finding the cart.
+    const hasIntents = document.intents().length > 0
+    lock.release()
+    const isReplicated = await this.#attempt(() => this.#pushReplica(guest, account, copy))
+    if (isReplicated === null) this.#late.add(guest)
+    else if (this.#store.get(guest)?.hash === hash) this.#late.delete(guest)
+    return isReplicated === true && !hasIntents ? { user: guest, hash } : null
   }
 
   /** Deletes the carts and home assignments of guests past the grace period. */

@@ -55,7 +55,12 @@ const cartTransferSchema = z.object({
    * release 0.8, and ask for the full state.
    */
   row: z
-    .object({ state: base64, edits: z.array(base64).max(editsMax), isUnfinished: z.boolean() })
+    .object({
+      state: base64,
+      edits: z.array(base64).max(editsMax),
+      isUnfinished: z.boolean(),
+      isMerged: z.boolean().optional(),
+    })
     .optional(),
 })
 /** One cart in a replication message: a full state, a delta, a stored row, or only its hash. */
@@ -154,7 +159,17 @@ export const guestMergeRpc = rpc('guest-merge', {
     /** The sender's replica of the guest's cart. Without it, the receiver fetches the cart from its home server. */
     copy: base64.optional(),
   }),
-  response: z.object({ bytes: base64.nullable() }),
+  response: z.object({
+    bytes: base64.nullable(),
+    /** Whether `--cart-acks` replicas of the account's cart contain `copy`. Release 0.8 omits it. */
+    isReplicated: z.boolean().optional(),
+  }),
+})
+
+/** Tells a replica which contents of guests' carts need no more work (`MergeMark`). */
+export const guestsMergedRpc = rpc('guests-merged', {
+  request: z.object({ marks: z.array(z.object({ user: userIdSchema, hash })).max(cartsPerMessageMax) }),
+  response: z.object({}),
 })
 
 const cartWatermarkSchema = z.object({ incarnation: incarnationIdSchema, after: index, through: index })
@@ -169,6 +184,6 @@ export const cartsHeartbeat = fields(heartbeatSchema, {
   oldestUndeliveredMs: z.int().min(0).optional(),
   oldestUnderReplicatedMs: z.int().min(0).optional(),
   cartWatermark: cartWatermarkSchema.optional(),
-  /** Release 0.8 omits it. */
+  /** Whether the member handles `cart-relay` and `guests-merged`. Release 0.8 omits it. */
   knowsCartRelay: z.boolean().optional(),
 })

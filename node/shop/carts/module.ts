@@ -12,6 +12,7 @@ import {
   cartViewRpc,
   cartsHeartbeat,
   guestMergeRpc,
+  guestsMergedRpc,
 } from './messages.ts'
 import { SalesTable } from './sales-table.ts'
 import { CartSubscriptions } from './subscriptions.ts'
@@ -37,6 +38,11 @@ export const cartsModule = defineModule({
             PRIMARY KEY (user, tag)
           ) WITHOUT ROWID;`,
       },
+      9: {
+        additive: `
+          ALTER TABLE carts ADD COLUMN merged_hash TEXT;
+          CREATE INDEX carts_unmerged ON carts (user) WHERE is_unfinished = 1 AND merged_hash IS NOT hash;`,
+      },
     },
   },
   localRows: ({ connection, meta }) => ({
@@ -52,6 +58,7 @@ export const cartsModule = defineModule({
     cartRelayRpc,
     cartSyncRpc,
     guestMergeRpc,
+    guestsMergedRpc,
   ],
   digest: null,
   eraseLocalUser: ({ carts, sales }, user) => {

@@ -9,7 +9,7 @@ import type { StoredCart } from './stored-cart.ts'
 /** After an order has been pending for this many `--cart-sync-interval`s, any replica of its cart proposes it. */
 const pendingIntervals = 2
 
-/** Finds the carts that need more work: those with a pending order or its contact, and guests' carts after a login. */
+/** Finds the carts that need more work: those with a pending order or its contact, and guests' carts without a merge mark. */
 export class UnfinishedCarts {
   readonly #context: CartContext
   readonly #store: CartStore
@@ -44,9 +44,10 @@ export class UnfinishedCarts {
 
   /** Examines a cart whose content or home server may have changed. */
   check(user: UserId): void {
-    const { clock, homes } = this.#context
+    const { clock, homes, stores } = this.#context
     const cart = this.#store.get(user)
-    if (cart?.isUnfinished !== true) return void this.#pendingSinceMs.delete(user)
+    if (cart?.isUnfinished !== true || stores.local.carts.isMerged(user, cart.hash))
+      return void this.#pendingSinceMs.delete(user)
     if (cart.document.pendingIntents().length === 0) this.#pendingSinceMs.delete(user)
     else this.#pendingSinceMs.getOrInsert(user, clock.monotonicMs())
     if (homes.isResponsibleFor(user)) this.found.emit(cart)

@@ -236,10 +236,13 @@ export class BulkTransfer {
   }
 
   #toRow(delivery: Delivery): CartTransfer | null {
-    const stored = this.#context.stores.local.carts.content(delivery.cart.user)
+    const { carts } = this.#context.stores.local
+    const { user } = delivery.cart
+    const stored = carts.content(user)
     if (stored === null) return null
     const { hash, state, edits, isUnfinished } = stored
     const row = { state: state.toBase64(), edits: edits.map((edit) => edit.toBase64()), isUnfinished }
-    return { ...this.#toProbe(delivery), hash, row }
+    const isMerged = isUnfinished && carts.isMerged(user, hash)
+    return { ...this.#toProbe(delivery), hash, row: isMerged ? { ...row, isMerged } : row }
   }
 }

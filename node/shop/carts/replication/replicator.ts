@@ -186,18 +186,19 @@ export class CartReplicator {
 
   /** Stores a peer's row without loading it. Returns false if it is damaged, or if this node may be using the cart. */
   async #insert({ user, hash, record, holders, row }: CartTransfer): Promise<boolean> {
-    const { homes, selfId } = this.#context
+    const { homes, selfId, stores } = this.#context
     if (row === undefined || record?.home === selfId || homes.assignments.peek(user) !== null) return false
     const state = Buffer.from(row.state, 'base64')
     const edits = row.edits.map((edit) => Buffer.from(edit, 'base64'))
     if (!/^[0-9a-f]{64}$/.test(hash) || !isIntact(state, edits)) return false
-    const { isUnfinished } = row
+    const { isUnfinished, isMerged = false } = row
     const sequence = await this.#store.insert({ user, hash, state, edits, isUnfinished }, () => {
       if (record !== null) homes.assignments.insert(user, record)
+      if (isMerged) stores.local.carts.setMerged(user, hash)
     })
     if (sequence === null) return false
     this.#backlog.addInserted(this.#cursors.place({ user, hash, sequence }), holders)
-    this.inserted.emit(user, isUnfinished)
+    this.inserted.emit(user, isUnfinished && !isMerged)
     return true
   }
 

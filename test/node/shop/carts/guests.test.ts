@@ -1,15 +1,16 @@
-import { expect, test } from 'vitest'
-import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { CartTable, type CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { GuestMerger } from '../../../../node/shop/carts/guests.ts'
 import type { CartStore } from '../../../../node/shop/carts/store.ts'
 import type { StoredCart } from '../../../../node/shop/carts/stored-cart.ts'
-import { dayMs, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs, type OrderId, type UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 let cluster: SimulatedCluster
 
+const createLock = () => ({ release: () => undefined, [Symbol.dispose]: () => undefined })
 const deleted = (node: Host): number => node.parts.metrics.value('guests_deleted_total')
 
 test('expired guests without a cart are deleted in batches, thousands a second, and counted', async () => {
@@ -39,7 +40,8 @@ test('a late change is merged from this member’s replica, not from the guest�
   const scheduler = new Scheduler()
   const [guest, account] = ['g1-1' as UserId, 'a1' as UserId]
   const late = Buffer.from('what the guest’s home lacks')
-  const cart = { user: guest, hash: 'new', document: { forwardedTo: account, encode: () => late } }
+  const document = { forwardedTo: account, encode: () => late, intents: () => [] }
+  const cart = { user: guest, hash: 'new', document }
   const requests: object[] = []
   const context = {
     clock: new SimClock(scheduler),
@@ -60,11 +62,76 @@ test('a late change is merged from this member’s replica, not from the guest�
       find: async () => ({ home: 'accounts-home' }),
     },
   } as unknown as CartContext
-  const store = { get: () => cart } as unknown as CartStore
+  const store = { get: () => cart, lock: async () => createLock() } as unknown as CartStore
   const guests = new GuestMerger(context, store, { peek: () => cart.document } as never)
   guests.start()
   guests.check(cart as unknown as StoredCart)
   await scheduler.runFor(3_000)
   const copy = late.toString('base64')
   expect(requests).toEqual([{ to: 'accounts-home', kind: 'guest-merge', guest, account, copy }])
+})
+
+const countUnmarked = (): number[] =>
+  cluster.up.map(({ stores }) => [...stores.local.carts.unfinished()].length)
+const areAllMarked = (): boolean => countUnmarked().every((count) => count === 0)
+const countMerges = (): number => cluster.sent.filter(({ request }) => request.kind === 'guest-merge').length
+
+async function logIn(): Promise<{ guest: UserId; account: UserId; home: Host }> {
+  const [guest, account] = [cluster.guest(), cluster.account()]
+  const { home } = await cluster.add(guest, cluster.host('n1'))
+  await cluster.run(home.parts.carts.mergeGuest(guest, account))
+  return { guest, account, home }
+}
+
+test('no restart, failover or join loads or merges a merged guest’s cart, but a late change is merged', async () => {
+  cluster = await stockedCluster(3)
+  const { guest, account } = await logIn()
+  for (let count = 0; count < 9; count += 1) await logIn()
+  await cluster.waitFor('all replicas have the marks', () => areAllMarked() && cluster.areCartsSettled())
+  await cluster.runFor(5_000)
+  const reads = vi.spyOn(CartTable.prototype, 'content')
+  onTestFinished(() => reads.mockRestore())
+  const merges = countMerges()
+  for (const host of cluster.hosts) {
+    host.kill()
+    await cluster.runFor(5_000)
+    await cluster.bringBack(host)
+  }
+  await cluster.runFor(5_000)
+  expect([reads.mock.calls.length, countMerges()]).toEqual([0, merges])
+  const joined = await cluster.join()
+  await cluster.waitFor('it has carts', () => joined.stores.local.carts.count() > 0)
+  expect(countUnmarked()).toEqual([0, 0, 0, 0])
+  await cluster.waitFor('the hand-off is through', () => joined.parts.members.placements().length === 1)
+
+  // The other replicas only append the change, and its home server fails before it has merged it.
+  const { home } = await cluster.add(guest, joined)
+  home.kill()
+  await cluster.waitFor('the account has it', () =>
+    cluster.up.some(({ parts }) => parts.carts.localView(account)?.total === 2_000),
+  )
+  await cluster.waitFor('it is marked again', areAllMarked)
+})
+
+test('a guest’s cart gets no mark while the merge is under-replicated or it holds an order intent', async () => {
+  cluster = await stockedCluster(2, { hasOwnVoters: true })
+  cluster.host('n2').kill()
+  await cluster.runFor(5_000)
+  const { guest, home } = await logIn()
+  const hasMark = (): boolean => !home.stores.local.carts.unfinished().toArray().includes(guest)
+  await cluster.runFor(5_000)
+  expect(hasMark()).toBe(false)
+  await cluster.bringBack(cluster.host('n2'))
+  // Keep the order pending.
+  for (const { parts } of cluster.hosts) vi.spyOn(parts.carts.intentPending, 'emit').mockReturnValue()
+  const id = `o${'1'.repeat(32)}` as OrderId
+  const addIntent = home.parts.carts.mutate(guest, (document) => {
+    const { lines, tags, dots } = document.checkout()
+    const priced = lines.map((line) => ({ ...line, unitPrice: 1_000 }))
+    const rest = { bodyHash: 'b', cartHash: 'c', currency: 'USD', catalogVersion: 1, createdAtMs: 1 } as const
+    document.addIntent({ id, user: guest, ...rest, lines: priced, tags, dots, verdict: 'agreed' })
+  })
+  await cluster.run(addIntent)
+  await cluster.runFor(5_000)
+  expect(hasMark()).toBe(false)
 })

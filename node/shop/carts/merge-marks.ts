@@ -1,0 +1,51 @@
+import { isDiskFull } from '../../core/sqlite/disk-full.ts'
+import type { UserId } from '../../util/ids.ts'
+import type { CartContext } from './carts-table.ts'
+import { cartsHeartbeat, guestsMergedRpc } from './messages.ts'
+
+const timeoutMs = 3_000
+
+/** Says that the account's replicas have this content of the guest's cart, and that the content has no order intent. */
+export type MergeMark = { readonly user: UserId; readonly hash: string }
+
+/**
+ * Stores merge marks on all replicas of the guests' carts. A mark is true of its content on any node and at any time, so marks
+ * need no order, and a lost one costs only a load or a repeated merge.
+ */
+export class MergeMarks {
+  readonly #context: CartContext
+
+  constructor(context: CartContext) {
+    this.#context = context
+    context.rpc.handle(guestsMergedRpc, async (_from, { marks }) => {
+      await this.#store(marks)
+      return {}
+    })
+  }
+
+  /** Stores up to `cartsPerMessageMax` marks, and sends them once to the other members of the server sets. */
+  async publish(marks: readonly MergeMark[]): Promise<void> {
+    const { failureDetector, homes, rpc, selfId } = this.#context
+    const deliveries = marks.flatMap((mark) => homes.serverSet(mark.user).map((member) => ({ member, mark })))
+    const sent = [...Map.groupBy(deliveries, ({ member }) => member)].map(async ([member, own]) => {
+      const heartbeat = failureDetector.lastHeartbeat(member)
+      // Release 0.8 knows neither RPC, and would log a malformed request.
+      const knowsMarks = heartbeat !== null && cartsHeartbeat.read(heartbeat).knowsCartRelay === true
+      if (member === selfId || !knowsMarks || homes.lookup.isKnownDead(member)) return
+      await rpc.tryRequest(member, guestsMergedRpc, { marks: own.map(({ mark }) => mark) }, { timeoutMs })
+    })
+    await Promise.all([this.#store(marks), ...sent])
+  }
+
+  async #store(marks: readonly MergeMark[]): Promise<void> {
+    const { homes, stores } = this.#context
+    try {
+      await homes.commit.write(() => {
+        for (const { user, hash } of marks) stores.local.carts.setMerged(user, hash)
+      })
+    } catch (error) {
+      // The group commit has reported the full disk.
+      if (!isDiskFull(error)) throw error
+    }
+  }
+}

@@ -58,7 +58,9 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
     `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" font-family="system-ui, sans-serif" font-size="14" text-anchor="middle" fill="${colors.text}">`,
     `<title>${title}</title>`,
     renderText(8, 20, title, 'text-anchor="start"'),
-    ...ticks.map((cost) => `<path d="M${left} ${toY(cost)}H${right}" stroke="${colors.text}" opacity="0.3"/>`),
+    ...ticks.map(
+      (cost) => `<path d="M${left} ${toY(cost)}H${right}" stroke="${colors.text}" opacity="0.3"/>`,
+    ),
     ...ticks.map((cost) => renderText(left - 10, toY(cost) + 5, format(cost), 'text-anchor="end"')),
     ...measuredSizes.map((size) => renderText(toX(size), bottom + 24, `${size} nodes`)),
     ...curves.flat(),
@@ -68,7 +70,11 @@ function renderChart(samples: Pair<Sample>, names: Pair<string>): string {
 
 function renderMeasured(samples: Pair<Sample>, names: Pair<string>): string {
   const rows = [
-    ...measuredSizes.map((size) => [`a visit over all nodes, ${size} nodes / ${referenceSize} nodes`, `cost${size}`, '×']),
+    ...measuredSizes.map((size) => [
+      `a visit over all nodes, ${size} nodes / ${referenceSize} nodes`,
+      `cost${size}`,
+      '×',
+    ]),
     ...measuredSizes.map((size) => [`an idle node, ${size} nodes`, `idlePercent${size}`, '% of a core']),
     ['in bursts: a visit, shared', 'visitSharedMs', 'ms'],
     ['in bursts: a visit, fixed', 'visitFixedMs', 'ms'],

@@ -37,10 +37,16 @@ async function measureCurve({ clusters, scale }: Run) {
   const sides = await mapBoth(clusters, async (cluster) => {
     const small = stack.use(await Cluster.prepare(cluster.launcher.release, clusterOptions))
     await small.launch('up', '1', '--no-sample')
-    const [experiment, reference] = [await startExperiment(cluster, scale), await startExperiment(small, scale)]
+    const [experiment, reference] = [
+      await startExperiment(cluster, scale),
+      await startExperiment(small, scale),
+    ]
     return { experiment, reference, sample: { [`cost${referenceSize}`]: 1 } as Record<string, number> }
   })
-  await mapBoth(sides, async ({ experiment, sample }) => (sample['joinSkew'] = await experiment.measureJoin()))
+  await mapBoth(
+    sides,
+    async ({ experiment, sample }) => (sample['joinSkew'] = await experiment.measureJoin()),
+  )
   for (const size of measuredSizes.slice(1)) {
     await mapBoth(sides, async ({ experiment }) => {
       // `--quick` stops at six nodes, because starting them takes most of its time.
@@ -86,7 +92,12 @@ export const scaleout = defineScenario({
   async run(run) {
     return await mapBoth(await measureCurve(run), async ({ experiment, reference, sample }) => {
       const { visit, order, primaryIdlePercent } = await experiment.measureBursts().catch(skipBursts)
-      const { cost12 = Number.NaN, skew = Number.NaN, joinSkew = Number.NaN, ownZonePercent = Number.NaN } = sample
+      const {
+        cost12 = Number.NaN,
+        skew = Number.NaN,
+        joinSkew = Number.NaN,
+        ownZonePercent = Number.NaN,
+      } = sample
       const costs = {
         visitSharedMs: visit.sharedMs,
         visitFixedMs: visit.fixedMs,

@@ -1,6 +1,7 @@
 /** The list index is built in the background, and list requests wait for it. */
 
 import { expect, test, vi } from 'vitest'
+import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { product, variant } from '../../../fixtures/stores.ts'
 
@@ -8,7 +9,7 @@ test('a list request during indexing waits instead of indexing the rest synchron
   const { app } = await startShop()
   const server = await app.app.listen('127.0.0.1', 0)
   const { shop, clock } = app.host.parts
-  const count = 2_600
+  const count = stepRows + 100
   // Block the second background step until all requests have arrived.
   const prepare = shop.lists.prepare.bind(shop.lists)
   const defer = clock.defer.bind(clock)

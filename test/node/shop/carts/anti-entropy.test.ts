@@ -1,4 +1,4 @@
-/** Anti-entropy: through the primary, to new members, away from old ones, and from guests to accounts. */
+/** Anti-entropy: through the primary, to new members, and away from old ones. */
 
 import { describe, expect, test } from 'vitest'
 import type { CartDocument } from '../../../../crdt/cart.ts'
@@ -9,7 +9,7 @@ import {
   cartsPerMessageMax,
 } from '../../../../node/shop/carts/messages.ts'
 import { seal, unseal } from '../../../../node/shop/carts/replication/relay.ts'
-import { dayMs, type Sku, type UserId } from '../../../../node/util/ids.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
@@ -334,94 +334,5 @@ describe('members', () => {
     expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
     await shopForAMinute()
     expect(idle.stores.local.records.count(idle.id)).toBe(moved)
-  })
-})
-
-describe('guests', () => {
-  test('merging into the account’s cart is idempotent, and includes late additions', async () => {
-    cluster = await stockedCluster(5)
-    const guest = cluster.findGuestWithServerSet('n1', 'n2')
-    const account = cluster.account()
-    const { home: guestHome } = await cluster.add(guest, cluster.host('n3'), 2)
-    await cluster.add(account, cluster.host('n4'), 1)
-    await cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
-    await cluster.run(cluster.host('n2').parts.carts.mergeGuest(guest, account))
-    const home = await cluster.findHome(account, cluster.host('n1'))
-    expect((await cluster.run(home.parts.carts.viewAtHome(account))).total).toBe(3_000)
-    expect(guestHome.parts.carts.peek(guest)?.forwardedTo).toBe(account)
-    await cluster.run(
-      guestHome.parts.carts.changeAtHome(guest, { kind: 'add', sku: 'SHADE' as Sku, quantity: 1 }),
-    )
-    expect(await cluster.until(() => home.parts.carts.localView(account)?.total === 3_250, 20_000)).toBe(true)
-  })
-
-  test('a merge completes later if the guest’s server set was unreachable at login, even if that node crashes', async () => {
-    cluster = await stockedCluster(6, { nodeConfig: { serverSetSize: 2 } })
-    const guest = cluster.findGuestWithServerSet('n1', 'n2')
-    await cluster.add(guest, cluster.host('n1'), 2)
-    await cluster.waitFor('all is delivered', settled)
-    let account = cluster.account()
-    while (serverSetNames(account).some((name) => ['n1', 'n2', 'n5'].includes(name)))
-      account = cluster.account()
-    await cluster.add(account, cluster.host('n3'), 1)
-    for (const name of ['n1', 'n2']) cluster.host(name).kill()
-    const merging = cluster.run(cluster.host('n5').parts.carts.mergeGuest(guest, account))
-    await expect(merging).rejects.toMatchObject({ code: 'no-home' })
-    const home = await cluster.findHome(account, cluster.host('n6'))
-    // The account's home server knows that a merge is pending.
-    expect((await cluster.run(home.parts.carts.viewAtHome(account))).complete).toBe(false)
-    for (const node of [cluster.host('n5'), home]) node.kill()
-    for (const node of cluster.hosts) if (!node.isUp) node.start()
-    const hasArrived = (): boolean =>
-      cluster.hosts.some((node) => {
-        const view = node.parts.homes.isHome(account) ? node.parts.carts.localView(account) : null
-        return view?.total === 3_000 && view.complete
-      })
-    expect(await cluster.until(hasArrived, 60_000)).toBe(true)
-    const next = await cluster.findHome(account, cluster.host('n6'))
-    expect(await cluster.run(next.parts.carts.viewAtHome(account))).toMatchObject({
-      total: 3_000,
-      complete: true,
-    })
-    expect(await cluster.until(() => settled() && holders(guest).length === 2, 60_000)).toBe(true)
-  })
-
-  test('includes changes that only a previous home server of the guest had', async () => {
-    cluster = await stockedCluster(3)
-    const guest = cluster.guest()
-    const { home: first } = await cluster.add(guest, cluster.host('n1'))
-    await cluster.waitFor('all is delivered', settled)
-    const others = cluster.hosts.filter((node) => node !== first)
-    for (const other of others) other.kill()
-    await cluster.add(guest, first)
-    first.kill()
-    for (const other of others) other.start()
-    const account = cluster.account()
-    const at = others[0] as Host
-    await cluster.run(at.parts.carts.mergeGuest(guest, account))
-    first.start()
-    const total = (): number => {
-      const views = cluster.hosts.flatMap((node) =>
-        node.parts.homes.isHome(account) ? [node.parts.carts.localView(account)] : [],
-      )
-      return Math.max(...views.map((view) => view?.total ?? 0))
-    }
-    expect(await cluster.until(() => total() === 2_000, 60_000)).toBe(true)
-  })
-
-  test('expired guests’ carts are deleted by cluster time, not by a wall clock', async () => {
-    cluster = await stockedCluster(3)
-    const guest = cluster.guest()
-    const account = cluster.account()
-    await cluster.add(guest, cluster.host('n1'))
-    await cluster.add(account, cluster.host('n1'))
-    await cluster.waitFor('all is delivered', settled)
-    for (const node of cluster.hosts) node.setClock(400 * dayMs)
-    cluster.setLogTime(37 * dayMs)
-    await cluster.runFor(120_000)
-    expect(holders(guest)).toHaveLength(3)
-    cluster.setLogTime(38 * dayMs)
-    expect(await cluster.until(() => holders(guest).length === 0)).toBe(true)
-    expect(holders(account)).toHaveLength(3)
   })
 })

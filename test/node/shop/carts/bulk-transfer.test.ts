@@ -97,7 +97,7 @@ test('a hand-off reads only the carts that move, each once', async () => {
   await expectPlaced(cluster, users)
 })
 
-test('a hand-off deletes 50 carts per transaction, and pauses for as long as a page took', async () => {
+test('a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const leaving = cluster.host('n4')
   await fill(cluster, 400)
@@ -116,8 +116,8 @@ test('a hand-off deletes 50 carts per transaction, and pauses for as long as a p
     waitedMs: atMs - (steps[at]?.atMs ?? 0),
   }))
   expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
-  // The last full page has two slow commits, so the next deletion follows after 200 ms and a commit of its own.
-  expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(300)
+  // The last full page has two slow commits, so the next deletion follows after 50 ms and a commit of its own.
+  expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(150)
 })
 
 test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {

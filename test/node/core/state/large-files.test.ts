@@ -49,7 +49,9 @@ test('a flush is due after each step of writes', () => {
   expect(halves).toEqual([false, true, false, true])
 })
 
-test.each([removeInSteps, removeInStepsSync])('%o frees one step per flush', async (remove) => {
+const removers: ((path: string) => Promise<void> | void)[] = [removeInSteps, removeInStepsSync]
+
+test.each(removers)('%o frees one step per flush', async (remove) => {
   const path = createFile(4)
   await remove(path)
   expect(fs.existsSync(path)).toBe(false)

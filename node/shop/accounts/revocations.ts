@@ -43,10 +43,10 @@ export class Revocations {
 
   /** Resolves once the revocation is durable on this node, then spreads it in the background. */
   async revoke(token: RevokedToken): Promise<void> {
-    const { clock, clusterTime } = this.#context
+    const { clock, clusterTime, homes, stores } = this.#context
     // Use the stored cluster time: before a node has joined, `nowMs` is only its wall clock, which may be wrong.
     if (token.expiresAtMs <= clusterTime.persistedMs()) return
-    await this.#store([token], { isInLog: false })
+    await homes.commit.write(() => stores.local.revocations.revoke([token], { isInLog: false }))
     if (!clock.isStopped) this.#proposeBatch()
   }
 

@@ -263,6 +263,8 @@ export class Operators {
     if (staying.length <= 3) return false
     const host = random
       .shuffle(staying.filter((other) => among.includes(other)))
+      // A rolled-back host is about to be wiped, and a removal by name would then hit its new member.
+      .filter(({ isRolledBack }) => !isRolledBack)
       .find((other) => this.#isListed(other) && this.#hasEnoughEligibleWithout(other) && this.#canLose(other))
     if (host === undefined) return false
     this.#scene.note(`removes ${host.name}`)

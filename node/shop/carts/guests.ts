@@ -53,7 +53,7 @@ export class GuestMerger {
   /** Guests whose carts changed after they were merged into an account. */
   readonly #late = new Set<UserId>()
   #hasOverflowed = false
-  /** The rest of the pass over the table that finds the guests for which `#late` had no room. */
+  /** The rest of the pass over the table that finds the guests that did not fit in `#late`. */
   #overflow: Generator<UserId, void> | null = null
   readonly #marks: MergeMarks
   /** Per account served here: the guests whose carts were unreachable at login, and when to stop waiting for each. */

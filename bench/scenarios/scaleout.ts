@@ -3,7 +3,7 @@ import { measuredSizes, referenceSize, renderScaling } from '../scaleout/documen
 import { Experiment, zones } from '../scaleout/experiment.ts'
 import { productsCount } from '../scaleout/visits.ts'
 import { defineScenario, mapBoth, noise, type Run } from '../scenario.ts'
-import { cycle, generateCatalog, importCatalog } from '../shop.ts'
+import { cycle, generateCatalog, importCatalog, putLamp } from '../shop.ts'
 
 const noCosts = { fixedMs: Number.NaN, sharedMs: Number.NaN }
 
@@ -37,6 +37,7 @@ async function measureCurve({ clusters, scale }: Run) {
   const sides = await mapBoth(clusters, async (cluster) => {
     const small = stack.use(await Cluster.prepare(cluster.launcher.release, clusterOptions))
     await small.launch('up', '1', '--no-sample')
+    await putLamp(small)
     const [experiment, reference] = [
       await startExperiment(cluster, scale),
       await startExperiment(small, scale),

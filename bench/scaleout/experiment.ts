@@ -138,12 +138,15 @@ export class Experiment {
     await this.#measureIdle(idleBeforeBurstsMs)
     const spentMs = await this.#runBursts(this.#scale(burstCount), this.#scale(deferredWorkMs))
     if ((await this.#cluster.primary()).url !== primary.url) throw new Error('the primary has changed')
+    const byOperation = [...spentMs].map(([operation, all]) => `${operation} ${all[place]?.toFixed(3)} ms`)
+    console.error(`at the primary: ${byOperation.join(', ')}`)
     const split = (weights: { readonly [operation: string]: number }) => {
       const weigh = (pick: (all: number[]) => number): number =>
         sum([...spentMs].map(([operation, all]) => (weights[operation] ?? 0) * pick(all)))
-      const fixedMs = weigh((all) => all[place] ?? Number.NaN)
-      // A negative cost means that the idle time was overestimated. Report no figure rather than a met aim.
-      return { fixedMs: fixedMs > 0 ? fixedMs : Number.NaN, sharedMs: weigh(sum) - fixedMs }
+      const atPrimary = (all: number[]): number => all[place] ?? Number.NaN
+      // A negative cost means that the idle time was overestimated. It must not cancel the cost of another operation.
+      const fixedMs = weigh((all) => Math.max(0, atPrimary(all)))
+      return { fixedMs, sharedMs: weigh(sum) - weigh(atPrimary) }
     }
     const primaryIdlePercent = 100 * (this.#idle[place] ?? Number.NaN)
     return { visit: split(operationsPerVisit), order: split({ order: 1 }), primaryIdlePercent }

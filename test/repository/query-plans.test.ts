@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type Database from 'better-sqlite3'
 import { expect, test, vi } from 'vitest'
+import { systemClock } from '../../node/process/system.ts'
 import type { OrderPageQuery } from '../../node/shop/orders/order.ts'
 import { findUnboundedSteps } from '../fixtures/query-plans.ts'
 import { summarize } from '../fixtures/reports.ts'
@@ -37,7 +38,7 @@ const exceptions = [
 /** Clears the few rows that a new member has pulled, before it applies the log. */
 const unchecked = [`DELETE FROM "${unknownPart}"`]
 
-function runBuiltStatements(shop: ShopDatabase): void {
+async function runBuiltStatements(shop: ShopDatabase): Promise<void> {
   const filters: Partial<OrderPageQuery>[] = [
     {},
     { user },
@@ -56,7 +57,10 @@ function runBuiltStatements(shop: ShopDatabase): void {
     const keys = shop['connection']
       .all<{ pk: number }>(`PRAGMA table_info("${table}")`)
       .filter(({ pk }) => pk > 0)
-    for (const after of [null, keys.map(() => 0)]) shop.ranges.read(table, after)
+    for (const after of [null, keys.map(() => 0)]) {
+      await shop.ranges.prefetch(systemClock(), table, after)
+      shop.ranges.read(table, after)
+    }
   }
 }
 
@@ -72,12 +76,12 @@ function listTriggerStatements(database: Database.Database): string[] {
 
 const normalize = (sql: string): string => sql.replaceAll(/\s+/g, ' ').replaceAll('+?', '?').trim()
 
-test('no statement scans or sorts a table that grows', () => {
+test('no statement scans or sorts a table that grows', async () => {
   const databases = Object.values(memoryStores().connections).map(({ database }) => database)
   for (const database of databases) database.function('accepts', { varargs: true }, () => 1)
   const { shop } = createStateMachine()
   const prepare = vi.spyOn(shop['connection'].database, 'prepare')
-  runBuiltStatements(shop)
+  await runBuiltStatements(shop)
   const built = prepare.mock.calls.map(([sql]) => normalize(sql))
   const written = repositoryFiles()
     .filter((path) => /^node\/.*\.ts$/.test(path) && !offTheEventLoop.test(path))

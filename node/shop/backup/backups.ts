@@ -44,9 +44,9 @@ export class BackupService {
 
   constructor(context: BackupContext) {
     this.#context = context
-    const { stores, log, raftDriver, rpc } = context
+    const { clock, stores, log, raftDriver, rpc } = context
     log.handleQuery(appliedIndexQuery, () => raftDriver.appliedIndex)
-    rpc.handle(backupCartsRpc, async (_from, request) => readCartPage(stores.local.carts, request))
+    rpc.handle(backupCartsRpc, (_from, request) => readCartPage(clock, stores.local.carts, request))
     rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
 

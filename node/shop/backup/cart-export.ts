@@ -1,12 +1,13 @@
 import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import type { Core } from '../../core/wiring.ts'
 import { batches } from '../../util/batches.ts'
+import type { Clock } from '../../util/clock.ts'
 import type { MemberId, NodeName, UserId } from '../../util/ids.ts'
-import { pause } from '../../util/timing.ts'
+import { TimeSlice, pause } from '../../util/timing.ts'
 import type { CartTable } from '../carts/carts-table.ts'
 import { backupCartsRpc, type CartCopy } from './messages.ts'
 
-/** Carts scanned per request, which takes a few milliseconds. */
+/** Carts scanned per request. */
 const cartsScannedMax = 200
 /** Size at which a page of exported carts ends. The page's last cart may exceed it. */
 const pageSizeBytesMax = 1024 * 1024
@@ -25,7 +26,12 @@ type Page = ResponseOf<typeof backupCartsRpc>
 type PageRequest = RequestOf<typeof backupCartsRpc>
 
 /** Serves one page of `backup-carts` from disk, without decoding the carts. They may contain entries that are sold. */
-export function readCartPage(carts: CartTable, { after, until, known }: PageRequest): Page {
+export async function readCartPage(
+  clock: Clock,
+  carts: CartTable,
+  { after, until, known }: PageRequest,
+): Promise<Page> {
+  const slice = new TimeSlice(clock)
   const settledIndex = 0
   const copies: CartCopy[] = []
   let sizeBytes = 0
@@ -35,6 +41,7 @@ export function readCartPage(carts: CartTable, { after, until, known }: PageRequ
     if (until !== null && user > until) return { carts: copies, through: null, settledIndex }
     if (sizeBytes >= pageSizeBytesMax)
       return { carts: copies, through: copies.at(-1)?.user ?? null, settledIndex }
+    await slice.step()
     const head = carts.head(user)
     if (head === null || isKnown.has(`${user} ${head.hash}`)) continue
     const content = carts.content(user)

@@ -23,6 +23,7 @@ import type { BacklogCounts } from './replication/backlog.ts'
 import { CartReplication } from './replication/replication.ts'
 import { pullWaitMs } from './replication/takeover.ts'
 import type { Sale } from './sales-table.ts'
+import { prefetch } from './scans.ts'
 import { SoldEntries } from './sold-entries.ts'
 import { CartStore, type CartTransaction, type Change } from './store.ts'
 import { UnfinishedCarts } from './unfinished.ts'
@@ -323,6 +324,11 @@ export class CartService {
       if (cart?.isUnfinished !== true || !awaitsOutcome(cart.document, order, outcome)) continue
       await this.#store.update(holder, ({ document }) => document.recordOutcome(order, outcome))
     }
+  }
+
+  /** Brings the users' carts into the cache without blocking the event loop. Call it before handling many at once. */
+  prefetch(users: Iterable<UserId>): Promise<void> {
+    return prefetch(this.#context, users)
   }
 
   /** Records that entries of the user's cart are sold, if this node stores it. Writes no cart. */

@@ -4,12 +4,12 @@ import type { RequestOf, ResponseOf } from '../../core/network/messages.ts'
 import { batches } from '../../util/batches.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { isGuest, type MemberId, type UserId } from '../../util/ids.ts'
-import { repeatingTask } from '../../util/timing.ts'
+import { TimeSlice, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { firstRetainedDay } from './guest-expiry.ts'
 import { MergeMarks, type MergeMark } from './merge-marks.ts'
 import { cartsPerMessageMax, guestMergeRpc } from './messages.ts'
-import { deletesPerCommitMax, pace } from './scans.ts'
+import { deletesPerCommitMax, pace, prefetch } from './scans.ts'
 import type { CartStore } from './store.ts'
 import type { StoredCart } from './stored-cart.ts'
 
@@ -70,7 +70,7 @@ export class GuestMerger {
   start(): void {
     const errorMessage = 'failed to merge or expire guest carts; retrying'
     const retryMerges = async (): Promise<void> => {
-      this.#refill()
+      await this.#refill()
       await this.#mergeLateChanges()
       await this.#fetchAwaited()
     }
@@ -223,8 +223,9 @@ export class GuestMerger {
     else this.#hasOverflowed = true
   }
 
-  #refill(): void {
-    const { homes, stores } = this.#context
+  async #refill(): Promise<void> {
+    const { clock, homes, stores } = this.#context
+    const slice = new TimeSlice(clock)
     if (this.#overflow === null && this.#hasOverflowed) {
       this.#overflow = stores.local.carts.unfinished()
       this.#hasOverflowed = false
@@ -233,13 +234,16 @@ export class GuestMerger {
       const user = this.#overflow?.next().value
       if (user === undefined) return void (this.#overflow = null)
       if (isGuest(user) && homes.isResponsibleFor(user)) this.#late.add(user)
+      await slice.step()
     }
   }
 
   async #mergeLateChanges(): Promise<void> {
+    const slice = new TimeSlice(this.#context.clock)
     for (const guests of batches(Array.from(this.#late), markLimits, () => 0)) {
       const marks: MergeMark[] = []
       for (const guest of guests) {
+        await slice.step()
         if (this.#context.clock.isStopped) return
         const mark = await this.#mergeAgain(guest)
         if (mark !== null) marks.push(mark)
@@ -277,6 +281,7 @@ export class GuestMerger {
     for (;;) {
       const startedMs = clock.monotonicMs()
       const guests = stores.local.carts.guestsBefore(day, deletesPerCommitMax)
+      await prefetch(this.#context, guests, 'delete')
       await Promise.all(guests.map((guest) => this.#store.discard(guest)))
       metrics.add('guests_deleted_total', guests.length)
       if (guests.length < deletesPerCommitMax) return

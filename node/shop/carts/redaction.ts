@@ -1,7 +1,7 @@
 import type { CartDocument } from '../../../crdt/cart.ts'
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { UserId } from '../../util/ids.ts'
-import { repeatingTask } from '../../util/timing.ts'
+import { TimeSlice, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import type { CartStore } from './store.ts'
 import { hasPersonalData, type StoredCart } from './stored-cart.ts'
@@ -40,8 +40,12 @@ export class CartRedactor {
   }
 
   async #redactWaiting(): Promise<void> {
+    const slice = new TimeSlice(this.#context.clock)
     try {
-      for (const user of Array.from(this.#waiting)) await this.#redact(user)
+      for (const user of Array.from(this.#waiting)) {
+        await slice.step()
+        await this.#redact(user)
+      }
     } catch (error) {
       if (!isDiskFull(error)) throw error
     }

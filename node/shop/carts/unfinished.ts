@@ -1,6 +1,6 @@
 import { Emitter } from '../../util/emitter.ts'
 import type { UserId } from '../../util/ids.ts'
-import { CoalescedTask, repeatingTask } from '../../util/timing.ts'
+import { CoalescedTask, TimeSlice, repeatingTask } from '../../util/timing.ts'
 import type { CartContext } from './carts-table.ts'
 import { inPages } from './scans.ts'
 import type { CartStore } from './store.ts'
@@ -56,8 +56,13 @@ export class UnfinishedCarts {
   /** The first scan finds all pending orders. Later ones load only the carts that this node is responsible for. */
   async #scan(): Promise<void> {
     const { clock, homes, stores } = this.#context
-    for await (const users of inPages(clock, stores.local.carts.unfinished()))
-      for (const user of users) if (!this.#hasScanned || homes.isResponsibleFor(user)) this.check(user)
+    for await (const users of inPages(clock, stores.local.carts.unfinished())) {
+      const slice = new TimeSlice(clock)
+      for (const user of users) {
+        await slice.step()
+        if (!this.#hasScanned || homes.isResponsibleFor(user)) this.check(user)
+      }
+    }
     this.#hasScanned = true
   }
 

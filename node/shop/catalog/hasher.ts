@@ -1,11 +1,13 @@
 import type { Clock } from '../../util/clock.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { Digest, Handle } from '../../util/ids.ts'
-import { pause } from '../../util/timing.ts'
+import { TimeSlice } from '../../util/timing.ts'
 import type { CatalogRows } from './rows.ts'
 
-/** Products that are hashed per turn of the event loop. They take a few milliseconds. */
-const sliceRows = 500
+/** Products per query. In handle order, each is on another page of the file, which may not be cached. */
+const stepRows = 10
+/** Most steps per turn of the event loop. They take a few milliseconds if the products are cached. */
+const stepsMax = 50
 
 /** A scan in handle order. `digest` covers the current rows through `after`, except those in `stale`. */
 class Scan {
@@ -46,19 +48,21 @@ export class CatalogHasher {
   async compute(): Promise<Digest> {
     this.#scan = new Scan()
     try {
-      while (!this.#step(this.#scan)) await pause(this.#clock, 0)
+      const slice = new TimeSlice(this.#clock, stepsMax)
+      do await slice.step()
+      while (!this.#step(this.#scan))
       return this.#scan.digest.toDigest()
     } finally {
       this.#scan = null
     }
   }
 
-  /** Hashes a slice, and returns whether the digest covers all rows. */
+  /** Hashes the next products, and returns whether the digest covers all rows. */
   #step(scan: Scan): boolean {
-    const rows = scan.after === null ? [] : this.#products.page(scan.after, sliceRows)
+    const rows = scan.after === null ? [] : this.#products.page(scan.after, stepRows)
     for (const { json } of rows) scan.digest.add(json)
-    scan.after = rows[sliceRows - 1]?.handle ?? null
-    for (const handle of scan.stale.values().take(sliceRows - rows.length)) {
+    scan.after = rows[stepRows - 1]?.handle ?? null
+    for (const handle of scan.stale.values().take(stepRows - rows.length)) {
       const text = this.#products.text(handle)
       if (text !== null) scan.digest.add(text)
       scan.stale.delete(handle)

@@ -10,7 +10,7 @@ import type { SkuInfo } from './queries.ts'
 /** Capacity of the SKU cache (a few megabytes). */
 const skusMax = 10_000
 /** Rows per query in `texts`, few enough not to block the event loop. */
-const textsPageSize = 200
+const textsPageSize = 10
 
 /**
  * The `products`, `variants` and `product_search` tables, which are always written together. Avoid RETURNING here: SQLite

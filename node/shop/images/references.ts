@@ -1,8 +1,8 @@
-import { yieldToEventLoop } from '../../util/timing.ts'
+import { TimeSlice } from '../../util/timing.ts'
 import { findImageNames, type ImageName } from './image.ts'
 import type { ImageContext } from './inventory.ts'
 
-/** Products searched for image references before yielding to the event loop. */
+/** Most products searched for image references before yielding to the event loop. */
 const productsPerTick = 200
 
 /** A reference to an image. `readOwner` returns the product's handle or the setting's name. */
@@ -12,11 +12,10 @@ export type ImageReference = { readonly name: ImageName; readonly readOwner: () 
 export async function* findReferences({ clock, shop }: ImageContext): AsyncGenerator<ImageReference> {
   for (const setting of shop.settings.since(0, Number.MAX_SAFE_INTEGER))
     for (const name of findImageNames(setting.json)) yield { name, readOwner: () => setting.name }
-  let count = 0
+  const slice = new TimeSlice(clock, productsPerTick)
   for (const text of shop.products.texts()) {
     const readOwner = (): string => (JSON.parse(text) as { handle: string }).handle
     for (const name of findImageNames(text)) yield { name, readOwner }
-    count += 1
-    if (count % productsPerTick === 0) await yieldToEventLoop(clock)
+    await slice.step()
   }
 }

@@ -55,6 +55,7 @@ export function followOrderOutcomes(
     request: (afterIndex) => ({ afterIndex, limit: outcomesPerPageMax }),
     since: ({ afterIndex, limit }) => readPage(orders, afterIndex, limit),
     store: async ({ items, throughIndex }) => {
+      await carts.prefetch(items.map(({ user }) => user))
       await Promise.all(items.map((item) => applyOutcome(context, carts, item)))
       if (clock.isStopped) return
       onApplied(items)

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Clock } from '../../../node/util/clock.ts'
-import { Watermark, alignedDelayMs } from '../../../node/util/timing.ts'
+import { TimeSlice, Watermark, alignedDelayMs } from '../../../node/util/timing.ts'
 
 const wall = fc.integer({ min: 0, max: 10 ** 13 })
 const clockAt = (wallMs: number): Clock => ({ wallMs: () => wallMs }) as Clock
@@ -22,6 +22,27 @@ test('intervals shorter than the grid are not aligned', () => {
       expect(alignedDelayMs(clockAt(wallMs), intervalMs)).toBe(intervalMs)
     }),
   )
+})
+
+test.for([
+  ['its steps', 0, [100, 100, 50]],
+  ['its time', 0.125, [80, 80, 80, 10]],
+] as const)('a time slice ends when it has used up %s', async ([, stepMs, expected]) => {
+  let nowMs = 0
+  const stepsByTick = [0]
+  const defer = (callback: () => void): void => {
+    stepsByTick.push(0)
+    // The time that other work takes in between does not count.
+    nowMs += 50
+    callback()
+  }
+  const slice = new TimeSlice({ monotonicMs: () => nowMs, defer } as Clock)
+  for (let step = 0; step < 250; step += 1) {
+    await slice.step()
+    nowMs += stepMs
+    stepsByTick.push((stepsByTick.pop() ?? 0) + 1)
+  }
+  expect(stepsByTick).toEqual(expected)
 })
 
 test('a watermark wait ends when the target is reached or on timeout, and leaks no waiter', async () => {

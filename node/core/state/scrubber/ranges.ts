@@ -4,8 +4,10 @@
  */
 
 import { hash } from 'node:crypto'
+import type { Clock } from '../../../util/clock.ts'
 import { SoukError } from '../../../util/errors.ts'
 import type { Digest } from '../../../util/ids.ts'
+import { TimeSlice } from '../../../util/timing.ts'
 import type { Connection } from '../../sqlite/connection.ts'
 import { readFormat } from '../../sqlite/open.ts'
 import { select, type Declaration, type Layout } from '../layout.ts'
@@ -15,9 +17,11 @@ export type RowKey = (string | number)[]
 /** A range's digest. `next` is the key after which the next range starts, or null at the end of the table. */
 export type RowRange = { readonly digest: Digest; readonly next: RowKey | null }
 
-/** Most rows and bytes in one hashed range, about 2 ms of work. A larger row forms a range by itself. */
+/** Most rows and bytes in one hashed range, about 2 ms of work if they are cached. A larger row forms a range by itself. */
 const rowsMax = 256
 const sizeBytesMax = 256 * 1024
+/** Rows that one step of a prefetch reads. */
+const prefetchRowsMax = 8
 
 type Row = { [column: string]: string | number }
 type Column = { name: string; pk: number }
@@ -53,12 +57,44 @@ export class RowRanges {
     this.#connection.run('PRAGMA shrink_memory')
   }
 
+  /** Brings a range into the cache in time slices, because `read` must not yield. Throws like `read`. */
+  async prefetch(clock: Clock, name: string, after: RowKey | null): Promise<void> {
+    const slice = new TimeSlice(clock)
+    for (let start = after, count = 0, sizeBytes = 0; count < rowsMax && sizeBytes < sizeBytesMax;) {
+      const { table, size, keys, from } = this.#buildQuery(name, start)
+      const sql = `SELECT ${size} AS "size of row", ${keys} ${from}`
+      const rows = this.#connection.all<Row>(sql, ...(start ?? []), prefetchRowsMax)
+      start = findNext(table, rows, prefetchRowsMax)
+      if (start === null) return
+      count += rows.length
+      for (const row of rows) sizeBytes += Number(row['size of row'])
+      await slice.step()
+    }
+  }
+
   /**
    * Reads the range that begins after the key `after`, or at the first row if that is null.
    *
    * @throws `invalid-request` for an unknown table, or a key of another length.
    */
   read(name: string, after: RowKey | null): RowRange {
+    const { table, size, from } = this.#buildQuery(name, after)
+    const sizes = this.#connection.numbers(`SELECT ${size} ${from}`, ...(after ?? []), rowsMax)
+    let sizeBytes = 0
+    const count =
+      sizes.findIndex((rowSizeBytes) => (sizeBytes += rowSizeBytes) >= sizeBytesMax) + 1 || rowsMax
+    const rows = this.#connection.all<Row>(`SELECT * ${from}`, ...(after ?? []), count)
+    return {
+      digest: hash('sha256', JSON.stringify(rows), 'hex') as Digest,
+      next: findNext(table, rows, count),
+    }
+  }
+
+  /** Returns the SQL for a row's size, for its key, and for the rows after a key. `from` takes that key and a limit. */
+  #buildQuery(
+    name: string,
+    after: RowKey | null,
+  ): { table: Table; size: string; keys: string; from: string } {
     const table = this.#readSchema().get(name)
     if (table === undefined || (after !== null && after.length !== table.keys.length))
       throw new SoukError('invalid-request', 'there is no such range of rows')
@@ -67,16 +103,7 @@ export class RowRanges {
     const from = `FROM ${quote(name)} WHERE ${start} AND ${name === 'meta' ? this.#metaFilter : 'true'} ORDER BY ${keys} LIMIT ?`
     // octet_length does not load the value.
     const size = table.columns.map((column) => `ifnull(octet_length(${quote(column)}), 0)`).join(' + ')
-    const sizes = this.#connection.numbers(`SELECT ${size} ${from}`, ...(after ?? []), rowsMax)
-    let sizeBytes = 0
-    const count =
-      sizes.findIndex((rowSizeBytes) => (sizeBytes += rowSizeBytes) >= sizeBytesMax) + 1 || rowsMax
-    const rows = this.#connection.all<Row>(`SELECT * ${from}`, ...(after ?? []), count)
-    const last = rows[count - 1]
-    return {
-      digest: hash('sha256', JSON.stringify(rows), 'hex') as Digest,
-      next: last === undefined ? null : (table.keys.map((key) => last[key]) as RowKey),
-    }
+    return { table, size, keys, from }
   }
 
   #readSchema(): ReadonlyMap<string, Table> {
@@ -99,6 +126,12 @@ export class RowRanges {
     const keys = columns.filter(({ pk }) => pk > 0).sort((one, other) => one.pk - other.pk)
     return { columns: columns.map((column) => column.name), keys: keys.map((column) => column.name) }
   }
+}
+
+/** Returns the key of the last of `limit` rows, or null if the table has ended before it. */
+function findNext({ keys }: Table, rows: readonly Row[], limit: number): RowKey | null {
+  const last = rows[limit - 1]
+  return last === undefined ? null : (keys.map((key) => last[key]) as RowKey)
 }
 
 function quote(name: string): string {

@@ -70,7 +70,10 @@ export class Scrubber {
   constructor(options: ScrubberOptions) {
     this.#options = options
     this.#dueAtMs = options.clock.monotonicMs() + retryDelayMs
-    options.rpc.handle(scrubRangeRpc, async (_from, request) => ({ sample: this.#sample(request) }))
+    options.rpc.handle(scrubRangeRpc, async (_from, request) => {
+      await this.#prefetch(request)
+      return { sample: this.#sample(request) }
+    })
     options.rpc.handle(scrubVerifyRpc, async (_from, { withinMs }) => ({
       isVerified: this.#isVerified(withinMs),
     }))
@@ -206,8 +209,9 @@ export class Scrubber {
   async #compare(request: RangeRequest): Promise<{ verdict: Verdict; next: RowKey | null } | null> {
     const { clock, random, selfId, shop, primaryTracker } = this.#options
     const rounds: Round[] = []
+    if (this.#canScrub()) await this.#prefetch(request)
     for (;;) {
-      const position = this.#position(request.scope)
+      const position = this.#position(request)
       if (position === null || !this.#canScrub()) return null
       const { digest, next } = shop.ranges.read(request.table, request.after)
       const own = { position, digest }
@@ -238,14 +242,21 @@ export class Scrubber {
    * Returns this node's digest of a range of rows. A voter that halted for corruption responds too, because its intact
    * ranges may be needed for a majority against a second corrupt voter.
    */
-  #sample({ format, scope, table, after }: RangeRequest): Sample | null {
-    const position = this.#position(scope)
-    if (position === null || format !== this.#options.shop.ranges.format()) return null
-    return { position, digest: this.#options.shop.ranges.read(table, after).digest }
+  #sample(request: RangeRequest): Sample | null {
+    const position = this.#position(request)
+    if (position === null) return null
+    return { position, digest: this.#options.shop.ranges.read(request.table, request.after).digest }
   }
 
-  #position(scope: RangeRequest['scope']): number | null {
+  async #prefetch(request: RangeRequest): Promise<void> {
+    const { clock, shop } = this.#options
+    if (this.#position(request) !== null) await shop.ranges.prefetch(clock, request.table, request.after)
+  }
+
+  /** Returns how current this node's rows are, or null if it has none that can be compared. */
+  #position({ format, scope }: RangeRequest): number | null {
     const { shop, primaryTracker, raftDriver } = this.#options
+    if (format !== shop.ranges.format()) return null
     if (scope === 'catalog') return shop.versions.current().version
     return primaryTracker.followsLog() ? raftDriver.appliedIndex : null
   }

@@ -2,7 +2,7 @@ import type { MemberId, UserId } from '../../../util/ids.ts'
 import { repeatingTask } from '../../../util/timing.ts'
 import type { CartContext } from '../carts-table.ts'
 import { cartBatches, type CartTransfer } from '../messages.ts'
-import { inPages } from '../scans.ts'
+import { inPages, prefetch } from '../scans.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors } from './cursors.ts'
 import { CartRelay, lastHopOptions } from './relay.ts'
@@ -45,6 +45,7 @@ export class CartAntiEntropy {
     const { due, oldest } = await this.#backlog.sweep(cartsPerRoundMax, isReevaluating)
     this.#cursors.save(snapshot, oldest)
     for await (const users of inPages(clock, due)) {
+      await prefetch(this.#context, users)
       const members = new Set(users.flatMap((user) => this.#backlog.get(user)?.set ?? []))
       await Promise.all([...members].map((member) => this.#sync(member, users)))
       // Finish all carts in parallel, so that their deletions share one fsync.

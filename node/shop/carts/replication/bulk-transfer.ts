@@ -1,10 +1,10 @@
 import { batches } from '../../../util/batches.ts'
 import type { MemberId, UserId } from '../../../util/ids.ts'
-import { repeatingTask, yieldToEventLoop } from '../../../util/timing.ts'
-import type { CartContext, HandOffCursor } from '../carts-table.ts'
+import { TimeSlice, repeatingTask } from '../../../util/timing.ts'
+import type { CartContext, CartVersion, HandOffCursor } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartBatches, cartsPerMessageMax, type CartTransfer } from '../messages.ts'
-import { deletesPerCommitMax, pace } from '../scans.ts'
+import { deletesPerCommitMax, pace, prefetch } from '../scans.ts'
 import type { CartStore } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors, Cursor, PlacedCart } from './cursors.ts'
@@ -12,8 +12,8 @@ import type { CartReplicator } from './replicator.ts'
 
 /** Most users that one page of a hand-off examines. They come from the index, and only some of their carts are read. */
 const usersPerPageMax = 400
-/** Rows read per event loop tick. In the order of users, each is on another page of the file, which may not be cached. */
-const readsPerTickMax = 25
+/** Carts that one query of a range reads. Each is on another page of the file, which may not be cached. */
+const cartsPerQueryMax = 10
 const deleteLimits = { countMax: deletesPerCommitMax, sizeBytesMax: Infinity }
 /** A member gets one such batch of full states at a time, because both sides load the documents. */
 const mergeLimits = { countMax: 25, sizeBytesMax: Infinity }
@@ -86,7 +86,7 @@ export class BulkTransfer {
   async #readPage(): Promise<Page | null> {
     const ready = [...this.#cursors.byMember].filter(([member]) => !this.#backlog.isFull(member))
     const ranged = ready.filter(([, { range }]) => range !== null)
-    if (ranged.length > 0) return this.#readRange(ranged)
+    if (ranged.length > 0) return await this.#readRange(ranged)
     const toKey = ({ pass, after }: HandOffCursor): string => `${pass} ${after ?? ''}`
     const [first] = ready
       .flatMap(([, { handOff }]) => handOff ?? [])
@@ -98,12 +98,25 @@ export class BulkTransfer {
     return await this.#readHandOff(first, alike)
   }
 
-  #readRange(cursors: readonly [MemberId, Cursor][]): Page {
+  async #readRange(cursors: readonly [MemberId, Cursor][]): Promise<Page> {
     const ranges = cursors.flatMap(([, { range }]) => range ?? [])
     const start = Math.min(...ranges.map(({ after }) => after))
     const end = Math.max(...ranges.map(({ through }) => through))
-    const rows = this.#context.stores.local.carts.bySequence(start, end, cartsPerMessageMax)
-    const last = rows[cartsPerMessageMax - 1]?.sequence ?? end
+    const { clock, stores } = this.#context
+    const slice = new TimeSlice(clock)
+    const rows: CartVersion[] = []
+    let last = start
+    while (last < end && rows.length < cartsPerMessageMax) {
+      await slice.step()
+      const next = stores.local.carts.bySequence(last, end, cartsPerQueryMax)
+      rows.push(...next)
+      last = next[cartsPerQueryMax - 1]?.sequence ?? end
+    }
+    // The home assignments are in no such order either.
+    await prefetch(
+      this.#context,
+      rows.map(({ user }) => user),
+    )
     const advance = (): void => {
       for (const range of ranges) range.after = Math.max(range.after, last)
       for (const [, cursor] of cursors)
@@ -118,11 +131,13 @@ export class BulkTransfer {
     const { clock, selfId, stores } = this.#context
     const { from, pass } = first
     const members = cursors.map(([member]) => member)
+    const slice = new TimeSlice(clock)
     const users = stores.local.carts.users(first.after, usersPerPageMax)
     const carts: PlacedCart[] = []
     let { after, left } = first
     for (const user of users) {
       if (carts.length === cartsPerMessageMax) break
+      await slice.step()
       after = user
       const set = this.#cursors.getSets(user)
       if (this.#cursors.getPass(set, from) !== pass) continue
@@ -130,9 +145,7 @@ export class BulkTransfer {
       const isNew = (member: MemberId): boolean =>
         members.includes(member) && !this.#cursors.hasStayed(member, set, from)
       const head = set().some(isNew) || !set().includes(selfId) ? stores.local.carts.head(user) : null
-      if (head === null) continue
-      carts.push(this.#cursors.place(head, set))
-      if (carts.length % readsPerTickMax === 0) await yieldToEventLoop(clock)
+      if (head !== null) carts.push(this.#cursors.place(head, set))
     }
     const isLast = users.length < usersPerPageMax && after === (users.at(-1) ?? after)
     const advance = (): void => {
@@ -158,8 +171,14 @@ export class BulkTransfer {
     const leaving = deliveries.filter(({ cart }) => !cart.set().includes(this.#context.selfId))
     const drop = ({ cart, holders, acks }: Delivery): Promise<void> =>
       this.#replicator.dropIfHandedOff(cart, cart.set(), [...holders, ...acks])
-    for (const batch of batches(leaving, deleteLimits, () => 0))
+    for (const batch of batches(leaving, deleteLimits, () => 0)) {
+      await prefetch(
+        this.#context,
+        batch.map(({ cart }) => cart.user),
+        'delete',
+      )
       if (isCurrent()) await Promise.all(batch.map(drop))
+    }
     if (isCurrent()) this.#finish(page, deliveries)
     return page.endsFirstPass !== true
   }

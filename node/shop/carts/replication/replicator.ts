@@ -10,6 +10,7 @@ import { yieldToEventLoop } from '../../../util/timing.ts'
 import type { CartContext, CartVersion } from '../carts-table.ts'
 import { isOverdueGuest } from '../guest-expiry.ts'
 import { cartPullRpc, cartPushRpc, type CartAck, type CartTransfer } from '../messages.ts'
+import { prefetch } from '../scans.ts'
 import type { CartStore, Change } from '../store.ts'
 import type { CartBacklog } from './backlog.ts'
 import type { CartCursors } from './cursors.ts'
@@ -127,6 +128,10 @@ export class CartReplicator {
     if (request.items[0]?.bytes === null) {
       // Many senders' pages may arrive at once, so handle one per event loop tick.
       using _lock = await this.#turns.lock('bulk')
+      await prefetch(
+        this.#context,
+        request.items.map(({ user }) => user),
+      )
       await yieldToEventLoop(clock)
     }
     // Probes and rows come by the million during a hand-off, and must not displace the cached sets of active users.

@@ -27,13 +27,13 @@ test('hashes a bounded number of products per turn, although every turn changes 
     }
     expect(() => shop.transaction(rollBack)).toThrow('rolled back')
   }
-  const timer: Clock['timer'] = (delayMs, callback) => {
+  const defer: Clock['defer'] = (callback) => {
     hashed.push(add.mock.calls.length)
     add.mockClear()
     write(hashed.length)
-    return systemClock().timer(delayMs, callback)
+    setImmediate(callback)
   }
-  const digest = await new CatalogHasher({ ...systemClock(), timer }, shop).compute()
+  const digest = await new CatalogHasher({ ...systemClock(), monotonicMs: () => 0, defer }, shop).compute()
   add.mockRestore()
   expect(hashed).toEqual([500, 500, 500, 500])
   expect(digest).toBe(computeCatalogDigest(shop.products.texts()))

@@ -189,6 +189,33 @@ test('if each voter is outvoted in another table, one stays in service, and the 
   expect([primary, ...others].map(isHalted)).toEqual([false, true, true])
 })
 
+test('on a slow disk, a node reads few uncached rows per tick, for its own pass and for others', async () => {
+  const { cluster } = await openShop()
+  const readsByTick = new Map<number, number>()
+  const caches = cluster.hosts.map(({ running: { clock }, stores }) => {
+    const { shop } = stores.connections
+    for (let key = 1_000; key < 1_300; key += 1)
+      shop.run('INSERT INTO order_contacts (decided_index) VALUES (?)', key)
+    const cached = new Set<unknown>()
+    const monotonicMs = clock.monotonicMs.bind(clock)
+    clock.monotonicMs = () => monotonicMs() + 2 * cached.size
+    shop.database.function('touch', (key) => {
+      const tick = cluster.scheduler.processed
+      if (!cached.has(key)) readsByTick.set(tick, (readsByTick.get(tick) ?? 0) + 1)
+      cached.add(key)
+      return 1
+    })
+    const prepare = shop.database.prepare.bind(shop.database)
+    const watch = (sql: string) =>
+      prepare(sql.replace('"order_contacts" WHERE', '$& touch(decided_index) AND'))
+    Object.assign(shop.database, { prepare: watch })
+    return cached
+  })
+  await cluster.waitFor('all have finished a pass', () => cluster.up.every((host) => countPasses(host) > 0))
+  expect(caches.map(({ size }) => size)).toEqual([301, 301, 301])
+  expect(Math.max(...readsByTick.values())).toBe(8)
+})
+
 test('a file with the columns of a newer release is not compared', async () => {
   const { cluster, primary, others } = await openShop()
   const { database } = others[0].stores.connections.shop

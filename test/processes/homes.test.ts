@@ -108,12 +108,14 @@ describe('home servers', () => {
           const users = [...all, ...idle].filter(({ home }) => home === node).length
           return { users, loadPercent: 0, capacity: 1 }
         }
-        // Only active users are rebalanced, so the idle ones return. Of 79 users, the node must get at least 13.
+        // Only active users are rebalanced, so the idle ones return. A member that rebalances ends at most 2 users above
+        // the node. The other may not start, and stays at most 20 above it. So the node gets at least 19 of the 79 users.
         await until(
           `${leaving} has its share of the users again`,
           async () => {
             await Promise.all(idle.map((shopper) => shopper.check()))
-            return nodes.every((node) => !shouldStartRebalancing(loadOf(node), loadOf(leaving)))
+            const isStable = nodes.every((node) => !shouldStartRebalancing(loadOf(node), loadOf(leaving)))
+            return isStable && loadOf(leaving).users >= 19
           },
           rebalancingTimeoutMs,
         )

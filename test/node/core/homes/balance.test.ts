@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import type { HomeAssignment } from '../../../../node/core/homes/messages.ts'
 import { maxAssignment } from '../../../../node/core/homes/selection.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
@@ -26,6 +26,17 @@ async function forEach(users: readonly UserId[], work: (user: UserId) => Promise
 
 async function request(user: UserId): Promise<void> {
   await anyNode().api.carts.view(user)
+}
+
+/** A move by the rebalancer. `isForced` if the home server has left the user's server set. */
+type Move = { user: UserId; from: MemberId; to: MemberId; isForced: boolean }
+
+function recordMoves({ id, parts: { homes } }: Host, moves: Move[]): void {
+  const transfer = homes.data.transfer.bind(homes.data)
+  homes.data.transfer = (user, to) => {
+    moves.push({ user, from: id, to, isForced: !homes.isInSet(user) })
+    return transfer(user, to)
+  }
 }
 
 /** Returns each member's relative deviation from its fair share of users. */
@@ -64,7 +75,10 @@ describe.each([
       const users = Array.from({ length: guests }, () => cluster.guest())
       await forEach(users, (user) => anyNode().parts.homes.assign(user))
       expectEven(users, 'after they came')
-      await cluster.replace(cluster.host('n3'))
+      const moves: Move[] = []
+      for (const host of cluster.up) recordMoves(host, moves)
+      const joined = await cluster.replace(cluster.host('n3'))
+      recordMoves(joined, moves)
       // Only active users count, so some keep making requests.
       const active = users.slice(0, guests / 10)
       for (let round = 0; round < 9; round += 1) {
@@ -72,9 +86,16 @@ describe.each([
         await cluster.runFor(4_000)
       }
       expectEven(active, 'after the replacement')
-      const moves = cluster.totals().get('migrations_total')
-      // Users who moved back and forth would exceed this.
-      expect(moves).toBeLessThan(active.length)
+      expect(cluster.totals().get('migrations_total')).toBeLessThanOrEqual(moves.length)
+      const isReturn = (move: Move, index: number): boolean =>
+        moves.slice(0, index).some(({ user, from }) => user === move.user && from === move.to)
+      expect(moves.filter(isReturn)).toEqual([])
+      // The last guests to arrive still count as active at the replacement, so they move if it changes their server set.
+      const balancing = moves.filter(({ isForced }) => !isForced)
+      expect(balancing.filter(({ user }) => !active.includes(user))).toEqual([])
+      // The margin is for the dead member's users, whose new homes are not even either.
+      const share = (active.length * joined.nodeConfig.capacity) / capacities.reduce((sum, one) => sum + one)
+      expect(balancing.length).toBeLessThan(1.5 * share)
     },
   )
 })

@@ -30,7 +30,7 @@ export type SessionClaims = {
   readonly since: LogIndex
   /** The id of the cluster that issued an account's session. Null for a guest, and in tokens of earlier releases. */
   readonly cluster: string | null
-  /** The user's home server when the session began. Only a routing hint, and null in tokens of release 0.8. */
+  /** The user's home server when the session began. Only a routing hint, and null in tokens from before 0.9.0. */
   readonly home: NodeName | null
   readonly issuedAtMs: number
   readonly expiresAtMs: number

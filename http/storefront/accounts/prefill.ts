@@ -23,7 +23,7 @@ export async function lastContact(
   { claims: { user } }: Shopper,
   cart: CartView | null,
 ): Promise<Contact> {
-  if (isGuest(user) && cart?.complete === true && cart.neverOrdered === true) return {}
+  if (isGuest(user) && cart?.complete === true && cart.neverOrdered) return {}
   return (await bestEffort(node.orders.list({ user, limit: 1 })))?.items[0]?.contact ?? {}
 }
 

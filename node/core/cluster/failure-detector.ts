@@ -52,11 +52,13 @@ type PeerState = {
 const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   draining: false,
   users: 0,
+  activeUsers: 0,
   placedVersion: 0,
   settledVersion: 0,
   loadPercent: 0,
   catalogVersion: 0,
   catalogDigest: emptyDigest,
+  backlogs: [],
 }
 
 type FailureDetectorOptions = Dependencies<

@@ -119,8 +119,8 @@ export const announcementSchema = z.object({
   learners: z.array(memberIdSchema).max(9),
   /** The primary's applied index, at which `voters` and `learners` were read. */
   configIndex: index,
-  /** Term of the committed entry at `configIndex`. Releases before 0.6 omit it. */
-  configTerm: index.optional(),
+  /** Term of the committed entry at `configIndex`. */
+  configTerm: index,
   logTimeMs,
 })
 
@@ -138,8 +138,8 @@ export const heartbeatSchema = z.object({
   draining: z.boolean(),
   /** The users whose home server the sender is. While it drains, only those that it has yet to move. */
   users: index,
-  /** The users that the sender has served in the last seconds. Release 0.8 omits it. */
-  activeUsers: index.optional(),
+  /** The users that the sender has served in the last seconds. */
+  activeUsers: index,
   loadPercent: z.number().min(0),
   catalogVersion: index,
   catalogDigest: digestSchema,
@@ -147,8 +147,8 @@ export const heartbeatSchema = z.object({
   /** The latest member list version for which the sender has moved its users' data to their new server sets. */
   placedVersion: index,
   settledVersion: index,
-  /** Data that the member lacks or has yet to hand off. Older releases omit it. */
-  backlogs: backlogsSchema.optional(),
+  /** Data that the member lacks or has yet to hand off. */
+  backlogs: backlogsSchema,
   /** Nodes of other live clusters that were restored or recovered from the same data. Absent if there are none. */
   siblings: z.array(text().max(300)).max(siblingNodesMax).optional(),
   /** Members to which the sender's direct link has failed. Absent if there are none. */

@@ -61,9 +61,7 @@ export class LoadTracker {
     const load = { loadPercent: info?.loadPercent ?? 0, capacity: this.#getCapacity(member) }
     if (member === selfId) return { ...load, users: this.#active.size }
     if (info === null) return { ...load, users: 0 }
-    // Release 0.8 reports no active users, so assume that it is as busy as this node.
-    const users = info.activeUsers ?? (this.#active.size * load.capacity) / (this.#getCapacity(selfId) || 1)
-    return { ...load, users: users + (this.#recentlyAssigned.get(info) ?? 0) }
+    return { ...load, users: info.activeUsers + (this.#recentlyAssigned.get(info) ?? 0) }
   }
 
   #getCapacity(member: MemberId): number {

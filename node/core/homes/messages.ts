@@ -32,8 +32,8 @@ export const homeLookupRpc = rpc('home-ask', {
     serving: z.boolean(),
     draining: z.boolean(),
     loadPercent: z.number(),
-    /** True if the responder has not served the user for `--idle-after`. Release 0.8 omits it. */
-    isIdle: z.boolean().optional(),
+    /** True if the responder has not served the user for `--idle-after`. */
+    isIdle: z.boolean(),
   }),
 })
 

@@ -29,7 +29,7 @@ export type LookupResponse = {
   /** True if the responder is the home server under `record`. */
   readonly serving: boolean
   readonly draining: boolean
-  readonly isIdle?: boolean | undefined
+  readonly isIdle: boolean
 }
 
 /** The input of `selectHome`: what one node knows about a user's home server. */

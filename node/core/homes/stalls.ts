@@ -103,8 +103,7 @@ export class StallRecovery {
   /** Returns the users that `member` has taken over since the stall began, or null if that is unknown. */
   async #request(member: MemberId, { atMs, membersVersion }: Tick): Promise<readonly UserId[] | null> {
     const { clock, failureDetector, rpc } = this.#context
-    // Release 0.8 sends no `activeUsers`, and would log this request as malformed.
-    if (!failureDetector.alive(member) || failureDetector.get(member)?.activeUsers === undefined) return null
+    if (!failureDetector.alive(member)) return null
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
       const sentAtMs = clock.monotonicMs()
       const request = { withinMs: Math.ceil(sentAtMs - atMs) + marginMs, membersVersion }

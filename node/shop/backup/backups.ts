@@ -106,7 +106,6 @@ export class BackupService {
       carts: cartExport.users,
       pictures: images,
       missingImages,
-      settledIndex: 0,
       unreached,
       ...contents,
     })

@@ -32,15 +32,13 @@ export async function readCartPage(
   { after, until, known }: PageRequest,
 ): Promise<Page> {
   const slice = new TimeSlice(clock)
-  const settledIndex = 0
   const copies: CartCopy[] = []
   let sizeBytes = 0
   const isKnown = new Set(known.map(({ user, hash }) => `${user} ${hash}`))
   const users = carts.users(after, cartsScannedMax)
   for (const user of users) {
-    if (until !== null && user > until) return { carts: copies, through: null, settledIndex }
-    if (sizeBytes >= pageSizeBytesMax)
-      return { carts: copies, through: copies.at(-1)?.user ?? null, settledIndex }
+    if (until !== null && user > until) return { carts: copies, through: null }
+    if (sizeBytes >= pageSizeBytesMax) return { carts: copies, through: copies.at(-1)?.user ?? null }
     await slice.step()
     const head = carts.head(user)
     if (head === null || isKnown.has(`${user} ${head.hash}`)) continue
@@ -57,7 +55,7 @@ export async function readCartPage(
     sizeBytes += state.byteLength + edits.reduce((sum, edit) => sum + edit.byteLength, 0)
   }
   const isEnd = users.length < cartsScannedMax
-  return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null), settledIndex }
+  return { carts: copies, through: isEnd ? null : (users.at(-1) ?? null) }
 }
 
 /** Exports the carts of all users by merging the pages of all members. Most carts have replicas on several members. */

@@ -45,8 +45,6 @@ export const summarySchema = shopContentsSchema.extend({
   pictures: count.default(0),
   /** Number of referenced images that no member could provide. */
   missingImages: count.default(0),
-  /** Unused. Written as 0, because release 0.8 requires it. */
-  settledIndex: count.optional(),
   /** Members whose carts could not be fetched. */
   unreached: z.array(nodeNameSchema),
 })

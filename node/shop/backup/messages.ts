@@ -51,8 +51,6 @@ export const backupCartsRpc = rpc('backup-carts', {
     carts: z.array(cartCopySchema),
     /** The page is complete up to this user. Null: complete up to `until`. */
     through: userIdSchema.nullable(),
-    /** Unused. Sent as 0, because release 0.8 requires it. */
-    settledIndex: index.optional(),
   }),
 })
 

@@ -46,8 +46,8 @@ export const cartViewSchema = z.object({
   /** False if acknowledged changes may be missing or sold entries shown, because a new home server reached no quorum yet. */
   complete: z.boolean(),
   ordering: z.array(z.object({ order: orderIdSchema, items: linesSchema })),
-  /** True if the cart shows no trace of an order, which saves asking the voters for one. Releases before 0.8 omit it. */
-  neverOrdered: z.boolean().optional(),
+  /** True if the cart shows no trace of an order, which saves asking the voters for one. */
+  neverOrdered: z.boolean(),
   /** Items that a merge from another replica added and that the shopper has not seen yet. */
   merged: linesSchema,
   /** The home server that served the cart. `epoch` is the version number of the user's home assignment. */

@@ -1,7 +1,7 @@
 import { isDiskFull } from '../../core/sqlite/disk-full.ts'
 import type { UserId } from '../../util/ids.ts'
 import type { CartContext } from './carts-table.ts'
-import { cartsHeartbeat, guestsMergedRpc } from './messages.ts'
+import { guestsMergedRpc } from './messages.ts'
 
 const timeoutMs = 3_000
 
@@ -25,13 +25,10 @@ export class MergeMarks {
 
   /** Stores up to `cartsPerMessageMax` marks, and sends them once to the other members of the server sets. */
   async publish(marks: readonly MergeMark[]): Promise<void> {
-    const { failureDetector, homes, rpc, selfId } = this.#context
+    const { homes, rpc, selfId } = this.#context
     const deliveries = marks.flatMap((mark) => homes.serverSet(mark.user).map((member) => ({ member, mark })))
     const sent = [...Map.groupBy(deliveries, ({ member }) => member)].map(async ([member, own]) => {
-      const heartbeat = failureDetector.lastHeartbeat(member)
-      // Release 0.8 knows neither RPC, and would log a malformed request.
-      const knowsMarks = heartbeat !== null && cartsHeartbeat.read(heartbeat).knowsCartRelay === true
-      if (member === selfId || !knowsMarks || homes.lookup.isKnownDead(member)) return
+      if (member === selfId || homes.lookup.isKnownDead(member)) return
       await rpc.tryRequest(member, guestsMergedRpc, { marks: own.map(({ mark }) => mark) }, { timeoutMs })
     })
     await Promise.all([this.#store(marks), ...sent])

@@ -51,8 +51,8 @@ const cartTransferSchema = z.object({
   /** The edit's number in the sender's stream, if the sender's watermark will confirm it. */
   sequence: index.optional(),
   /**
-   * Comes with a probe: the cart as the sender stores it, for a receiver that has none. Other receivers ignore it, as does
-   * release 0.8, and ask for the full state.
+   * Comes with a probe: the cart as the sender stores it, for a receiver that has none. Other receivers ignore it, and
+   * ask for the full state.
    */
   row: z
     .object({
@@ -142,7 +142,10 @@ export const cartRelayRpc = rpc('cart-relay', {
   response: envelopeSchema,
 })
 
-/** Replaces `cart-relay` if the sender, the primary or the receiver runs release 0.8. The primary finds the receivers. */
+/**
+ * Like `cart-relay`, but the primary finds the receivers. Only release 0.9.0 sends it, while it has no heartbeat from the
+ * primary or the receiver.
+ */
 export const cartSyncRpc = rpc('cart-sync', {
   request: z.object({
     items: z.array(cartTransferSchema.omit({ sequence: true, row: true })).max(cartsPerMessageMax),
@@ -161,7 +164,7 @@ export const guestMergeRpc = rpc('guest-merge', {
   }),
   response: z.object({
     bytes: base64.nullable(),
-    /** Whether `--cart-acks` replicas of the account's cart contain `copy`. Release 0.8 omits it. */
+    /** Whether `--cart-acks` replicas of the account's cart contain `copy`. Absent without one. */
     isReplicated: z.boolean().optional(),
   }),
 })
@@ -184,6 +187,6 @@ export const cartsHeartbeat = fields(heartbeatSchema, {
   oldestUndeliveredMs: z.int().min(0).optional(),
   oldestUnderReplicatedMs: z.int().min(0).optional(),
   cartWatermark: cartWatermarkSchema.optional(),
-  /** Whether the member handles `cart-relay` and `guests-merged`. Release 0.8 omits it. */
+  /** Only release 0.9.0 reads it. Unless it is true, that release sends `cart-sync` and no `guests-merged`. */
   knowsCartRelay: z.boolean().optional(),
 })

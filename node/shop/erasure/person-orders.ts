@@ -3,7 +3,7 @@ import { normalizeEmail, type LogIndex, type OrderId, type UserId } from '../../
 
 /** Order contacts per step (about 20 ms). */
 export const contactsPerStep = 10_000
-/** Steps per page. A node of release 0.8 waits only 700 ms for one. */
+/** Steps per page, so that the time for a page does not grow with the orders. */
 const stepsMax = 10
 
 type Request = { email: string; account: UserId | null; afterIndex: LogIndex; limit: number }

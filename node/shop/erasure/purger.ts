@@ -89,7 +89,7 @@ export class Purger {
     const { log } = stores
     if (log.snapshotIndex() >= Math.min(erasedIndex, log.lastIndex())) return true
     const hint = announcer.hint()
-    if (hint?.configTerm === undefined || hint.configIndex < erasedIndex) return false
+    if (hint === null || hint.configIndex < erasedIndex) return false
     const { configIndex: index, configTerm: term, voters, learners } = hint
     const config = { voters, learners }
     if (log.termAt(index) === term) log.compact(index, term, config)

@@ -135,7 +135,7 @@ export class StatusReporter {
       oldestUnderReplicatedMs: carts?.oldestUnderReplicatedMs ?? 0,
       isOverloaded: effectiveCapacity(member) < member.capacity,
       backlogs:
-        heartbeat === null || trouble === 'starting' ? null : replication.describe(heartbeat.backlogs ?? []),
+        heartbeat === null || trouble === 'starting' ? null : replication.describe(heartbeat.backlogs),
     }
   }
 

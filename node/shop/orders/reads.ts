@@ -36,7 +36,7 @@ const orderQuery = query('order', {
   response: orderRecordSchema.nullable(),
 })
 const pageQuery = query('orders', {
-  // Release 0.8 neither sends nor knows `isFull`. It expects a page within 700 ms, and returns short ones.
+  // Only release 0.9.0 reads `isFull`. Without it, that release ends a page after two slices.
   request: orderPageQuerySchema.extend({ isFull: z.literal(true).optional() }),
   response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
 })
@@ -66,9 +66,7 @@ export class OrderReads {
     this.#context = context
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
-    context.log.handleQuery(pageQuery, ({ isFull, ...request }) =>
-      this.listLocal(request, isFull === true ? Infinity : 2),
-    )
+    context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
     context.log.handleQuery(summaryQuery, ({ from }) => context.reports.run(summaryReport, from))
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
@@ -146,13 +144,13 @@ export class OrderReads {
   }
 
   /** Reads a page from this node's rows. Only a lookup, which shoppers make, begins on the event loop. */
-  async listLocal(query: OrderPageQuery, slicesMax = Infinity): Promise<CommittedPage> {
+  async listLocal(query: OrderPageQuery): Promise<CommittedPage> {
     const { stores, reports } = this.#context
     const first = isLookup(query) ? stores.shop.orders.page(query) : null
     const { items, next } =
       first !== null && (first.next === null || first.items.length === query.limit)
         ? first
-        : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current(), slicesMax })
+        : await reports.run(pageReport, { ...query, timeline: stores.shop.timelines.current() })
     return { items: items.map((order) => this.#asOwned(order, query.user)), next }
   }
 

@@ -130,6 +130,7 @@ export class Intruder {
       voters: [this.id],
       learners: [],
       configIndex: maxInteger,
+      configTerm: 1,
       logTimeMs: maxInteger,
     }
   }
@@ -143,6 +144,8 @@ export class Intruder {
       sequence: maxInteger,
       draining: false,
       users: 0,
+      activeUsers: 0,
+      backlogs: [],
       carts: 0,
       undeliveredCarts: 0,
       underReplicatedCarts: 0,

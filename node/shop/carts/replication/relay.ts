@@ -5,14 +5,7 @@ import { SoukError } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import type { CartContext } from '../carts-table.ts'
-import {
-  cartPushRpc,
-  cartRelayRpc,
-  cartSyncRpc,
-  cartsHeartbeat,
-  type CartTransfer,
-  type Envelope,
-} from '../messages.ts'
+import { cartPushRpc, cartRelayRpc, cartSyncRpc, type CartTransfer, type Envelope } from '../messages.ts'
 import type { CartReplicator } from './replicator.ts'
 
 /** Options for the message to the member that stores the carts. */
@@ -54,27 +47,11 @@ export class CartRelay {
 
   /** Like `CartReplicator.send`, but through `primary`. */
   async send(primary: MemberId, to: MemberId, items: readonly CartTransfer[]): Promise<void> {
-    const { failureDetector, metrics, rpc } = this.#context
+    const { metrics, rpc } = this.#context
     metrics.add('cart_syncs_total')
-    const knowsEnvelopes = [primary, to].every((member) => {
-      const heartbeat = failureDetector.lastHeartbeat(member)
-      return heartbeat !== null && cartsHeartbeat.read(heartbeat).knowsCartRelay === true
-    })
     await this.#replicator.sendWith(to, items, async (push) => {
-      const { membersVersion } = push
-      if (knowsEnvelopes) {
-        const request = { to, membersVersion, envelope: seal(push) }
-        return unseal(
-          await rpc.request(primary, cartRelayRpc, request, firstHopOptions),
-          cartPushRpc.response,
-        )
-      }
-      const request = { items: push.items, membersVersion }
-      return {
-        ...(await rpc.request(primary, cartSyncRpc, request, firstHopOptions)),
-        records: [],
-        membersVersion,
-      }
+      const request = { to, membersVersion: push.membersVersion, envelope: seal(push) }
+      return unseal(await rpc.request(primary, cartRelayRpc, request, firstHopOptions), cartPushRpc.response)
     })
   }
 
@@ -94,7 +71,7 @@ export class CartRelay {
     throw new SoukError('no-primary', 'this node is not the primary', { primary }, { retryAfterSeconds: 1 })
   }
 
-  /** Relays carts from or to a member that runs release 0.8. */
+  /** Relays carts from a member that runs release 0.9.0. */
   async #handleSync(
     from: MemberId,
     { items, membersVersion }: RequestOf<typeof cartSyncRpc>,

@@ -33,6 +33,7 @@ const response = (own: LookupResponse['record'], serving: boolean, draining = fa
   record: own,
   serving,
   draining,
+  isIdle: false,
 })
 
 describe('assignments', () => {

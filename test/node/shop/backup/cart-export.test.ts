@@ -9,7 +9,7 @@ test('a backup part stays within the size limit when many members have large car
   const userOf = (member: MemberId): UserId => `g1-${member.slice(1).padStart(24, '0')}` as UserId
   const request = async (member: MemberId): Promise<unknown> => {
     const cart = { user: userOf(member), hash: member, isUnfinished: false, state, edits: [] }
-    return await Promise.resolve({ carts: [cart], through: null, settledIndex: 1 })
+    return await Promise.resolve({ carts: [cart], through: null })
   }
   const cartExport = new CartExport({
     selfId: members[0]?.id,

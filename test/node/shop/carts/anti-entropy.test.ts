@@ -6,6 +6,7 @@ import {
   cartPullRpc,
   cartPushRpc,
   cartRelayRpc,
+  cartSyncRpc,
   cartsPerMessageMax,
 } from '../../../../node/shop/carts/messages.ts'
 import { seal, unseal } from '../../../../node/shop/carts/replication/relay.ts'
@@ -95,20 +96,23 @@ describe('sync', () => {
     expect(cluster.sent.findLast(({ request }) => request.kind === 'cart-relay')?.to).toBe(to.id)
   })
 
-  test('the primary relays to a member that does not know envelopes', async () => {
+  test('the primary relays a `cart-sync` of release 0.9.0', async () => {
     cluster = await stockedCluster(2, { hasOwnVoters: true })
     const user = cluster.guest()
     const { home } = await cluster.add(user, cluster.host('n1'))
     const other = cluster.serverSet(user).find((one) => one !== home) as Host
-    const { fields } = other.parts
-    const collect = fields.collect.bind(fields)
-    fields.collect = (message) => ({ ...collect(message), knowsCartRelay: undefined })
-    await cluster.runFor(3_000)
-    cluster.cut(home, other)
-    await cluster.add(user, home)
-    await cluster.waitFor('it has the change', () => other.parts.carts.localView(user)?.total === 2_000)
-    const kinds = cluster.sent.map(({ request }) => request.kind)
-    expect([kinds.includes('cart-sync'), kinds.includes('cart-relay')]).toEqual([true, false])
+    const document = home.parts.carts.peek(user) as CartDocument
+    const item = {
+      record: null,
+      hash: document.contentHash(),
+      bytes: document.encode().toBase64(),
+      before: null,
+    }
+    const guest = cluster.guest()
+    const request = { items: [{ ...item, user: guest, holders: [home.id] }], membersVersion: 1 }
+    const { acks } = await cluster.run(cluster.request(home, cluster.primary as Host, cartSyncRpc, request))
+    expect(acks).toEqual([{ user: guest, member: other.id, needFull: false }])
+    expect(other.parts.carts.localView(guest)?.total).toBe(1_000)
   })
 
   test('the primary is not asked about carts that have arrived, or about guests without carts', async () => {

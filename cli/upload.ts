@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ImportResponse, ImportJob } from '../http/common/response-schemas.ts'
+import { formatCount } from '../node/util/format-count.ts'
 import {
   tryFetch,
   parseProblem,
@@ -132,7 +133,11 @@ async function pollJob(
       const job = (await response.json()) as ImportJob
       if (job.endedAt !== null) return job
       const { state, read, done, products } = job
-      progress.show(state === 'reading' ? `${read} products read` : `${done} of ${products} products done`)
+      progress.show(
+        state === 'reading'
+          ? `${formatCount(read, 'product')} read`
+          : `${done} of ${formatCount(products, 'product')} done`,
+      )
     } else client.failOver()
     await sleep(slowPollIntervalMs)
   }

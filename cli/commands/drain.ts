@@ -1,5 +1,6 @@
 import { duration } from '../../node/process/flag-values.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -9,8 +10,9 @@ import { waitWithProgress } from '../wait.ts'
 /** Returns why the node can't be stopped yet, or null if it can. */
 function findDrainBlocker({ members, fetching = [] }: Partial<ClusterView>, node: string): string | null {
   const { users = 0, underReplicatedCarts = 0 } = members?.find((member) => member.node === node) ?? {}
-  if (users > 0) return `${node} still has ${users} shoppers`
-  if (underReplicatedCarts > 0) return `${node} still has ${underReplicatedCarts} under-replicated carts`
+  if (users > 0) return `${node} still has ${formatCount(users, 'shopper')}`
+  if (underReplicatedCarts > 0)
+    return `${node} still has ${formatCount(underReplicatedCarts, 'under-replicated cart')}`
   const others = fetching.filter((other) => other !== node)
   return others.length === 0
     ? null

@@ -1,4 +1,5 @@
 import type { ImportResponse } from '../../http/common/response-schemas.ts'
+import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -26,10 +27,10 @@ function formatReport(
   const rejections = rejected.map(({ line, reason }) => `line ${line} rejected: ${reason}`)
   const lines = [...differences, ...rejections]
   const rest = lines.length - linesShownMax
-  const summary = `${created} created, ${updated} updated, ${unchanged} unchanged, ${rejected.length === 1 ? '1 line' : `${rejected.length} lines`} rejected`
+  const summary = `${created} created, ${updated} updated, ${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
   return [
     ...lines.slice(0, linesShownMax),
-    ...(rest > 0 ? [`… and ${rest} more lines`] : []),
+    ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : []),
     ...(ignoredColumns === undefined ? [] : [`ignored columns: ${ignoredColumns.join(', ')}`]),
     isDryRun ? `${summary}; nothing was changed` : summary,
   ].join('\n')

@@ -25,11 +25,6 @@ export function relativeTime({ now }: Pick<AppContext, 'now'>, iso: string): Htm
   return html`<time datetime="${iso}" title="${formatTime(iso)}">${agoText(now() - at.getTime(), at)}</time>`
 }
 
-/** Formats a count with its noun, such as "1 order" or "1,200 orders". */
-export function formatCount(count: number, noun: string): string {
-  return `${count.toLocaleString('en')} ${noun}${count === 1 ? '' : 's'}`
-}
-
 /** Converts the first letter to upper case. */
 export function capitalize(text: string): string {
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { formatCount } from '../../node/util/format-count.ts'
 import { formatDuration } from '../../node/util/format-duration.ts'
 import type { AppContext } from '../context.ts'
 import { descriptionList } from '../ui/components.ts'
@@ -124,7 +125,6 @@ function renderActions(member: MemberStatus): Html[] {
 
 function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
   const { node, url, alive, users, carts, troubles } = member
-  const count = (value: number, one: string): string => `${value} ${one}${value === 1 ? '' : 's'}`
   return html`<article
     id="member-${node}"
     class="member ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
@@ -141,7 +141,7 @@ function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
     </header>
     ${renderNotes(snapshot, member)}
     <p class="counts">
-      ${alive ? html`${count(users, 'shopper')} · ${count(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
+      ${alive ? html`${formatCount(users, 'shopper')} · ${formatCount(carts, 'cart')} · load ${Math.round(member.loadPercent)}%` : ''}
     </p>
     <nav aria-label="Actions for ${node}">${renderActions(member)}</nav>
   </article>`

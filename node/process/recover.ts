@@ -12,6 +12,7 @@ import { application, type ShopStores } from '../shop/modules.ts'
 import { formatOrderNumber } from '../shop/orders/order-number.ts'
 import type { Logger, Random } from '../util/clock.ts'
 import { SoukError, StorageError, assert } from '../util/errors.ts'
+import { formatCount } from '../util/format-count.ts'
 import type { ClusterId, LogIndex } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
 
@@ -118,11 +119,11 @@ function describeSurvivor(survivor: Survivor): string[] {
   const { member, clusterId, lastIndex, lastTerm, committedIndex, pulledIndex, counts, others } = survivor
   const lines = [
     `node ${member.node} (member ${member.id}) of cluster ${clusterId}`,
-    `catalog version ${survivor.catalogVersion}, ${counts.carts} carts, ${counts.outbox} pending orders`,
+    `catalog version ${survivor.catalogVersion}, ${formatCount(counts.carts, 'cart')}, ${formatCount(counts.outbox, 'pending order')}`,
   ]
   if (survivor.hasOrders) {
     lines.push(
-      `log through entry ${lastIndex} of term ${lastTerm}; ${counts.orders} orders, ${counts.accounts} accounts`,
+      `log through entry ${lastIndex} of term ${lastTerm}; ${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}`,
     )
     if (lastIndex > committedIndex)
       lines.push(
@@ -136,7 +137,7 @@ function describeSurvivor(survivor: Survivor): string[] {
   } else {
     lines.push(
       'THIS NODE WAS NOT A VOTER: it does not hold the orders and accounts. If it was a voter before, it has those of that time:',
-      `${counts.orders} orders, ${counts.accounts} accounts. Recover a voter, if one is left`,
+      `${formatCount(counts.orders, 'order')}, ${formatCount(counts.accounts, 'account')}. Recover a voter, if one is left`,
     )
   }
   if (survivor.hasOrders && pulledIndex > lastIndex)

@@ -5,6 +5,7 @@ import { dirname } from 'node:path'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
 import { verifyBackup, type Summary } from '../shop/backup/file.ts'
 import { restore, type RestorePorts } from '../shop/restore.ts'
+import { formatCount } from '../util/format-count.ts'
 import { readErasedIds } from './backup-directory.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
 
@@ -17,11 +18,11 @@ function formatTime(ms: number): string {
 function formatAge(ms: number): string {
   const minutes = Math.max(0, Math.round(ms / minuteMs))
   const units = [
-    [1_440, 'days'],
-    [60, 'hours'],
+    [1_440, 'day'],
+    [60, 'hour'],
   ] as const
-  const [size, unit] = units.find(([length]) => minutes >= 2 * length) ?? [1, 'minutes']
-  return `${Math.floor(minutes / size)} ${unit}`
+  const [size, unit] = units.find(([length]) => minutes >= 2 * length) ?? [1, 'minute']
+  return formatCount(Math.floor(minutes / size), unit)
 }
 
 /** Describes what a backup contains and lacks, one statement per line. */
@@ -63,7 +64,9 @@ export function runRestore(
   const next = stores.shop.orders.newestNumber()
   stores.close(true)
   if (erased.length > 0)
-    facts.push(`${erased.length} accounts, guests and orders that were noted as erased are erased again`)
+    facts.push(
+      `accounts, guests and orders that were noted as erased, and are erased again: ${erased.length}`,
+    )
   return [
     ...facts,
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,

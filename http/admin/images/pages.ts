@@ -1,6 +1,7 @@
 /** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
 
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
 import { isCleanText } from '../../../node/util/ids.ts'
 import { contentType, invalidRequest, readBytes, requireBody, requireType } from '../../common/input.ts'
 import {
@@ -11,7 +12,6 @@ import {
 import type { AppContext } from '../../context.ts'
 import { imageTypes } from '../../images/types.ts'
 import { readForm, readMultipart } from '../../ui/pages.ts'
-import { formatCount } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { withImages, type Image } from './fields.ts'
 import { imageRow } from './section.ts'

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { isSoukError } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
 import { check, readQuery } from '../../common/input.ts'
 import { importFormSizeBytesMax } from '../../common/limits.ts'
 import { problemKinds } from '../../common/problems.ts'
@@ -13,7 +14,7 @@ import { receiveImport } from '../../import-export/import.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readMultipart, seeOther } from '../../ui/pages.ts'
-import { formatCount, describeError, relativeTime } from '../components.ts'
+import { describeError, relativeTime } from '../components.ts'
 import { adminPage } from '../login.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
 
@@ -96,7 +97,9 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
       aria-label="${title}"
       ${products === 0 ? '' : raw(`value="${done}" max="${products}"`)}
     ></progress>
-    <p>${products === 0 ? `${read} products read` : `${done} of ${products} products`}</p>
+    <p>
+      ${products === 0 ? `${formatCount(read, 'product')} read` : `${done} of ${formatCount(products, 'product')}`}
+    </p>
     <noscript
       ><p><a href="${href}">Refresh</a></p></noscript
     >`

@@ -3,10 +3,11 @@
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'
-import { capitalize, formatCount } from '../components.ts'
+import { capitalize } from '../components.ts'
 
 const none = '(none)'
 const variantField = /^variants\.(.+?)(?:\.(title|options|price))?$/

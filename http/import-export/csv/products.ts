@@ -8,6 +8,7 @@ import type {
   Variant,
 } from '../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isCleanText, parseHandle, parseSku, type Handle, type Sku } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
@@ -64,7 +65,7 @@ class Row {
   get error(): string | null {
     const { width } = this.header
     if (this.fields.length !== width)
-      return `the line has ${this.fields.length} fields, the header has ${width}`
+      return `the line has ${formatCount(this.fields.length, 'field')}, the header has ${width}`
     return this.fields.every(isCleanText) ? null : 'the line contains a NUL character'
   }
 }

@@ -45,9 +45,9 @@ for (const button of document.querySelectorAll('button.print')) {
   button.addEventListener('click', () => print())
 }
 
-/** The tags allowed in a description. Must match the server's sanitizer. */
+/** The tags that the editor keeps. The server's sanitizer allows all of them. */
 const allowedTags = new Set(
-  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR'.split(
+  'P BR UL OL LI B STRONG I EM U S H2 H3 H4 H5 H6 BLOCKQUOTE CODE PRE TABLE THEAD TBODY TR TH TD A SPAN DIV HR IMG SUB SUP DEL INS MARK DL DT DD CAPTION TFOOT FIGURE FIGCAPTION'.split(
     ' ',
   ),
 )
@@ -66,8 +66,13 @@ function sanitize(html) {
     }
     for (const { name, value } of Array.from(element.attributes)) {
       const isAllowed =
-        ['colspan', 'rowspan'].includes(name) || (name === 'href' && /^(https?:|mailto:|\/)/i.test(value))
-      if (!isAllowed) element.removeAttribute(name)
+        /^(colspan|rowspan|scope|start|alt|width|height)$/.test(name) ||
+        (/^(href|src)$/.test(name) && /^(https?:|mailto:|tel:|\/)/i.test(value))
+      if (isAllowed) continue
+      // Pages show what these attributes say.
+      if (/^(style|align|hidden|src|data-src|srcset)$/.test(name) || value.includes('align'))
+        isLossless = false
+      element.removeAttribute(name)
     }
   }
   return { html: body.innerHTML, isLossless }
@@ -116,7 +121,8 @@ function attachEditor(area) {
     getSelection().collapse(editor.firstChild, 0)
   })
   editor.addEventListener('input', () => {
-    area.value = editor.textContent.trim() === '' ? '' : editor.innerHTML
+    const isEmpty = editor.textContent.trim() === '' && editor.querySelector('img') === null
+    area.value = isEmpty ? '' : editor.innerHTML
   })
   editor.addEventListener('paste', (event) => {
     const pasted = event.clipboardData.getData('text/html')

@@ -1,10 +1,10 @@
 import { html } from 'hono/html'
 import { SoukError } from '../../node/util/errors.ts'
 import { contentPageHref, type ContentPage } from '../brand/content-page.ts'
-import { safeDescription } from '../ui/format.ts'
+import { plainText } from '../ui/description/plain-text.ts'
+import { safeDescription } from '../ui/description/sanitize.ts'
 import type { View } from '../ui/layout.ts'
 import { visitors, type Visit } from '../ui/pages.ts'
-import { plainText } from '../ui/seo.ts'
 
 type PageRequest = Pick<Visit, 'shop' | 'context'>
 

@@ -27,7 +27,17 @@ const sources: { readonly [name: string]: readonly string[] } = {
   'figtree-more.woff2': font('latin-ext'),
   'shop.css': [
     import.meta.resolve('@picocss/pico/css/pico.min.css'),
-    ...styles('base', 'layout', 'components', 'catalog', 'search', 'product', 'cart', 'checkout'),
+    ...styles(
+      'base',
+      'layout',
+      'components',
+      'catalog',
+      'search',
+      'product',
+      'description',
+      'cart',
+      'checkout',
+    ),
   ],
   'admin.css': styles('admin', 'admin-lists', 'admin-images', 'admin-keys', 'admin-webhooks', 'sheets'),
   'cluster.css': styles('cluster'),

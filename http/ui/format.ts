@@ -1,41 +1,5 @@
-import { html, raw } from 'hono/html'
-import sanitizeHtml from 'sanitize-html'
+import { html } from 'hono/html'
 import type { Html } from './layout.ts'
-
-/** The HTML that product descriptions may contain. Other tags are stripped, leaving their text. */
-const descriptionRules: sanitizeHtml.IOptions = {
-  allowedTags:
-    'p br ul ol li b strong i em u s h2 h3 h4 h5 h6 blockquote code pre table thead tbody tr th td a span div hr'.split(
-      ' ',
-    ),
-  allowedAttributes: { a: ['href', 'title'], td: ['colspan', 'rowspan'], th: ['colspan', 'rowspan'] },
-  allowedSchemes: ['http', 'https', 'mailto'],
-  transformTags: {
-    a: (tagName, attributes) => ({ tagName, attribs: { ...attributes, rel: 'noopener nofollow' } }),
-  },
-  nestingLimit: 30,
-}
-
-/** The maximum nesting depth of HTML in a product description. Parsing takes time quadratic in the depth. */
-const openElementsMax = 512
-
-class TooDeep extends Error {}
-
-/** Returns a product description as sanitized HTML, or as plain text if it is nested too deeply. */
-export function safeDescription(description: string): Html | string {
-  let open = 0
-  const onOpenTag = (): void => {
-    open += 1
-    if (open > openElementsMax) throw new TooDeep()
-  }
-  const onCloseTag = (): void => void (open -= 1)
-  try {
-    return raw(sanitizeHtml(description, { ...descriptionRules, onOpenTag, onCloseTag }))
-  } catch (error) {
-    if (error instanceof TooDeep) return description
-    throw error
-  }
-}
 
 /** Escapes text for HTML or XML that is built as a plain string. */
 export function escapeHtml(text: string): string {

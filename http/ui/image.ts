@@ -23,14 +23,21 @@ const defaultSize = { width: 400, height: 300 }
 /** The neutral tile that stands in for a missing or broken image. */
 const placeholderUrl = '/drawings/placeholder.svg'
 
-/** Returns the URL to display for an image, or the placeholder if `src` is missing or unsupported. */
-export function imageUrl(src: string | null | undefined): string {
-  const own = parseImageUrl(src ?? '')
+/** Returns the URL to display for an image, or null if `src` is unsupported. */
+export function findImageUrl(src: string): string | null {
+  const own = parseImageUrl(src)
   if (own !== null) return formatResizedImageUrl(own, fallbackWidth)
-  return typeof src === 'string' && /^(https?:\/\/|\/drawings\/[^/]+$)/i.test(src) ? src : placeholderUrl
+  if (/^\/\/[^/]/.test(src)) return `https:${src}`
+  return /^(https?:\/\/|\/drawings\/[^/]+$)/i.test(src) ? src : null
 }
 
-function sourceSet(image: ImageUrlParts): string {
+/** Returns the URL to display for an image, or the placeholder if `src` is missing or unsupported. */
+export function imageUrl(src: string | null | undefined): string {
+  return findImageUrl(src ?? '') ?? placeholderUrl
+}
+
+/** Returns the `srcset` of an uploaded image. */
+export function formatSourceSet(image: ImageUrlParts): string {
   const widths = [...imageWidths.filter((width) => width < image.width), image.width]
   return widths.map((width) => `${formatResizedImageUrl(image, width)} ${width}w`).join(', ')
 }
@@ -40,7 +47,7 @@ export function productImage(src: string | null | undefined, alt: string, use: I
   const url = imageUrl(src)
   const own = parseImageUrl(src ?? '')
   const { width, height } = own ?? defaultSize
-  const set = own && html`srcset="${sourceSet(own)}" sizes="${shownWidths[use]}"`
+  const set = own && html`srcset="${formatSourceSet(own)}" sizes="${shownWidths[use]}"`
   const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
   // Load a product page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
   const loading = use === 'page' ? html`fetchpriority="high"` : html`loading="lazy"`

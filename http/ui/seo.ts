@@ -2,30 +2,10 @@ import { html, raw } from 'hono/html'
 import type { Product } from '../../node/shop/catalog/product.ts'
 import { formatPrice } from '../common/price.ts'
 import type { AppContext } from '../context.ts'
+import { plainText } from './description/plain-text.ts'
 import { productPath, toQueryString } from './format.ts'
 import { imageUrl } from './image.ts'
 import type { Html, View } from './layout.ts'
-
-/** The maximum length of a meta description. Search engines truncate longer ones. */
-const descriptionLengthMax = 160
-/** Only this many characters of HTML are converted to plain text for a meta description. */
-const scannedLengthMax = 2_000
-const entities: { readonly [name: string]: string } = { amp: '&', lt: '<', gt: '>', quot: '"', nbsp: ' ' }
-
-/** Converts HTML to plain text, truncated to the length of a meta description. */
-export function plainText(text: string): string {
-  const plain = text
-    .slice(0, scannedLengthMax)
-    .replace(/<(script|style)\b[\s\S]*?(<\/\1>|$)/gi, ' ')
-    .replace(/<\/?(a|b|strong|i|em|u|s|span|code)\b[^>]*(>|$)/gi, '')
-    .replace(/<[^>]*(>|$)/g, ' ')
-    .replace(/&(\w{2,4});/g, (entity, name: string) => entities[name] ?? entity)
-    .replace(/\s+/g, ' ')
-    .trim()
-  if (plain.length <= descriptionLengthMax) return plain
-  const cut = plain.slice(0, descriptionLengthMax)
-  return `${cut.slice(0, Math.max(cut.lastIndexOf(' '), descriptionLengthMax / 2))}…`
-}
 
 /** The meta tag that keeps a page out of search indexes. */
 export const noIndex = html`<meta name="robots" content="noindex" />`

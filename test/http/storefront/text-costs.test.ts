@@ -17,7 +17,9 @@ import { readCsvProducts, type RowSpool } from '../../../http/import-export/csv/
 import { readCsv } from '../../../http/import-export/csv/records.ts'
 import { readLines } from '../../../http/import-export/spool.ts'
 import { parseStaffName } from '../../../http/security/roles.ts'
-import { safeDescription } from '../../../http/ui/format.ts'
+import { plainText } from '../../../http/ui/description/plain-text.ts'
+import { safeDescription } from '../../../http/ui/description/sanitize.ts'
+import { findUnsupportedMarkup } from '../../../http/ui/description/unsupported.ts'
 import { imageUrl } from '../../../http/ui/image.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import { expectLinear } from '../../fixtures/linear.ts'
@@ -58,6 +60,12 @@ describe('linear time', () => {
   test('for a description on a page', async () => {
     await expectLinear(safeDescription)
     await expectLinear(imageUrl)
+    await expectLinear((text) => [plainText(text), findUnsupportedMarkup(`<img>${text}`)])
+    await expectLinear(
+      (text) =>
+        safeDescription(`<img style="${text}" class="${text}" srcset="x${text}x"><embed src="//${text}">`),
+      [' ', ';', ':', 'a', '1', ',', '/', 'align-'],
+    )
   })
 
   test('for deeply nested markup, which is shown as plain text', async () => {

@@ -1,0 +1,86 @@
+/** Reads a merchant's HTML as a stream of events, so that pages, plain text and import warnings agree on its content. */
+
+import { Parser } from 'htmlparser2'
+
+/** The attributes of an element, with entities decoded. */
+export type Attributes = { readonly [name: string]: string | undefined }
+type Visitor = {
+  readonly open?: (name: string, attributes: Attributes) => void
+  readonly close?: (name: string) => void
+  readonly text?: (text: string) => void
+}
+
+/** Returns the set of the element names in a space-separated list. */
+export const toNames = (...lists: readonly string[]): ReadonlySet<string> =>
+  new Set(lists.join(' ').split(' '))
+
+/** Elements that begin a new line. */
+export const blockElements = toNames(
+  'p div h1 h2 h3 h4 h5 h6 blockquote pre hr ul ol li dl dt dd figure figcaption details summary',
+  'table caption thead tbody tfoot tr th td',
+  'address article aside center fieldset footer form header hgroup legend main menu nav section',
+)
+/** Elements whose content is code, metadata or a fallback, and not text for the reader. */
+const opaqueElements = toNames(
+  'script style title template textarea select datalist svg canvas iframe noembed noframes xmp',
+)
+/** Elements that play or embed a file. Their text is a fallback for old browsers. */
+export const mediaElements = toNames('iframe video audio object embed')
+
+/** The maximum nesting depth. Parsing takes time quadratic in the depth. */
+export const depthMax = 512
+
+class TooDeep extends Error {}
+
+/** Returns the declarations of an element's `style` attribute, in lower case. */
+export function parseStyle({ style = '' }: Attributes): ReadonlyMap<string, string> {
+  const declarations = style.toLowerCase().split(';')
+  return new Map(
+    declarations.map((declaration) => {
+      const [property = '', value = ''] = declaration.split(/[:!]/, 2)
+      return [property.trim(), value.trim()]
+    }),
+  )
+}
+
+function isHidden(attributes: Attributes): boolean {
+  if (attributes['hidden'] !== undefined) return true
+  return /none/i.test(attributes['style'] ?? '') && parseStyle(attributes).get('display') === 'none'
+}
+
+/**
+ * Visits the content that a browser would show, and closes every element that it opens. Returns false, and stops, if the
+ * markup is nested deeper than `depthMax`.
+ */
+export function parseMarkup(markup: string, visitor: Visitor): boolean {
+  const open: { readonly isVisited: boolean; readonly showsContent: boolean; readonly showsText: boolean }[] =
+    []
+  let isInTag = false
+  const parser = new Parser({
+    onopentagname: () => void (isInTag = true),
+    onopentag(name, attributes) {
+      isInTag = false
+      if (open.length === depthMax) throw new TooDeep()
+      const { showsContent: isShown = true, showsText = true } = open.at(-1) ?? {}
+      const isVisited = isShown && !isHidden(attributes)
+      const showsContent = isVisited && !opaqueElements.has(name)
+      open.push({ isVisited, showsContent, showsText: showsContent && showsText && !mediaElements.has(name) })
+      if (isVisited) visitor.open?.(name, attributes)
+    },
+    onclosetag(name) {
+      // The parser also closes a tag that the end of the input has cut off, although it never opened it.
+      if (isInTag) isInTag = false
+      else if (open.pop()?.isVisited === true) visitor.close?.(name)
+    },
+    ontext(text) {
+      if (open.at(-1)?.showsText !== false) visitor.text?.(text)
+    },
+  })
+  try {
+    parser.end(markup)
+    return true
+  } catch (error) {
+    if (error instanceof TooDeep) return false
+    throw error
+  }
+}

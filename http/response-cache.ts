@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isSoukError } from '../node/util/errors.ts'
 import { parseHandle } from '../node/util/ids.ts'
-import { isActive, serializeProductList, revalidate, extractCatalogVersion } from './api/store/catalog.ts'
+import { serializeProductList, revalidate } from './api/store/catalog.ts'
 import { negotiateEncoding, isWorthCompressing, compressFast, type Encoding } from './common/compression.ts'
 import { checkQuery } from './common/input.ts'
 import type { Route } from './common/metrics.ts'
@@ -141,10 +141,10 @@ export class ResponseCache {
   #product(name: string): CachedResponse | null {
     if (!/^[\w.-]+$/.test(name)) return null
     const { catalog } = this.#shop.node
-    const text = catalog.productJson(parseHandle(name))
-    if (text === null || !isActive(text)) return null
-    const etag = `"${extractCatalogVersion(text)}"`
-    return this.#toEntry(serializeProduct(text, catalog.currency()), ['ETag', etag])
+    const product = catalog.product(parseHandle(name))
+    if (product?.status !== 'active') return null
+    const etag = `"${product.catalogVersion}"`
+    return this.#toEntry(serializeProduct(JSON.stringify(product), catalog.currency()), ['ETag', etag])
   }
 
   #toEntry(text: string, more: readonly string[]): CachedResponse {

@@ -17,17 +17,17 @@ export function serializeMoney(amount: number, { code, digits }: Currency): Mone
 }
 
 /**
- * Matches each price in a product's stored JSON. User input cannot match it: option values are strings, not objects, and
+ * Matches each price in a product's JSON. User input cannot match it: option values are strings, not objects, and
  * quotes inside strings are escaped.
  */
-const storedPrice = /"price":\{"amount":\d+,"currency":"[A-Z]{3}"/g
+const pricePattern = /"(?:price|compareAtPrice)":\{"amount":\d+,"currency":"[A-Z]{3}"/g
 
 /**
- * Adds `digits` (the currency's decimal places) to each price in stored product JSON. Storing `digits` would change the
+ * Adds `digits` (the currency's decimal places) to each price in product JSON. Storing `digits` would change the
  * catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
  */
-export function serializeProduct(storedJson: string, { digits }: Currency): string {
-  return storedJson.replace(storedPrice, `$&,"digits":${digits}`)
+export function serializeProduct(json: string, { digits }: Currency): string {
+  return json.replace(pricePattern, `$&,"digits":${digits}`)
 }
 
 /** Copies only the fields that the schema declares, so that internal fields do not leak. */

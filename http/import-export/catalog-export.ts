@@ -10,10 +10,10 @@ import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
 /** How many products are exported between yields to the event loop. Blocking for seconds would stop Raft heartbeats. */
 const productsPerTick = 50
 
-async function* products(shop: AppContext): AsyncGenerator<string> {
+async function* products(shop: AppContext): AsyncGenerator<Product> {
   let count = 0
-  for (const text of shop.node.catalog.allProducts()) {
-    yield text
+  for (const product of shop.node.catalog.allProducts()) {
+    yield product
     count += 1
     if (count % productsPerTick === 0) await setImmediate()
   }
@@ -22,15 +22,14 @@ async function* products(shop: AppContext): AsyncGenerator<string> {
 async function* exportChunks(shop: AppContext, format: FileFormat): AsyncGenerator<string> {
   const currency = shop.node.catalog.currency()
   if (format === 'jsonl') {
-    for await (const text of products(shop)) yield `${serializeProduct(text, currency)}\n`
+    for await (const product of products(shop))
+      yield `${serializeProduct(JSON.stringify(product), currency)}\n`
     return
   }
   let columns = optionColumnsMin
-  for await (const text of products(shop))
-    columns = Math.max(columns, (JSON.parse(text) as Product).options.length)
+  for await (const product of products(shop)) columns = Math.max(columns, product.options.length)
   yield formatCsvHeader(columns)
-  for await (const text of products(shop))
-    yield formatCsvProduct(JSON.parse(text) as Product, columns, currency.digits)
+  for await (const product of products(shop)) yield formatCsvProduct(product, columns, currency.digits)
 }
 
 /** Streams the whole catalog as a CSV or JSON Lines download. */

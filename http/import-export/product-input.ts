@@ -15,12 +15,6 @@ import { invalidField } from '../common/input.ts'
 import type { ProductBody, ProductPatchBody } from '../common/request-schemas.ts'
 import type { AppContext } from '../context.ts'
 
-/** Returns this node's copy of a product, or null if there is none. */
-export function findProduct({ node }: AppContext, handle: Handle): Product | null {
-  const text = node.catalog.productJson(handle)
-  return text === null ? null : (JSON.parse(text) as Product)
-}
-
 /** Returns a variant's default title: its option values, or Shopify's title for a variant without options. */
 export function variantTitle(options: { readonly [name: string]: string }): string {
   const values = Object.values(options)

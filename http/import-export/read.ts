@@ -14,7 +14,7 @@ import type { AppContext } from '../context.ts'
 import { changeSizeBytesMax, type ImportTally } from './batches.ts'
 import { readCsvProducts, type ProductLookup, type LineChange, type OnReject } from './csv/products.ts'
 import { readCsv } from './csv/records.ts'
-import { findProduct, toProductPatch } from './product-input.ts'
+import { toProductPatch } from './product-input.ts'
 import { Spool, readLines } from './spool.ts'
 
 type Source = { readonly type: ImportJob['type']; readonly file: Spool }
@@ -34,7 +34,7 @@ async function* readChanges(
   const currency = shop.node.catalog.currency()
   if (type === 'application/jsonl')
     return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, reject)
-  const current: ProductLookup = (handle) => findProduct(shop, handle)
+  const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
   const rows = await Spool.open()
   try {
     const reading = { currency: currency.code, digits: currency.digits, current }

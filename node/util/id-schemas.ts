@@ -8,6 +8,7 @@ import {
   parseOrderId,
   parseSku,
   parseUserId,
+  parseVariantId,
   type ClusterId,
   type Digest,
   type IncarnationId,
@@ -45,6 +46,8 @@ export function omitUndefined<T extends object>(parsed: T): Defined<T> {
   return Object.fromEntries(Object.entries(parsed).filter(([, value]) => value !== undefined)) as Defined<T>
 }
 
+/** Validates a `VariantId`. */
+export const variantIdSchema = idSchema(parseVariantId)
 /** Validates a `Sku`. */
 export const skuSchema = idSchema(parseSku)
 /** Validates a product `Handle`. */

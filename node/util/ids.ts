@@ -10,7 +10,9 @@ export type NodeName = string & { readonly __brand: 'NodeName' }
 export type ClusterId = string & { readonly __brand: 'ClusterId' }
 /** A shopper's id: `a…` for an account, or `g…` for a guest. */
 export type UserId = string & { readonly __brand: 'UserId' }
-/** A stock keeping unit, which identifies a product variant. */
+/** A variant's id, which never changes. A variant that was created before release 0.10 has its SKU of that time as id. */
+export type VariantId = string & { readonly __brand: 'VariantId' }
+/** A stock keeping unit: the merchant's own code for a variant. Several variants may have the same one. */
 export type Sku = string & { readonly __brand: 'Sku' }
 /** A product's URL slug. */
 export type Handle = string & { readonly __brand: 'Handle' }
@@ -62,6 +64,12 @@ function invalidIdError(what: string): SoukError {
 export function parseSku(raw: unknown): Sku {
   if (!isText(raw) || raw.trim() !== raw) throw invalidIdError('SKU')
   return raw as Sku
+}
+
+/** Parses a variant id, which has the syntax of a SKU. @throws `invalid-request` */
+export function parseVariantId(raw: unknown): VariantId {
+  if (!isText(raw) || raw.trim() !== raw) throw invalidIdError('variant id')
+  return raw as VariantId
 }
 
 /** Parses a product handle: text without whitespace, slashes, `?`, `#` or control characters. @throws `invalid-request` */

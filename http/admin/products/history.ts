@@ -39,8 +39,7 @@ function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): 
 
 /** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
 export function findProductVersion(shop: AppContext, handle: Handle, version: number): Product | null {
-  const text = shop.node.catalog.productAt(handle, version)
-  return text === null ? null : (JSON.parse(text) as Product)
+  return shop.node.catalog.productAt(handle, version)
 }
 
 /** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */

@@ -10,7 +10,7 @@ import { commitProductChange } from '../../api/admin/products.ts'
 import { computeCommandId, invalidRequest, pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
-import { findProduct, toProductFields } from '../../import-export/product-input.ts'
+import { toProductFields } from '../../import-export/product-input.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { Errors } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
@@ -35,7 +35,7 @@ const backToList = breadcrumb('/admin/products', 'Products')
 
 /** Returns the product with this handle. @throws `not-found` */
 function requireProduct(shop: AppContext, handle: Handle): Product {
-  const product = findProduct(shop, handle)
+  const product = shop.node.catalog.product(handle)
   if (product === null) throw new SoukError('not-found', 'there is no such product')
   return product
 }
@@ -234,7 +234,7 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
     await save(visit, form, { op: 'replace', handle, fields: fields satisfies ProductFields, ifMatch })
     return seeOther(shop, productHref(handle))
   } catch (error) {
-    const product = findProduct(shop, handle)
+    const product = shop.node.catalog.product(handle)
     if (product === null || !isSoukError(error)) throw error
     return await failedActionView(shop, product, 'Not restored.', error)
   }
@@ -246,7 +246,7 @@ export const productPages = [
   adminPage('catalog:write').post(newPath, createProduct),
   adminPage('catalog:read').get('/admin/products/:handle', ({ shop, context }) => {
     const handle = pathHandle(context)
-    const product = findProduct(shop, handle)
+    const product = shop.node.catalog.product(handle)
     const isSaved = context.req.query('saved') === 'true'
     return product === null ? deletedView(shop, handle) : editView(shop, product, {}, isSaved)
   }),

@@ -3,7 +3,7 @@ import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { pathHandle } from '../../common/input.ts'
 import type { AppContext } from '../../context.ts'
-import { findProduct, toProductFields } from '../../import-export/product-input.ts'
+import { toProductFields } from '../../import-export/product-input.ts'
 import { catalogPages } from '../../storefront/catalog/pages.ts'
 import { readProductForm } from '../images/pages.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
@@ -12,11 +12,10 @@ import { readDraft } from './draft.ts'
 /** Returns a context whose catalog serves the unsaved product under its handle. */
 function withUnsavedProduct(shop: AppContext, product: Product): AppContext {
   const { node } = shop
-  const text = JSON.stringify(product)
   const catalog = new Proxy(node.catalog, {
     get: (target, name) => {
-      if (name === 'productJson')
-        return (handle: Handle) => (handle === product.handle ? text : target.productJson(handle))
+      if (name === 'product')
+        return (handle: Handle) => (handle === product.handle ? product : target.product(handle))
       const value: unknown = Reflect.get(target, name, target)
       return typeof value === 'function' ? (value.bind(target) as unknown) : value
     },
@@ -28,7 +27,7 @@ async function preview(visit: AdminVisit) {
   const { shop, context } = visit
   const { catalog } = shop.node
   const handle = pathHandle(context)
-  const before = findProduct(shop, handle)
+  const before = shop.node.catalog.product(handle)
   const { draft } = await readProductForm(visit)
   const read = readDraft(draft, before, catalog.currency())
   if ('errors' in read) {

@@ -20,7 +20,6 @@ import { bulkResponse, type BulkResponse } from '../../common/response-schemas.t
 import { requireVersion } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { ImportTally, sendAll } from '../../import-export/batches.ts'
-import { findProduct } from '../../import-export/product-input.ts'
 import { administrator } from '../endpoint.ts'
 import { toProductQuery } from '../store/catalog.ts'
 
@@ -146,7 +145,7 @@ export async function applyBulkChange(
   const lines = async function* (): AsyncGenerator<string> {
     for (const [line, handle] of handles.entries()) {
       if (line % productsPerTick === 0) await setImmediate()
-      const changed = toProductChange(findProduct(shop, handle), seen, change)
+      const changed = toProductChange(shop.node.catalog.product(handle), seen, change)
       if (typeof changed === 'string') tally.reject({ line, reason: changed })
       else yield JSON.stringify([line, changed])
     }

@@ -22,12 +22,7 @@ import type { AppContext } from '../../context.ts'
 import { toProductFields, toProductPatch } from '../../import-export/product-input.ts'
 import type { Staff } from '../../security/roles.ts'
 import { administrator } from '../endpoint.ts'
-import {
-  serializeProductList,
-  toProductResponse,
-  productList,
-  extractCatalogVersion,
-} from '../store/catalog.ts'
+import { serializeProductList, toProductResponse, productList } from '../store/catalog.ts'
 
 type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
@@ -51,8 +46,7 @@ function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pic
   const tags = ifMatch.split(',').map((tag) => tag.trim())
   if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) throw invalidField('If-Match', 'not an entity tag')
   const versions = tags.map(parseEtag)
-  const text = shop.node.catalog.productJson(handle)
-  const local = text === null ? null : Number(extractCatalogVersion(text))
+  const local = shop.node.catalog.product(handle)?.catalogVersion
   return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
 }
 
@@ -85,13 +79,13 @@ async function commit({ shop, context, staff }: AdminRequest, change: ProductCha
 /** Responds with the product as it was at catalog `version`, even if it has been changed again since. */
 function changedProductResponse({ shop, context }: AdminRequest, handle: Handle, version: number): Response {
   const { catalog } = shop.node
-  const text = catalog.productAt(handle, version) ?? catalog.productJson(handle)
-  if (text === null || catalog.version() < version)
+  const product = catalog.productAt(handle, version) ?? catalog.product(handle)
+  if (product === null || catalog.version() < version)
     throw new SoukError(
       'outcome-unknown',
       `changed in catalog version ${version}, which this node cannot return`,
     )
-  return toProductResponse(shop, context, text)
+  return toProductResponse(shop, context, product)
 }
 
 function productNotFound(cause?: unknown): SoukError {
@@ -130,9 +124,9 @@ export const productRoutes = [
     responses: { 200: productResponse, 304: 'Not modified' },
     problems: ['not-found'],
     handler: ({ shop, context }) => {
-      const text = shop.node.catalog.productJson(pathHandle(context))
-      if (text === null) throw productNotFound()
-      return toProductResponse(shop, context, text)
+      const product = shop.node.catalog.product(pathHandle(context))
+      if (product === null) throw productNotFound()
+      return toProductResponse(shop, context, product)
     },
   }),
   administrator('catalog:write').put('/api/admin/products/{handle}', {

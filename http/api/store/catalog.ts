@@ -3,6 +3,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -97,35 +98,22 @@ export function serializeProductList(
   return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
 }
 
-/**
- * Extracts the numeric `catalogVersion` field from product JSON without parsing it. A variant option that is also named
- * "catalogVersion" can't match, because option values are quoted strings.
- */
-export function extractCatalogVersion(productText: string): string {
-  return /"catalogVersion":(\d+)/.exec(productText)?.[1] ?? '0'
-}
-
-/**
- * Returns whether product JSON has the status `active`. For speed, it parses the JSON only if the text contains a draft or
- * archived status. Text alone can't decide that case, because a variant option may also be named "status".
- */
-export function isActive(productText: string): boolean {
-  if (!productText.includes('"status":"draft"') && !productText.includes('"status":"archived"')) return true
-  return (JSON.parse(productText) as { status: string }).status === 'active'
-}
-
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
-export function toProductResponse(shop: AppContext, context: Context, text: string): Response {
-  const headers = { ETag: `"${extractCatalogVersion(text)}"`, ...revalidate }
+export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
+  const headers = { ETag: `"${product.catalogVersion}"`, ...revalidate }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
-  return shop.responses.jsonText(serializeProduct(text, shop.node.catalog.currency()), 200, headers)
+  return shop.responses.jsonText(
+    serializeProduct(JSON.stringify(product), shop.node.catalog.currency()),
+    200,
+    headers,
+  )
 }
 
-/** Returns the stored JSON of the active product named in the path. @throws `not-found` */
-export function activeProduct(shop: AppContext, context: Context): string {
-  const text = shop.node.catalog.productJson(pathHandle(context))
-  if (text === null || !isActive(text)) throw new SoukError('not-found', 'there is no such product')
-  return text
+/** Returns the active product named in the path. @throws `not-found` */
+export function activeProduct(shop: AppContext, context: Context): Product {
+  const product = shop.node.catalog.product(pathHandle(context))
+  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  return product
 }
 
 /** The public endpoints for products, categories and search suggestions. */

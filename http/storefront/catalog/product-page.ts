@@ -5,7 +5,7 @@ import { html, raw } from 'hono/html'
 import { singleVariantTitle, type Product } from '../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { parseHandle } from '../../../node/util/ids.ts'
-import { activeProduct, isActive } from '../../api/store/catalog.ts'
+import { activeProduct } from '../../api/store/catalog.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { alert, hidden } from '../../ui/components.ts'
@@ -112,7 +112,7 @@ function substitutionMessage(
 /** Renders a product with the variant that the query selects. @throws `not-found` */
 export function productPage({ shop, context }: Visit): View {
   const { i18n } = shop
-  const product = JSON.parse(activeProduct(shop, context)) as Product
+  const product = activeProduct(shop, context)
   const { handle, title, category, tags, vendor } = product
   const query = context.req.query()
   const chosen = selectVariant(product, query)
@@ -163,9 +163,8 @@ export function resolveSku(
 ): { readonly fields: Fields } | { readonly page: string } {
   const { product: name, ...others } = fields
   if (name === undefined) return { fields }
-  const text = shop.node.catalog.productJson(parseHandle(name))
-  if (text === null || !isActive(text)) throw new SoukError('not-found', 'there is no such product')
-  const product = JSON.parse(text) as Product
+  const product = shop.node.catalog.product(parseHandle(name))
+  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
   const { variant, isExact } = selectVariant(product, fields)
   if (isExact) return { fields: { ...others, sku: variant.sku } }
   const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))

@@ -1,6 +1,6 @@
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { RunningDigest } from '../../util/digest.ts'
-import { canonicalProduct } from './canonical.ts'
+import { decodeProduct, encodeProduct } from './canonical.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
@@ -53,8 +53,8 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
       tables.products.delete(change.handle)
       continue
     }
-    const product = canonicalProduct(change.product)
-    const text = JSON.stringify(product)
+    const product = decodeProduct(change.product)
+    const text = JSON.stringify(encodeProduct(product))
     digest.add(text)
     tables.products.put(product, text)
   }

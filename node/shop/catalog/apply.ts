@@ -1,20 +1,20 @@
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
-import type { CatalogVersion, Handle, NodeName } from '../../util/ids.ts'
-import { canonicalProduct, haveSameContent } from './canonical.ts'
+import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
+import { decodeProduct, encodeProduct, haveSameContent, parseProduct } from './canonical.ts'
 import { diffProducts } from './diff.ts'
+import { keepsOtherVariants, mergeFields } from './merge.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
   CatalogVersionRecord,
   Product,
   ProductChange,
-  ProductFields,
   ProductOutcome,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
-import { validateFields, mergeFields, type Rejection } from './validation.ts'
+import { validateFields, type Rejection } from './validation.ts'
 
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
@@ -32,9 +32,9 @@ export const versionCreated = effect<{
 }>()
 
 /** A product and its canonical JSON. */
-type StoredProduct = { readonly product: Product; readonly text: string }
+type Row = { readonly product: Product; readonly text: string }
 
-/** The state of a `catalog.change` command being applied. Later changes see the results of earlier changes. */
+/** The state of a `catalog.update` command being applied. Later changes see the results of earlier changes. */
 type Batch = {
   readonly tables: CatalogRows
   readonly currency: string
@@ -47,6 +47,8 @@ type Batch = {
     { readonly before: Product | null; readonly after: Product | null; readonly sizeBytes: number }
   >
   sizeBytes: number
+  /** The number of variant ids generated so far. */
+  idsCount: number
 }
 
 function rejected(handle: Handle, rejection: Rejection): ProductOutcome {
@@ -64,12 +66,7 @@ function checkIfMatch(change: ProductChange, before: Product | null): Rejection 
 }
 
 /** Records a change in the batch and its digest. Returns false if the version would exceed its size limit. */
-function recordChange(
-  batch: Batch,
-  handle: Handle,
-  before: StoredProduct | null,
-  after: StoredProduct | null,
-): boolean {
+function recordChange(batch: Batch, handle: Handle, before: Row | null, after: Row | null): boolean {
   const earlier = batch.touched.get(handle)
   const sizeBytes = after === null ? handle.length : Buffer.byteLength(after.text)
   const total = batch.sizeBytes - (earlier?.sizeBytes ?? 0) + sizeBytes
@@ -87,48 +84,58 @@ const tooLarge: Rejection = {
   reason: `one catalog version holds at most ${catalogVersionSizeBytesMax} bytes of products; send it in a batch of its own`,
 }
 
-function remove(batch: Batch, handle: Handle, before: StoredProduct | null): ProductOutcome {
+function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcome {
   if (before === null) return { handle, outcome: 'absent' }
   if (!recordChange(batch, handle, before, null)) return rejected(handle, tooLarge)
   batch.tables.products.delete(handle)
   return { handle, outcome: 'deleted' }
 }
 
+/** Returns a variant id that no variant has or had. Only an id that a client chose can be in the way. */
+function createVariantId(batch: Batch): VariantId {
+  for (;;) {
+    batch.idsCount += 1
+    const id = `var_${batch.version}_${batch.idsCount}` as VariantId
+    if (batch.tables.variants.findOwner(id) === null) return id
+  }
+}
+
 function put(
   batch: Batch,
-  handle: Handle,
-  before: StoredProduct | null,
-  given: ProductFields | Rejection,
+  change: Exclude<ProductChange, { op: 'delete' }>,
+  before: Row | null,
 ): ProductOutcome {
-  if ('reason' in given) return rejected(handle, given)
-  const fields = { ...given, tags: [...new Set(given.tags)] }
-  const rejection = validateFields(handle, fields, batch.currency, (sku) =>
-    batch.tables.products.skuOwner(sku),
-  )
+  const { handle } = change
+  const { products, variants } = batch.tables
+  const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch))
+  if ('reason' in merged) return rejected(handle, merged)
+  const { fields, othersCount } = merged
+  const rejection = validateFields(handle, fields, batch.currency, (id) => variants.findOwner(id))
   if (rejection !== null) return rejected(handle, rejection)
-  const stamps = { catalogVersion: batch.version, updatedAt: batch.updatedAt }
-  const product = canonicalProduct({ ...fields, handle, ...stamps })
-  const after = { product, text: JSON.stringify(product) }
-  if (before !== null && haveSameContent(before.text, after.text)) return { handle, outcome: 'unchanged' }
+  const stored = encodeProduct({
+    ...fields,
+    handle,
+    catalogVersion: batch.version,
+    updatedAt: batch.updatedAt,
+  })
+  const after = { product: decodeProduct(stored), text: JSON.stringify(stored) }
+  const counts =
+    othersCount === 0
+      ? {}
+      : { [keepsOtherVariants(change) ? 'variantsKept' : 'variantsDeleted']: othersCount }
+  if (before !== null && haveSameContent(before.text, after.text))
+    return { handle, outcome: 'unchanged', ...counts }
   if (!recordChange(batch, handle, before, after)) return rejected(handle, tooLarge)
-  batch.tables.products.put(product, after.text, before?.product ?? null)
-  return { handle, outcome: before === null ? 'created' : 'updated' }
+  products.put(after.product, after.text, before?.product ?? null)
+  return { handle, outcome: before === null ? 'created' : 'updated', ...counts }
 }
 
 function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   const text = batch.tables.products.text(change.handle)
-  const before = text === null ? null : { product: JSON.parse(text) as Product, text }
-  const productBefore = before?.product ?? null
-  const unmet = checkIfMatch(change, productBefore)
+  const before = text === null ? null : { product: parseProduct(text), text }
+  const unmet = checkIfMatch(change, before?.product ?? null)
   if (unmet !== null) return rejected(change.handle, unmet)
-  switch (change.op) {
-    case 'delete':
-      return remove(batch, change.handle, before)
-    case 'replace':
-      return put(batch, change.handle, before, change.fields)
-    case 'merge':
-      return put(batch, change.handle, before, mergeFields(change.fields, productBefore))
-  }
+  return change.op === 'delete' ? remove(batch, change.handle, before) : put(batch, change, before)
 }
 
 /** Builds the history entries, in the order in which the products were first changed. */
@@ -161,11 +168,12 @@ export function applyCatalogChange(
     digest: new RunningDigest(own.digest),
     touched: new Map(),
     sizeBytes: 0,
+    idsCount: 0,
   }
   const outcomes = body.changes.map((change) => applyChange(batch, change))
   const changes = [...batch.touched]
     .filter(([, { before, after }]) => before !== null || after !== null)
-    .map(([handle, { after }]) => ({ handle, product: after }))
+    .map(([handle, { after }]) => ({ handle, product: after === null ? null : encodeProduct(after) }))
   if (changes.length === 0) return succeeded({ version: own.version, outcomes })
   const digest = batch.digest.toDigest()
   const record = { version: batch.version, previousDigest: own.digest, digest, changes }

@@ -1,4 +1,13 @@
-import type { Product, Variant } from './product.ts'
+import type { VariantId } from '../../util/ids.ts'
+import type { Money } from '../../util/money.ts'
+import type { Product, StoredProduct } from './product.ts'
+import { isIdSku, type Variant } from './variant.ts'
+
+type StoredVariant = StoredProduct['variants'][number]
+
+function copyMoney({ amount, currency }: Money): Money {
+  return { amount, currency }
+}
 
 /** Sorts a variant's options in the product's option order, followed by unknown options by name. */
 function canonicalOptions(
@@ -15,9 +24,32 @@ function canonicalOptions(
   )
 }
 
-/** Returns the product with its keys in a fixed order, so that every node stores, serves and hashes identical JSON. */
-export function canonicalProduct(product: Product): Product {
+function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>): StoredVariant {
+  const { id, sku, title, options, price, compareAtPrice } = variant
+  const stored: StoredVariant = {
+    sku,
+    title,
+    options: canonicalOptions(options, positions),
+    price: copyMoney(price),
+  }
+  if (!isIdSku(variant)) stored.id = id
+  if (compareAtPrice !== null) stored.compareAtPrice = copyMoney(compareAtPrice)
+  if (variant.image !== null) stored.image = variant.image
+  if (variant.barcode !== null) stored.barcode = variant.barcode
+  if (variant.weightGrams !== null) stored.weightGrams = variant.weightGrams
+  if (!variant.taxable) stored.taxable = false
+  if (!variant.requiresShipping) stored.requiresShipping = false
+  return stored
+}
+
+/**
+ * Returns the canonical form of a product, whose JSON every node stores and hashes. Its keys have a fixed order. It omits
+ * SEO texts and variant attributes that have their defaults, and an id that equals the SKU. A product of an earlier release
+ * is therefore canonical as it is, and an upgrade changes no digest.
+ */
+export function encodeProduct(product: Product): StoredProduct {
   const positions = new Map(product.options.map(({ name }, position) => [name, position]))
+  const { seoTitle, seoDescription } = product
   return {
     handle: product.handle,
     title: product.title,
@@ -28,15 +60,45 @@ export function canonicalProduct(product: Product): Product {
     images: product.images.map(({ src, alt }) => ({ src, alt })),
     status: product.status,
     options: product.options.map(({ name, values }) => ({ name, values: [...values] })),
-    variants: product.variants.map((variant) => ({
-      sku: variant.sku,
-      title: variant.title,
-      options: canonicalOptions(variant.options, positions),
-      price: { amount: variant.price.amount, currency: variant.price.currency },
-    })),
+    variants: product.variants.map((variant) => encodeVariant(variant, positions)),
+    ...(seoTitle === '' ? {} : { seoTitle }),
+    ...(seoDescription === '' ? {} : { seoDescription }),
     catalogVersion: product.catalogVersion,
     updatedAt: product.updatedAt,
   }
+}
+
+function decodeVariant(stored: StoredVariant): Variant {
+  return {
+    id: stored.id ?? (stored.sku as string as VariantId),
+    sku: stored.sku,
+    title: stored.title,
+    options: stored.options,
+    price: stored.price,
+    compareAtPrice: stored.compareAtPrice ?? null,
+    image: stored.image ?? null,
+    barcode: stored.barcode ?? null,
+    weightGrams: stored.weightGrams ?? null,
+    taxable: stored.taxable ?? true,
+    requiresShipping: stored.requiresShipping ?? true,
+  }
+}
+
+/** Returns a stored product with the fields that `encodeProduct` omits. */
+export function decodeProduct(stored: StoredProduct): Product {
+  const { seoTitle = '', seoDescription = '', catalogVersion, updatedAt, ...fields } = stored
+  const variants = stored.variants.map(decodeVariant)
+  return { ...fields, variants, seoTitle, seoDescription, catalogVersion, updatedAt }
+}
+
+/** Parses a product's stored JSON. */
+export function parseProduct(text: string): Product {
+  return decodeProduct(JSON.parse(text) as StoredProduct)
+}
+
+/** Converts a product's stored JSON to the JSON of a `Product`. */
+export function expandProductJson(text: string): string {
+  return JSON.stringify(parseProduct(text))
 }
 
 /** Returns true if two canonical JSON texts are equal apart from `catalogVersion` and `updatedAt`, the last two keys. */

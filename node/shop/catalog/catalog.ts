@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { commandVersion } from '../../core/log/commands.ts'
+import { commandVersion, commonFeatureLevel } from '../../core/log/commands.ts'
 import { collectEffects, query } from '../../core/module.ts'
 import { dryRun } from '../../core/state/apply.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -10,11 +10,14 @@ import type { CommandId, Handle } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
-import { changeCatalog } from './commands.ts'
+import { decodeProduct, parseProduct } from './canonical.ts'
+import { legacyChangeCatalog, updateCatalog } from './commands.ts'
+import { toLegacyChange } from './legacy-change.ts'
 import {
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
   type CatalogChangeResult,
+  type Product,
   type ProductChange,
   type CatalogVersionRecord,
 } from './product.ts'
@@ -131,18 +134,18 @@ export class CatalogService {
     return this.#options.currency()
   }
 
-  productJson(handle: Handle): string | null {
-    return this.#options.shop.products.text(handle)
+  product(handle: Handle): Product | null {
+    return this.#options.shop.products.get(handle)
   }
 
   /**
-   * Returns the product's JSON as written by `version`. Returns null if that version deleted the product, did not change
+   * Returns the product as written by `version`. Returns null if that version deleted the product, did not change
    * it, or is not retained on this node.
    */
-  productAt(handle: Handle, version: number): string | null {
+  productAt(handle: Handle, version: number): Product | null {
     const record = this.#options.shop.versions.after<CatalogVersionRecord>(version - 1, 1)?.[0]
     const product = record?.changes.find((change) => change.handle === handle)?.product ?? null
-    return product === null ? null : JSON.stringify(product)
+    return product === null ? null : decodeProduct(product)
   }
 
   products(query: ProductQuery): ProductPage {
@@ -162,9 +165,9 @@ export class CatalogService {
     return this.#options.shop.lists.handles(first, count)
   }
 
-  /** Iterates over the JSON of all products in handle order. */
-  allProducts(): Iterable<string> {
-    return this.#options.shop.products.texts()
+  /** Iterates over all products in handle order. */
+  *allProducts(): Iterable<Product> {
+    for (const text of this.#options.shop.products.texts()) yield parseProduct(text)
   }
 
   /**
@@ -199,18 +202,30 @@ export class CatalogService {
     id?: CommandId,
     options: { readonly ownVersion?: number } = {},
   ): Promise<CatalogChangeResult> {
-    const { log, nodeConfig } = this.#options
-    const commandId = id ?? log.freshCommandId()
-    const body = { changes: [...changes], by, node: nodeConfig.node }
-    const value = await log.propose(changeCatalog, commandId, body, { timeoutMs: changeTimeoutMs })
+    const value = await this.#propose(changes, by, id ?? this.#options.log.freshCommandId())
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
     return value
+  }
+
+  /** @throws SoukError `conflict` if the changes need a feature that a member's release lacks. */
+  async #propose(changes: readonly ProductChange[], by: string, id: CommandId): Promise<CatalogChangeResult> {
+    const { log, nodeConfig, shop } = this.#options
+    const [origin, options] = [{ by, node: nodeConfig.node }, { timeoutMs: changeTimeoutMs }]
+    if (commonFeatureLevel(shop.members.all()) >= updateCatalog.level)
+      return await log.propose(updateCatalog, id, { changes: [...changes], ...origin }, options)
+    const legacy = changes.flatMap((change) => toLegacyChange(change, (handle) => this.product(handle)) ?? [])
+    if (legacy.length < changes.length)
+      throw new SoukError(
+        'conflict',
+        "not every member's release supports variant ids and the new product fields yet",
+      )
+    return await log.propose(legacyChangeCatalog, id, { changes: legacy, ...origin }, options)
   }
 
   /** Performs a dry run of the changes on the local replica. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
     const { commands, shop, clock, log } = this.#options
-    const body = { kind: changeCatalog.kind, changes, by: 'preview' }
+    const body = { kind: updateCatalog.kind, changes, by: 'preview' }
     const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), logTimeMs: shop.logTimeMs() }
     const outcome = dryRun(commands, shop, { v: commandVersion, ...envelope, body })
     const { result } = outcome

@@ -2,7 +2,13 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { nodeNameSchema, text } from '../../util/id-schemas.ts'
 import { applyCatalogChange } from './apply.ts'
-import { catalogChangeItemsMax, productChangeSchema, type ProductOutcome } from './product.ts'
+import { fromLegacyChange, legacyChangeSchema } from './legacy-change.ts'
+import {
+  catalogChangeItemsMax,
+  productChangeSchema,
+  type CatalogChangeResult,
+  type ProductOutcome,
+} from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
 /** A run of equal product outcomes. Run-length encoding shrinks the command result that is stored for retries. */
@@ -21,23 +27,47 @@ function encodeRuns(outcomes: readonly ProductOutcome[]): Run[] {
   return runs
 }
 
+const origin = {
+  by: text().max(100),
+  /** The node that received the request. Only the history uses it, so a release may safely ignore this field. */
+  node: nodeNameSchema.optional(),
+}
+
+type StoredResult = { version: number; runs: Run[] }
+
+function shrink({ version, outcomes }: CatalogChangeResult): StoredResult {
+  return { version, runs: encodeRuns(outcomes) }
+}
+
+function restore(
+  { version, runs }: StoredResult,
+  changes: readonly { handle: string }[],
+): CatalogChangeResult {
+  const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
+  return {
+    version,
+    outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),
+  }
+}
+
 /** Applies product changes as one catalog version. */
-export const changeCatalog = command('catalog.change', {
-  level: 1,
-  body: z.object({
-    changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax),
-    by: text().max(100),
-    /** The node that received the request. Only the history uses it, so a release may safely ignore this field. */
-    node: nodeNameSchema.optional(),
-  }),
+export const updateCatalog = command('catalog.update', {
+  level: 10,
+  body: z.object({ changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax), ...origin }),
   isRepeatableForDay: true,
   apply: (rows: CatalogRows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
-  shrink: ({ version, outcomes }) => ({ version, runs: encodeRuns(outcomes) }),
-  restore(_rows, { version, runs }, { changes }) {
-    const outcomes = runs.flatMap(([count, outcome]) => Array.from({ length: count }, () => outcome))
-    return {
-      version,
-      outcomes: outcomes.map((outcome, index) => ({ handle: changes[index]?.handle ?? '', ...outcome })),
-    }
-  },
+  shrink,
+  restore: (_rows, stored, { changes }) => restore(stored, changes),
+})
+
+/** The command of releases before 0.10. Its stored results must stay as they were, so they have no counts of variants. */
+export const legacyChangeCatalog = command('catalog.change', {
+  level: 1,
+  body: z.object({ changes: z.array(legacyChangeSchema).min(1).max(catalogChangeItemsMax), ...origin }),
+  isRepeatableForDay: true,
+  apply: (rows: CatalogRows, body, { atMs }) =>
+    applyCatalogChange(rows, { ...body, changes: body.changes.map(fromLegacyChange) }, atMs),
+  shrink: ({ version, outcomes }) =>
+    shrink({ version, outcomes: outcomes.map(({ variantsDeleted: _count, ...outcome }) => outcome) }),
+  restore: (_rows, stored, { changes }) => restore(stored, changes),
 })

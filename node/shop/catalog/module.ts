@@ -2,7 +2,7 @@ import { defineModule } from '../../core/module.ts'
 import { currencyModule } from '../currency/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
-import { changeCatalog } from './commands.ts'
+import { legacyChangeCatalog, updateCatalog } from './commands.ts'
 import { HistoryTable } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
 import {
@@ -18,6 +18,7 @@ import { ProductColumns } from './search/columns.ts'
 import { ProductFacetCounts } from './search/facets.ts'
 import { ProductLists } from './search/lists.ts'
 import { ProductRanking } from './search/ranking.ts'
+import { VariantTable } from './variants-table.ts'
 
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
@@ -25,22 +26,40 @@ export const catalogModule = defineModule({
   needs: [currencyModule, settingsModule],
   rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
-  commands: [changeCatalog],
+  commands: [updateCatalog, legacyChangeCatalog],
   tables: {
     // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog digest.
     products: { scope: 'every-node', catalog: 'source', scrub: false },
     variants: { scope: 'every-node', catalog: 'derived' },
+    // A node remembers only the deletions since it has run release 0.10, so the rows may differ between nodes.
+    deleted_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     product_search: { scope: 'every-node', catalog: 'derived' },
     catalog_history: 'voters',
   },
   meta: {},
+  migrations: {
+    shop: {
+      20: {
+        additive: `
+          ALTER TABLE variants ADD COLUMN merchant_sku TEXT;
+          CREATE INDEX variants_by_merchant_sku ON variants (merchant_sku, status) WHERE merchant_sku IS NOT NULL;
+          CREATE TABLE deleted_variants (
+            id INTEGER PRIMARY KEY,
+            variant TEXT NOT NULL UNIQUE,
+            sku TEXT,
+            title TEXT NOT NULL
+          );`,
+      },
+    },
+  },
   rows: ({ connection }) => {
-    const products = new ProductTable(connection)
+    const variants = new VariantTable(connection)
+    const products = new ProductTable(connection, variants)
     const columns = new ProductColumns(connection, products)
     const ranking = new ProductRanking(connection, columns)
     const lists = new ProductLists(columns, ranking)
     const facets = new ProductFacetCounts(columns, ranking)
-    return { products, history: new HistoryTable(connection), ranking, lists, facets }
+    return { products, variants, history: new HistoryTable(connection), ranking, lists, facets }
   },
   digest: null,
   counters: {

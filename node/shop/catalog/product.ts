@@ -1,23 +1,13 @@
 import { z } from 'zod'
 import type { ErrorCode } from '../../util/errors.ts'
-import { digestSchema, handleSchema, skuSchema, text } from '../../util/id-schemas.ts'
+import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
-import { currencySchema, priceAmountMax } from '../../util/money.ts'
+import { variantPatchSchema, variantSchema, variantsMax } from './variant.ts'
 
-/** Maximum JSON size of one catalog change, well below gossipsub's 4 MiB message limit. */
-export const catalogChangeSizeBytesMax = 512 * 1024
+/** Maximum JSON size of one catalog change. It fits a product with 2,048 variants, and is well below gossipsub's limit. */
+export const catalogChangeSizeBytesMax = 1_536 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
-
-const shortText = text().max(500)
-const variantSchema = z.object({
-  sku: skuSchema,
-  title: shortText,
-  options: z.record(text().max(255), text().max(255)),
-  price: z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema }),
-})
-/** A purchasable variant of a product, identified by its SKU. */
-export type Variant = z.infer<typeof variantSchema>
 
 /** The publication status of a product. Only active products are visible to shoppers. */
 export const productStatusSchema = z.enum(['active', 'draft', 'archived'])
@@ -31,17 +21,20 @@ export const productFieldsSchema = z.object({
   vendor: text().max(255),
   category: text().max(255),
   tags: z.array(text().trim().min(1).max(255)).max(250),
-  images: z.array(z.object({ src: text().max(2_000), alt: shortText })).max(250),
+  images: z.array(z.object({ src: text().max(2_000), alt: text().max(500) })).max(250),
   status: productStatusSchema,
   options: z
-    .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(500) }))
+    .array(z.object({ name: text().min(1).max(255), values: z.array(text().max(255)).max(variantsMax) }))
     .max(10),
-  variants: z.array(variantSchema).min(1).max(500),
+  variants: z.array(variantSchema).min(1).max(variantsMax),
+  /** The page's title and description for search engines. If one is empty, pages derive it from the product. */
+  seoTitle: text().max(500),
+  seoDescription: text().max(2_000),
 })
 /** The editable fields of a product. */
 export type ProductFields = z.infer<typeof productFieldsSchema>
 
-/** A product as it is stored and returned by the API. */
+/** A product as the API returns it. */
 export type Product = ProductFields & {
   handle: Handle
   /** The catalog version that last changed this product. It is also the ETag. */
@@ -49,23 +42,31 @@ export type Product = ProductFields & {
   /** An RFC 3339 timestamp in UTC. */
   updatedAt: string
 }
-const productSchema: z.ZodType<Product> = productFieldsSchema.extend({
+
+const storedVariantSchema = variantPatchSchema.required({
+  sku: true,
+  title: true,
+  options: true,
+  price: true,
+})
+const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
+  variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   handle: handleSchema,
   catalogVersion: z.int().min(1),
   updatedAt: text().max(40),
 })
+/** A product as it is stored, hashed and broadcast. `encodeProduct` says which fields it omits. */
+export type StoredProduct = z.infer<typeof storedProductSchema>
 
-/** A partial variant. Omitted fields keep the values of the existing variant with that SKU. */
-const variantPatchSchema = variantSchema.partial({ title: true, options: true, price: true })
 const productPatchSchema = productFieldsSchema
   .omit({ variants: true })
   .partial()
-  .extend({ variants: z.array(variantPatchSchema).min(1).max(500).optional() })
+  .extend({ variants: z.array(variantPatchSchema).min(1).max(variantsMax).optional() })
 /** A partial update of a product. */
 export type ProductPatch = z.infer<typeof productPatchSchema>
 
 /** A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not exist). */
-const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
+export const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 /** An upsert or deletion of one product. */
 export const productChangeSchema = z.discriminatedUnion('op', [
   /** Omitted fields keep their values. A product that does not exist is created with defaults. */
@@ -73,12 +74,15 @@ export const productChangeSchema = z.discriminatedUnion('op', [
     op: z.literal('merge'),
     handle: handleSchema,
     fields: productPatchSchema,
+    /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
+    keepsOtherVariants: z.literal(true).optional(),
     ifMatch: ifMatchSchema,
   }),
+  /** Omitted fields get their defaults. Variants keep their ids. */
   z.object({
     op: z.literal('replace'),
     handle: handleSchema,
-    fields: productFieldsSchema,
+    fields: productPatchSchema,
     ifMatch: ifMatchSchema,
   }),
   z.object({ op: z.literal('delete'), handle: handleSchema, ifMatch: ifMatchSchema }),
@@ -92,13 +96,16 @@ export type ProductOutcome = {
   outcome: 'created' | 'updated' | 'unchanged' | 'deleted' | 'absent' | 'rejected'
   code?: ErrorCode
   reason?: string
+  /** How many variants the change did not name, and therefore deleted or kept. Absent if 0. */
+  variantsDeleted?: number
+  variantsKept?: number
 }
-/** The result of `catalog.change`: the resulting catalog version, and one outcome per change in request order. */
+/** The result of `catalog.update`: the resulting catalog version, and one outcome per change in request order. */
 export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] }
 
 /** Maximum number of changed fields listed in one history entry. */
 export const fieldChangesMax = 20
-/** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
+/** `field` is a path such as `variants.ID.price`. Values are truncated for display, and null if absent. */
 const fieldChangeSchema = z.object({
   field: text(),
   before: text().nullable(),
@@ -125,7 +132,7 @@ export const catalogVersionSchema = z.object({
   version: z.int().min(1),
   previousDigest: digestSchema,
   digest: digestSchema,
-  changes: z.array(z.object({ handle: handleSchema, product: productSchema.nullable() })).max(1_000),
+  changes: z.array(z.object({ handle: handleSchema, product: storedProductSchema.nullable() })).max(1_000),
 })
 /** A committed catalog version with its changed products. A null product is a deletion. */
 export type CatalogVersionRecord = z.infer<typeof catalogVersionSchema>
@@ -139,6 +146,8 @@ export const productDefaults = {
   images: [],
   status: 'active',
   options: [],
+  seoTitle: '',
+  seoDescription: '',
 } as const
 
 /** Shopify's placeholder title for a product's only variant. It is hidden from shoppers. */

@@ -1,14 +1,12 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { assert } from '../../util/errors.ts'
-import type { Handle, Sku } from '../../util/ids.ts'
-import { LruMap } from '../../util/lru.ts'
+import type { Handle } from '../../util/ids.ts'
+import { encodeProduct, parseProduct } from './canonical.ts'
 import { toSearchRow, titleKey } from './normalize.ts'
 import type { Product } from './product.ts'
-import type { SkuInfo } from './queries.ts'
+import type { VariantTable } from './variants-table.ts'
 
-/** Capacity of the SKU cache (a few megabytes). */
-const skusMax = 10_000
 /** Rows per query in `texts`, few enough not to block the event loop. */
 const textsPageSize = 10
 
@@ -18,25 +16,21 @@ const textsPageSize = 10
  */
 export class ProductTable {
   readonly #connection: Connection
+  readonly #variants: VariantTable
   /** Emitted before a product's row is written or deleted. */
   readonly writing = new Emitter<[handle: Handle]>()
   /** Increases whenever product rows may have changed. Cached lists are valid for one generation. */
   generation = 0
   /** Ids of product rows written since `ProductColumns` last loaded them. Null until `trackDirty` is called. */
   #dirtyIds: Set<number> | null = null
-  /** Caches SKU lookups, which every cart view makes. Cleared on any product change. */
-  readonly #skus = new LruMap<Sku, SkuInfo | null>(skusMax)
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, variants: VariantTable) {
+    this.#variants = variants
     this.#connection = connection
-    connection.onReset(() => this.#invalidate())
+    connection.onReset(() => (this.generation += 1))
   }
 
-  #invalidate(): void {
-    this.generation += 1
-    this.#skus.clear()
-  }
-
+  /** Returns the stored JSON, which omits defaults. */
   text(handle: Handle): string | null {
     const sql = 'SELECT json FROM products WHERE handle = ?'
     return this.#connection.one<{ json: string }>(sql, handle)?.json ?? null
@@ -44,22 +38,7 @@ export class ProductTable {
 
   get(handle: Handle): Product | null {
     const text = this.text(handle)
-    return text === null ? null : (JSON.parse(text) as Product)
-  }
-
-  sku(sku: Sku): SkuInfo | null {
-    const known = this.#skus.get(sku)
-    if (known !== undefined) return known
-    const sql = `SELECT sku, handle, title, variant_title AS variantTitle, image, price, status
-      FROM variants WHERE sku = ?`
-    const info = this.#connection.one<SkuInfo>(sql, sku) ?? null
-    this.#skus.set(sku, info)
-    return info
-  }
-
-  skuOwner(sku: Sku): Handle | null {
-    const sql = 'SELECT handle FROM variants WHERE sku = ?'
-    return this.#connection.one<{ handle: Handle }>(sql, sku)?.handle ?? null
+    return text === null ? null : parseProduct(text)
   }
 
   /** Starts recording written rows for `takeDirty`. */
@@ -75,12 +54,16 @@ export class ProductTable {
   }
 
   #markDirty(id: number): void {
-    this.#invalidate()
+    this.generation += 1
     this.#dirtyIds?.add(id)
   }
 
-  /** Upserts a product, which must be in canonical form. `before` is the product that it replaces. */
-  put(product: Product, text = JSON.stringify(product), before = this.get(product.handle)): void {
+  /** Upserts a product. `text` is its canonical JSON, and `before` is the product that it replaces. */
+  put(
+    product: Product,
+    text = JSON.stringify(encodeProduct(product)),
+    before = this.get(product.handle),
+  ): void {
     this.writing.emit(product.handle)
     const lowestPrice = Math.min(...product.variants.map((variant) => variant.price.amount))
     this.#connection.run(
@@ -101,8 +84,7 @@ export class ProductTable {
     )
     const [id] = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', product.handle)
     assert(id !== undefined, 'the row was inserted or updated')
-    if (before !== null) this.#deleteVariants(before, product)
-    this.#putVariants(product)
+    this.#variants.replace(before, product)
     this.#putSearch(id, product, before)
     this.#markDirty(id)
   }
@@ -113,7 +95,7 @@ export class ProductTable {
     if (known === undefined) return
     this.writing.emit(handle)
     this.#connection.run('DELETE FROM products WHERE id = ?', known.id)
-    this.#deleteVariants(JSON.parse(known.json) as Product, null)
+    this.#variants.replace(parseProduct(known.json), null)
     this.#connection.run('DELETE FROM product_search WHERE rowid = ?', known.id)
     this.#markDirty(known.id)
   }
@@ -124,7 +106,7 @@ export class ProductTable {
     return this.#connection.all(sql, after, limit)
   }
 
-  /** Iterates over the JSON of all products in handle order. Reads in pages, because an open cursor would block writes. */
+  /** Iterates over the stored JSON of all products in handle order. Reads in pages, because an open cursor would block writes. */
   *texts(): Iterable<string> {
     for (let after = ''; ;) {
       const page = this.page(after, textsPageSize)
@@ -133,30 +115,6 @@ export class ProductTable {
       if (last === undefined || page.length < textsPageSize) return
       after = last.handle
     }
-  }
-
-  /** Deletes the variants that are in `before` but not in `after`. */
-  #deleteVariants(before: Product, after: Product | null): void {
-    const remaining = new Set(after?.variants.map(({ sku }) => sku))
-    // Matches the handle too, because the SKU may have moved to another product in the same version.
-    for (const { sku } of before.variants)
-      if (!remaining.has(sku))
-        this.#connection.run('DELETE FROM variants WHERE sku = ? AND handle = ?', sku, before.handle)
-  }
-
-  #putVariants(product: Product): void {
-    const image = product.images[0]?.src ?? null
-    for (const { sku, title, price } of product.variants)
-      this.#connection.run(
-        'INSERT OR REPLACE INTO variants (sku, handle, title, variant_title, image, price, status) VALUES (?, ?, ?, ?, ?, ?, ?)',
-        sku,
-        product.handle,
-        product.title,
-        title,
-        image,
-        price.amount,
-        product.status,
-      )
   }
 
   /** Updates the full-text index, unless no searchable text changed (as in a price update). */

@@ -1,4 +1,4 @@
-import type { Handle, Sku } from '../../util/ids.ts'
+import type { Handle, Sku, VariantId } from '../../util/ids.ts'
 import type { CatalogHistoryEntry, ProductStatus } from './product.ts'
 
 /** The sort order of a product list. `-price` is descending. */
@@ -26,7 +26,7 @@ export type ProductQuery = {
  * the results match all words of `q` or only some.
  */
 export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' }
-/** A page of products. `items` holds their stored JSON, so the hot path does no parsing. */
+/** A page of products. `items` holds their JSON, so the hot path does no parsing. */
 export type ProductPage = {
   items: string[]
   total: number
@@ -52,8 +52,9 @@ export type ProductFacets = {
 }
 
 /** The variant data that carts and orders need. `price` is in minor units. */
-export type SkuInfo = {
-  readonly sku: Sku
+export type VariantInfo = {
+  readonly id: VariantId
+  readonly sku: Sku | null
   readonly handle: Handle
   readonly title: string
   readonly variantTitle: string
@@ -61,6 +62,9 @@ export type SkuInfo = {
   readonly price: number
   readonly status: ProductStatus
 }
+
+/** A deleted variant. `title` includes the product's title. */
+export type DeletedVariant = { readonly sku: Sku | null; readonly title: string }
 
 /** Selects a page of the catalog history, optionally for one product. */
 export type CatalogHistoryQuery = { handle?: Handle; limit: number; cursor?: string }

@@ -2,10 +2,12 @@ import type { CurrencyRows } from '../currency/currency-table.ts'
 import type { SettingRows } from '../settings/settings-table.ts'
 import type { HistoryTable } from './history-table.ts'
 import type { ProductTable } from './products-table.ts'
+import type { VariantTable } from './variants-table.ts'
 
 /** The `shop.db` tables available to the catalog and the modules that depend on it. */
 export type CatalogRows = SettingRows &
   CurrencyRows & {
     readonly products: ProductTable
+    readonly variants: VariantTable
     readonly history: HistoryTable
   }

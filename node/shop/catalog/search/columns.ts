@@ -1,4 +1,5 @@
 import type { Connection } from '../../../core/sqlite/connection.ts'
+import { expandProductJson } from '../canonical.ts'
 import { normalizeText } from '../normalize.ts'
 import type { Product } from '../product.ts'
 import type { ProductTable } from '../products-table.ts'
@@ -153,7 +154,7 @@ export class ProductColumns {
     return false
   }
 
-  /** Returns the stored JSON of the given products. */
+  /** Returns the JSON of the given products. */
   getTexts(ids: readonly number[]): string[] {
     if (this.#textsLength > textsLengthMax) {
       this.#texts.fill('')
@@ -163,8 +164,9 @@ export class ProductColumns {
     if (missing.length > 0) {
       const sql = `SELECT id, json FROM products WHERE ${idInList}`
       for (const row of this.#connection.all<{ id: number; json: string }>(sql, JSON.stringify(missing))) {
-        this.#textsLength += row.json.length
-        this.#texts[row.id] = row.json
+        const text = expandProductJson(row.json)
+        this.#textsLength += text.length
+        this.#texts[row.id] = text
       }
     }
     return ids.map((id) => this.#texts[id] ?? '')

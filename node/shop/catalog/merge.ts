@@ -1,0 +1,136 @@
+/** Computes a product's fields after a change. */
+
+import { omitUndefined } from '../../util/id-schemas.ts'
+import type { VariantId } from '../../util/ids.ts'
+import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
+import { invalid, type Rejection } from './validation.ts'
+import { matchVariants } from './variant-matching.ts'
+import { describeVariant, variantDefaults, type Variant, type VariantPatch } from './variant.ts'
+
+type Upsert = Exclude<ProductChange, { op: 'delete' }>
+
+/** A product's new variants. `others` are its earlier variants that the change did not name. */
+type MergedVariants = { readonly variants: Variant[]; readonly others: readonly Variant[] }
+
+/** A product's new fields, and the number of its earlier variants that the change did not name. */
+export type Merged = { readonly fields: ProductFields; readonly othersCount: number }
+
+/** Returns whether a change keeps the variants that it does not name. */
+export function keepsOtherVariants(change: ProductChange): boolean {
+  return change.op === 'merge' && change.keepsOtherVariants === true
+}
+
+/** Adds to `options` any option names and values that the variants use. */
+function addMissingOptions(
+  options: readonly ProductFields['options'][number][],
+  variants: readonly Variant[],
+): ProductFields['options'] {
+  const values = new Map(options.map((option) => [option.name, new Set(option.values)]))
+  for (const variant of variants)
+    for (const [name, value] of Object.entries(variant.options))
+      values.getOrInsert(name, new Set()).add(value)
+  return [...values].map(([name, known]) => ({ name, values: [...known] }))
+}
+
+/** Returns the options that `variants` use, with names and values in the order of `options`. */
+function selectUsedOptions(
+  options: ProductFields['options'],
+  variants: readonly Variant[],
+): ProductFields['options'] {
+  const used = new Map(addMissingOptions([], variants).map(({ name, values }) => [name, new Set(values)]))
+  return addMissingOptions(options, variants)
+    .map(({ name, values }) => ({ name, values: values.filter((value) => used.get(name)?.has(value)) }))
+    .filter(({ values }) => values.length > 0)
+}
+
+function formatOptionNames({ options = {} }: VariantPatch): string {
+  const names = Object.keys(options).sort()
+  return names.length === 0 ? 'no options' : `the options ${names.join(', ')}`
+}
+
+/** Rejects a patch that would leave variants with different options, between which shoppers could not choose. */
+function checkFits(patch: VariantPatch, match: Variant | undefined, other: Variant): Rejection | null {
+  if (patch.options === undefined && match !== undefined) return null
+  const name = describeVariant(patch)
+  if (patch.options === undefined && Object.keys(other.options).length > 0)
+    return invalid(`variant ${name} does not identify one of the product's variants; give its option values`)
+  const [wanted, existing] = [formatOptionNames(patch), formatOptionNames(other)]
+  if (wanted === existing) return null
+  return invalid(
+    `variant ${name} has ${wanted}, but the product's other variants have ${existing}; delete them to change the options`,
+  )
+}
+
+function mergeVariants(
+  change: Upsert,
+  before: readonly Variant[],
+  createId: () => VariantId,
+): MergedVariants | Rejection {
+  const patches = change.fields.variants ?? before
+  const matches = matchVariants(patches, before)
+  const others = [...new Set(before).difference(new Set(matches))]
+  const kept = keepsOtherVariants(change) ? others[0] : undefined
+  const named: Variant[] = []
+  for (const [index, patch] of patches.entries()) {
+    const match = matches[index]
+    const misfit = kept === undefined ? null : checkFits(patch, match, kept)
+    if (misfit !== null) return misfit
+    const base = change.op === 'merge' ? match : undefined
+    const price = patch.price ?? base?.price
+    if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
+    const id = patch.id ?? match?.id ?? createId()
+    named.push({
+      sku: null,
+      title: '',
+      options: {},
+      ...variantDefaults,
+      ...base,
+      ...omitUndefined(patch),
+      id,
+      price,
+    })
+  }
+  if (kept === undefined) return { variants: named, others }
+  // Existing variants keep their positions, and new ones follow.
+  const byId = new Map([...before, ...named].map((variant) => [variant.id, variant]))
+  const isRepeated = byId.size < others.length + named.length
+  return isRepeated ? invalid('two variants have the same id') : { variants: [...byId.values()], others }
+}
+
+/**
+ * Applies a change to a product's fields. `createId` returns an unused variant id. If `options` is omitted, the existing
+ * options are extended to cover the variants.
+ */
+export function mergeFields(
+  change: Upsert,
+  before: ProductFields | null,
+  createId: () => VariantId,
+): Merged | Rejection {
+  const patch = change.fields
+  const inherited = change.op === 'merge' ? before : null
+  const title = patch.title ?? inherited?.title
+  if (title === undefined) return invalid('a new product needs a title')
+  if (patch.variants === undefined && inherited === null) return invalid('a new product needs variants')
+  const merged = mergeVariants(change, before?.variants ?? [], createId)
+  if ('reason' in merged) return merged
+  const { variants, others } = merged
+  const base = inherited ?? productDefaults
+  const isPartial = keepsOtherVariants(change) && others.length > 0
+  const options = isPartial
+    ? selectUsedOptions([...base.options], variants)
+    : (patch.options ?? addMissingOptions(base.options, variants))
+  const fields = {
+    title,
+    description: patch.description ?? base.description,
+    vendor: patch.vendor ?? base.vendor,
+    category: patch.category ?? base.category,
+    tags: [...new Set(patch.tags ?? base.tags)],
+    images: [...(patch.images ?? base.images)],
+    status: patch.status ?? base.status,
+    options,
+    variants,
+    seoTitle: patch.seoTitle ?? base.seoTitle,
+    seoDescription: patch.seoDescription ?? base.seoDescription,
+  }
+  return { fields, othersCount: others.length }
+}

@@ -1,0 +1,51 @@
+import type { Variant, VariantPatch } from './variant.ts'
+
+/** Returns the text by which a rule compares variants, or null if the rule does not apply to this one. */
+type Key = (variant: VariantPatch) => string | null
+
+function getOptionsKey({ options = {} }: VariantPatch): string {
+  return JSON.stringify(Object.entries(options).sort(([one], [other]) => (one < other ? -1 : 1)))
+}
+
+function getWholeKey(variant: VariantPatch): string {
+  const options = getOptionsKey(variant)
+  return JSON.stringify([variant.sku ?? null, options, options === '[]' ? (variant.title ?? '') : ''])
+}
+
+/** The rules for a patch without an id, strongest first. Only the first may pair variants that share a key. */
+const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[] = [
+  { getKey: getWholeKey, mustBeUnique: false },
+  { getKey: ({ sku }) => sku ?? null, mustBeUnique: true },
+  { getKey: getOptionsKey, mustBeUnique: true },
+]
+
+/**
+ * Returns, for each patch, the existing variant that it changes, or undefined if it adds one. A patch with an `id` matches
+ * only by it. Any other matches by SKU and options together, or else by its SKU, or else by its options. The last two count
+ * only if no other patch and no other variant has the same value, so a size never inherits the id of another size.
+ */
+export function matchVariants(
+  patches: readonly VariantPatch[],
+  variants: readonly Variant[],
+): (Variant | undefined)[] {
+  const byId = new Map(variants.map((variant) => [variant.id, variant]))
+  const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
+  const unmatched = new Set(variants).difference(new Set(matches))
+  for (const { getKey, mustBeUnique } of rules) {
+    if (unmatched.size === 0) break
+    const variantsByKey = Map.groupBy(variants, getKey)
+    for (const [key, group] of Map.groupBy(patches.entries(), ([, patch]) => getKey(patch))) {
+      const candidates = key === null ? [] : (variantsByKey.get(key) ?? [])
+      if (mustBeUnique && (group.length > 1 || candidates.length > 1)) continue
+      const available = candidates.values().filter((variant) => unmatched.has(variant))
+      for (const [index, { id }] of group) {
+        if (id !== undefined || matches[index] !== undefined) continue
+        const { value: match } = available.next()
+        if (match === undefined) break
+        matches[index] = match
+        unmatched.delete(match)
+      }
+    }
+  }
+  return matches
+}

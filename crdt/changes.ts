@@ -1,7 +1,7 @@
 /** Translates edits and order outcomes into CRDT operations. */
 
 import { SoukError, assert } from '../node/util/errors.ts'
-import { parseSku, type OrderId, type Tag } from '../node/util/ids.ts'
+import { parseVariantId, type OrderId, type Tag } from '../node/util/ids.ts'
 import { hashEdit } from './hash.ts'
 import { writerPattern } from './names.ts'
 import type { OperationSet } from './operation-set.ts'
@@ -16,7 +16,7 @@ import { cartEntriesMax, quantityMax, type CartEdit, type OrderOutcome, type Req
 
 function checkEdit(edit: CartEdit): void {
   if (edit.kind === 'clear') return
-  parseSku(edit.sku)
+  parseVariantId(edit.variant)
   if (edit.kind === 'remove') return
   const least = edit.kind === 'add' ? 1 : 0
   if (!Number.isInteger(edit.quantity) || edit.quantity < least || edit.quantity > quantityMax)
@@ -42,7 +42,7 @@ function newTag(set: OperationSet, edit: CartEdit, key: RequestKey): Tag | null 
  */
 function createTombstones(set: OperationSet, edit: CartEdit): Operation[] {
   if (edit.kind === 'add') return []
-  const seen = set.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
+  const seen = set.live().filter((entry) => edit.kind === 'clear' || entry.variant === edit.variant)
   return [...new Set(seen.flatMap((entry) => [entry.dot, entry.tag]))].map(tombstoneOperation)
 }
 
@@ -63,7 +63,7 @@ export function createEditOperations(
     const dot = set.nextDot(writer)
     const kind = edit.kind === 'add' ? 'a' : 's'
     operations.push(
-      entryOperation({ dot, kind, sku: edit.sku, quantity: edit.quantity, tag: tag ?? (dot as Tag) }),
+      entryOperation({ dot, kind, variant: edit.variant, quantity: edit.quantity, tag: tag ?? (dot as Tag) }),
     )
   } else if (tag !== undefined) {
     operations.push(tombstoneOperation(tag))

@@ -24,9 +24,9 @@ export function writerId(user: UserId, incarnation: string, nonce: number | stri
 
 /** Hashes an edit. The hash is stored with the edit's idempotency key, to detect reuse of the key for another edit. */
 export function hashEdit(edit: CartEdit): string {
-  const sku = edit.kind === 'clear' ? '' : edit.sku
+  const variant = edit.kind === 'clear' ? '' : edit.variant
   const quantity = edit.kind === 'add' || edit.kind === 'set' ? edit.quantity : 0
-  return hashText('operation', [edit.kind, sku, quantity], editHashLength)
+  return hashText('operation', [edit.kind, variant, quantity], editHashLength)
 }
 
 /** Hashes an Idempotency-Key and its edit. Keys are scoped to the user. */

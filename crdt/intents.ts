@@ -1,6 +1,13 @@
 /** Canonical JSON of order intents and outcomes: equal values always serialize to equal text. */
 
-import { isCleanText, parseOrderId, parseSku, parseUserId, type OrderId, type Tag } from '../node/util/ids.ts'
+import {
+  isCleanText,
+  parseOrderId,
+  parseVariantId,
+  parseUserId,
+  type OrderId,
+  type Tag,
+} from '../node/util/ids.ts'
 import { invalidDocument } from './encoding.ts'
 import { dotPattern, tagPattern } from './names.ts'
 import { contactSchema, orderDetailFields, type OrderDetails } from './order-details.ts'
@@ -48,7 +55,7 @@ function parseMatching(raw: unknown, what: string, pattern: RegExp): string {
 function parseLine(value: unknown): IntentLine {
   const raw = parseObject(value, 'intent line')
   return {
-    sku: parseSku(raw['sku']),
+    sku: parseVariantId(raw['sku']),
     quantity: parseCount(raw['quantity'], 'intent quantity'),
     unitPrice: parseCount(raw['unitPrice'], 'intent price'),
     ...(raw['title'] === undefined ? {} : { title: parseText(raw['title'], 'intent title', titleLengthMax) }),

@@ -1,5 +1,5 @@
 import { RunningDigest } from '../node/util/digest.ts'
-import type { Digest, OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
+import type { Digest, OrderId, VariantId, Tag, UserId } from '../node/util/ids.ts'
 import type { RecordedOutcome } from './intents.ts'
 import { isKeyedTag, splitDot, splitKeyedTag } from './names.ts'
 import { mapNames, type CartEntry, type Operation, type OperationValue, type MapName } from './operations.ts'
@@ -14,7 +14,7 @@ function ascendingBy<Item>(key: (item: Item) => string): (a: Item, b: Item) => n
 }
 
 const byDot = ascendingBy((entry: CartEntry) => entry.dot)
-const bySku = ascendingBy((line: CartLine) => line.sku)
+const byVariant = ascendingBy((line: CartLine) => line.variant)
 
 /** Adds `value` to the list under `key`, unless it is there. Nearly all lists have one value, for which a Set is wasteful. */
 function addToList<Key, Value>(lists: Map<Key, readonly Value[]>, key: Key, value: Value): void {
@@ -235,8 +235,8 @@ export class OperationSet {
     const ordering = new Map<OrderId, CartLine[]>()
     for (const intent of this.pendingIntents()) {
       if (intent.verdict !== 'agreed' || ordering.has(intent.id)) continue
-      const lines = intent.lines.map(({ sku, quantity }) => ({ sku, quantity }))
-      ordering.set(intent.id, lines.sort(bySku))
+      const lines = intent.lines.map(({ sku: variant, quantity }) => ({ variant, quantity }))
+      ordering.set(intent.id, lines.sort(byVariant))
     }
     return {
       lines: visibleLines,
@@ -260,18 +260,18 @@ export function hashAfter(before: string, operations: readonly Operation[]): str
   return digest.toDigest()
 }
 
-/** Returns the entries with their lines. A SKU's quantity is its largest `set` plus all `add`s, counting retries once. */
+/** Returns the entries with their lines. A variant's quantity is its largest `set` plus all `add`s, counting retries once. */
 export function toCheckout(entries: readonly CartEntry[]): Checkout {
   const tags = new Set<Tag>()
-  const sums = new Map<Sku, { largestSet: number; added: number }>()
+  const sums = new Map<VariantId, { largestSet: number; added: number }>()
   for (const entry of entries) {
     if (tags.has(entry.tag)) continue
     tags.add(entry.tag)
-    const sum = sums.getOrInsert(entry.sku, { largestSet: 0, added: 0 })
+    const sum = sums.getOrInsert(entry.variant, { largestSet: 0, added: 0 })
     if (entry.kind === 'a') sum.added += entry.quantity
     else sum.largestSet = Math.max(sum.largestSet, entry.quantity)
   }
   const lines: CartLine[] = []
-  for (const [sku, sum] of sums) lines.push({ sku, quantity: sum.largestSet + sum.added })
-  return { lines: lines.sort(bySku), tags: [...tags].sort(), dots: entries.map((entry) => entry.dot) }
+  for (const [variant, sum] of sums) lines.push({ variant, quantity: sum.largestSet + sum.added })
+  return { lines: lines.sort(byVariant), tags: [...tags].sort(), dots: entries.map((entry) => entry.dot) }
 }

@@ -1,9 +1,9 @@
 import {
   parseOrderId,
-  parseSku,
+  parseVariantId,
   parseUserId,
   type OrderId,
-  type Sku,
+  type VariantId,
   type Tag,
   type UserId,
 } from '../node/util/ids.ts'
@@ -22,7 +22,7 @@ import { quantityMax, type OrderIntent, type OrderOutcome } from './types.ts'
 
 /**
  * The root maps of the Yjs document. Values are canonical JSON, so all replicas encode an operation identically.
- * - `e` cart entries: dot → ["a" (add) | "s" (set), SKU, quantity, tag?]
+ * - `e` cart entries: dot → ["a" (add) | "s" (set), variant id, quantity, tag?]
  * - `x` tombstones: dot or request id → 1
  * - `s` sales: tag/order id → 1
  * - `i` order intents: order id/content hash → intent
@@ -37,13 +37,13 @@ export type MapName = (typeof mapNames)[number]
 export type OperationValue = string | 1
 
 /**
- * A cart entry: adds to (`a`) or sets (`s`) a SKU's quantity. `dot` is its unique id. `tag` identifies the shopper's
+ * A cart entry: adds to (`a`) or sets (`s`) a variant's quantity. `dot` is its unique id. `tag` identifies the shopper's
  * request, so retries share it; without an idempotency key it equals `dot`.
  */
 export type CartEntry = {
   readonly dot: string
   readonly kind: 'a' | 's'
-  readonly sku: Sku
+  readonly variant: VariantId
   readonly quantity: number
   readonly tag: Tag
 }
@@ -63,14 +63,14 @@ export type Operation = Payload & { readonly key: string; readonly value: Operat
 const contentHashLength = 12
 
 /** Validates the fields of a cart entry. Without a `keyedTag`, the entry's tag is its dot. */
-function checkEntry(dot: string, [kind, sku, quantity, keyedTag]: readonly unknown[]): CartEntry {
+function checkEntry(dot: string, [kind, variant, quantity, keyedTag]: readonly unknown[]): CartEntry {
   if (!dotPattern.test(dot)) throw invalidDocument('entry')
   if (kind !== 'a' && kind !== 's') throw invalidDocument('entry kind')
   if (!Number.isInteger(quantity) || (quantity as number) < 1 || (quantity as number) > quantityMax) {
     throw invalidDocument('entry quantity')
   }
   const tag = (keyedTag ?? dot) as Tag
-  const entry: CartEntry = { dot, kind, sku: parseSku(sku), quantity: quantity as number, tag }
+  const entry: CartEntry = { dot, kind, variant: parseVariantId(variant), quantity: quantity as number, tag }
   if (keyedTag !== undefined && !isValidTag(keyedTag, entry)) throw invalidDocument('entry tag')
   return entry
 }
@@ -90,11 +90,11 @@ function parseEntry(dot: string, value: OperationValue): CartEntry {
 function isValidTag(tag: unknown, entry: CartEntry): boolean {
   if (typeof tag !== 'string' || !keyedTagPattern.test(tag)) return false
   const kind = entry.kind === 'a' ? 'add' : 'set'
-  return tag.endsWith(hashEdit({ kind, sku: entry.sku, quantity: entry.quantity }))
+  return tag.endsWith(hashEdit({ kind, variant: entry.variant, quantity: entry.quantity }))
 }
 
-function toFields({ dot, kind, sku, quantity, tag }: CartEntry): unknown[] {
-  return tag === dot ? [kind, sku, quantity] : [kind, sku, quantity, tag]
+function toFields({ dot, kind, variant, quantity, tag }: CartEntry): unknown[] {
+  return tag === dot ? [kind, variant, quantity] : [kind, variant, quantity, tag]
 }
 
 function formatEntry(entry: CartEntry): string {

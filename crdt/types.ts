@@ -1,22 +1,23 @@
-import type { OrderId, Sku, Tag, UserId } from '../node/util/ids.ts'
+import type { OrderId, VariantId, Tag, UserId } from '../node/util/ids.ts'
 import type { OrderDetails } from './order-details.ts'
 
 /** A shopper's change. `set` with quantity 0 removes. Quantities are integers up to `quantityMax`. */
 export type CartEdit =
-  | { readonly kind: 'add'; readonly sku: Sku; readonly quantity: number }
-  | { readonly kind: 'set'; readonly sku: Sku; readonly quantity: number }
-  | { readonly kind: 'remove'; readonly sku: Sku }
+  | { readonly kind: 'add'; readonly variant: VariantId; readonly quantity: number }
+  | { readonly kind: 'set'; readonly variant: VariantId; readonly quantity: number }
+  | { readonly kind: 'remove'; readonly variant: VariantId }
   | { readonly kind: 'clear' }
 
 /** The hashes of an Idempotency-Key and of the edit that it was sent with. Created by `requestKey`. */
 export type RequestKey = { readonly keyHash: string; readonly operationHash: string }
 
-/** The total quantity of one SKU in a cart. */
-export type CartLine = { readonly sku: Sku; readonly quantity: number }
+/** The total quantity of one variant in a cart. */
+export type CartLine = { readonly variant: VariantId; readonly quantity: number }
 
 /** A priced line of an order intent. `unitPrice` is in minor units of the intent's currency. */
 export type IntentLine = {
-  readonly sku: Sku
+  /** The variant's id. Carts and the log store it under this name, from the time when a variant was its SKU. */
+  readonly sku: VariantId
   readonly quantity: number
   readonly unitPrice: number
   readonly title?: string | undefined
@@ -53,7 +54,7 @@ export type OrderOutcome =
     }
   | { readonly status: 'cancelled' }
 
-/** What a cart shows: `lines` sorted by SKU, and separately the lines reserved by pending orders. */
+/** What a cart shows: `lines` sorted by variant id, and separately the lines reserved by pending orders. */
 export type CartContents = {
   readonly lines: readonly CartLine[]
   readonly ordering: readonly { readonly order: OrderId; readonly lines: readonly CartLine[] }[]

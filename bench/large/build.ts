@@ -16,7 +16,7 @@ import { RunningDigest } from '../../node/util/digest.ts'
 import { createIncarnationId, dayMs, type Tag } from '../../node/util/ids.ts'
 import { seededRandom } from '../../test/sim/machines/random.ts'
 import { cycle } from '../shop.ts'
-import { createAccount, createOrder, createProduct, toCartUser, toSku, type Size } from './rows.ts'
+import { createAccount, createOrder, createProduct, toCartUser, toVariantId, type Size } from './rows.ts'
 
 /** A built shop. Its rows are those of `rows.ts` at the time `nowMs`, and use log indexes below `index`. */
 export type BuiltShop = {
@@ -79,7 +79,7 @@ function addCarts({ local }: ShopStores, { size, nowMs }: BuiltShop): void {
     const document = CartDocument.create({ clientId: number + 1, lineage: newLineage(random.bytes(12)) })
     const writer = writerId(toCartUser(number, size, nowMs), 'bench', 0)
     for (let entry = 0; entry <= number % 4; entry += 1)
-      document.edit({ kind: 'add', sku: toSku(random.below(size.products)), quantity: 1 }, writer)
+      document.edit({ kind: 'add', variant: toVariantId(random.below(size.products)), quantity: 1 }, writer)
     return { state: document.encode(), hash: document.contentHash(), sequence: 0, isUnfinished: false }
   })
   for (let number = 0; number < size.carts; number += 1)

@@ -6,7 +6,14 @@ import type { ProductChange } from '../../node/shop/catalog/product.ts'
 import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
 import type { OrderRecord, OrderStatus } from '../../node/shop/orders/order.ts'
 import { computeStatus } from '../../node/shop/orders/state-machine.ts'
-import { dayMs, type Handle, type OrderId, type Sku, type UserId } from '../../node/util/ids.ts'
+import {
+  dayMs,
+  type Handle,
+  type OrderId,
+  type Sku,
+  type UserId,
+  type VariantId,
+} from '../../node/util/ids.ts'
 import { cycle, words } from '../shop.ts'
 
 /** How many rows of each kind the shop has. `expiredGuests` are among the `carts`. */
@@ -71,6 +78,11 @@ export function toSku(product: number): Sku {
   return `SKU-${product}-S` as Sku
 }
 
+/** Returns the id of a product's small variant, which is its SKU as in a shop that was upgraded from release 0.9. */
+export function toVariantId(product: number): VariantId {
+  return toSku(product) as string as VariantId
+}
+
 /** Returns the change that creates `product-NUMBER`, which has two variants. */
 export function createProduct(number: number): ProductChange {
   const text = Array.from({ length: 40 }, (_, position) => cycle(words, scatter(40 * number + position, 997)))
@@ -89,6 +101,7 @@ export function createProduct(number: number): ProductChange {
       status: 'active',
       options: [{ name: 'Size', values: sizes }],
       variants: sizes.map((Size) => ({
+        id: `SKU-${number}-${Size}` as VariantId,
         sku: `SKU-${number}-${Size}` as Sku,
         title: Size,
         options: { Size },

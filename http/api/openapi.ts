@@ -3,7 +3,7 @@
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../node/util/errors.ts'
 import { problemKinds } from '../common/problems.ts'
-import { moneyResponse, cartResponse, orderResponse } from '../common/response-schemas.ts'
+import { moneyResponse, cartResponse, orderResponse, variantFields } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'
 import { sessionCookie } from '../security/auth.ts'
 import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
@@ -19,9 +19,13 @@ const problemResponse = z
       .optional()
       .describe('invalid-request: the errors by field'),
     changes: z
-      .array(z.object({ sku: z.string(), old: moneyResponse.nullable(), new: moneyResponse.nullable() }))
+      .array(z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }))
       .optional()
       .describe('price-changed, not-for-sale'),
+    variants: z
+      .array(z.string())
+      .optional()
+      .describe('conflict: the ids of the variants that have an ambiguous SKU'),
     cart: cartResponse.optional().describe('cart-changed: the current cart'),
     order: z
       .union([z.string(), orderResponse])

@@ -1,7 +1,7 @@
 /** The default size limit of a request body. A cart change or an order takes a few kB. */
 export const jsonSizeBytesMax = 64 * 1024
 /** The size limit of a product as JSON. It equals the size limit of one catalog change. */
-export const productSizeBytesMax = 512 * 1024
+export const productSizeBytesMax = 2 * 1024 * 1024
 /** The size limit of a submitted product form. Percent-encoding can triple a product's size. */
 export const productFormSizeBytesMax = 3 * productSizeBytesMax
 /** The size limit of a file imported through the API. It fits a million products as CSV. */

@@ -4,6 +4,7 @@ import { z } from '@hono/zod-openapi'
 import { contactSchema, orderDetailsSchema } from '../../crdt/order-details.ts'
 import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'
 import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
+import { variantSchema, variantsMax } from '../../node/shop/catalog/variant.ts'
 import {
   openOrdersSchema,
   orderPaymentSchema,
@@ -11,7 +12,15 @@ import {
   referenceLengthMax,
 } from '../../node/shop/orders/order.ts'
 import { idSchema } from '../../node/util/id-schemas.ts'
-import { parseHandle, parseSku, parseUserId, type Handle, type Sku } from '../../node/util/ids.ts'
+import {
+  parseHandle,
+  parseSku,
+  parseUserId,
+  type Handle,
+  type Sku,
+  parseVariantId,
+  type VariantId,
+} from '../../node/util/ids.ts'
 import { logLevels } from '../../node/util/log-level.ts'
 import { currencySchema, priceAmountMax } from '../../node/util/money.ts'
 import { addressSchema } from '../../node/util/postal-address.ts'
@@ -22,6 +31,11 @@ const text = { type: 'string' } as const
 const nameLengthMax = 255
 /** A SKU in a request. The SKU schema in node/ is not reused, because it lacks the `.openapi` method. */
 export const skuField = idSchema<Sku>(parseSku).openapi({ ...text, description: 'Stock keeping unit' })
+/** A variant's id in a request. */
+export const variantField = idSchema<VariantId>(parseVariantId).openapi({
+  ...text,
+  description: 'The `id` of a variant',
+})
 /** The handle of a product in a request body. */
 export const handleField = idSchema<Handle>(parseHandle).openapi({
   ...text,
@@ -261,16 +275,30 @@ export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi
 const trimmed = z.string().trim().max(nameLengthMax)
 const name = trimmed.min(1)
 const fields = productFieldsSchema.shape
-const variantBody = z.strictObject({
-  sku: skuField,
-  title: z.string().max(500).optional(),
-  options: z.record(name, name).default({}),
-  price: z.strictObject({
-    amount: z.int().min(0).max(priceAmountMax),
-    currency: currencySchema,
-    digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
-  }),
+const attributes = variantSchema.shape
+const priceBody = z.strictObject({
+  amount: z.int().min(0).max(priceAmountMax),
+  currency: currencySchema,
+  digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
 })
+const variantPatchBody = z.strictObject({
+  id: variantField
+    .optional()
+    .describe('Without it, the variant is recognized by its options or its SKU, or else gets a new id'),
+  sku: skuField.nullable().optional(),
+  title: z.string().max(500).optional().describe('Default: the option values'),
+  options: z.record(name, name).optional(),
+  price: priceBody.optional(),
+  compareAtPrice: priceBody.nullable().optional().describe('The former price'),
+  image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
+  barcode: name.nullable().optional(),
+  weightGrams: attributes.weightGrams.optional(),
+  taxable: attributes.taxable.optional(),
+  requiresShipping: attributes.requiresShipping.optional(),
+})
+/** A validated variant of a product body or patch. */
+export type VariantBody = z.output<typeof variantPatchBody>
+const variantBody = variantPatchBody.extend({ options: z.record(name, name).default({}), price: priceBody })
 /** A product's tags. A tag cannot contain a comma, because the CSV format separates tags by commas. */
 const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
 const imagesField = z
@@ -286,8 +314,10 @@ const bodyFields = {
   tags: tagsField,
   images: imagesField,
   status: fields.status,
-  options: z.array(z.strictObject({ name, values: z.array(name).max(500) })).max(10),
-  variants: z.array(variantBody).min(1).max(500),
+  options: z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10),
+  variants: z.array(variantBody).min(1).max(variantsMax),
+  seoTitle: fields.seoTitle.optional(),
+  seoDescription: fields.seoDescription.optional(),
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
 }
@@ -319,7 +349,14 @@ export const productPatchBody = z
     images: imagesField.nullable().optional(),
     status: bodyFields.status.nullable().optional(),
     options: bodyFields.options.nullable().optional(),
-    variants: bodyFields.variants.optional(),
+    variants: z
+      .array(variantPatchBody)
+      .min(1)
+      .max(variantsMax)
+      .optional()
+      .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
+    seoTitle: fields.seoTitle.nullable().optional(),
+    seoDescription: fields.seoDescription.nullable().optional(),
     catalogVersion: readOnlyField,
     updatedAt: readOnlyField,
   })

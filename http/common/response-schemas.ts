@@ -22,6 +22,13 @@ export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.Z
   return z.object({ items: z.array(item), next: z.string().nullable(), ...more })
 }
 
+const skuField = z
+  .string()
+  .nullable()
+  .describe('The merchant’s own code. Several variants may have the same one')
+/** The response fields that name the variant of a cart item, an order line or a price change. */
+export const variantFields = { variant: z.string().describe('The `id` of the variant'), sku: skuField }
+
 /** The response schema of a product. */
 export const productResponse = z
   .object({
@@ -36,25 +43,34 @@ export const productResponse = z
     options: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
     variants: z.array(
       z.object({
-        sku: z.string(),
+        id: z.string().describe('Never changes. Carts and orders refer to it'),
+        sku: skuField,
         title: z.string(),
         options: z.record(z.string(), z.string()),
         price: moneyResponse,
+        compareAtPrice: z.union([moneyResponse, z.null()]).describe('The former price'),
+        image: z.string().nullable().describe('The URL of its own image'),
+        barcode: z.string().nullable(),
+        weightGrams: z.int().nullable(),
+        taxable: z.boolean(),
+        requiresShipping: z.boolean(),
       }),
     ),
+    seoTitle: z.string(),
+    seoDescription: z.string(),
     catalogVersion: z.int(),
     updatedAt: timeField,
   })
   .openapi('Product')
 
-const quantities = z.array(z.object({ sku: z.string(), quantity: z.int() }))
+const quantities = z.array(z.object({ ...variantFields, title: z.string(), quantity: z.int() }))
 /** The response schema of a shopping cart. */
 export const cartResponse = z
   .object({
     user: z.string(),
     items: z.array(
       z.object({
-        sku: z.string(),
+        ...variantFields,
         handle: z.string(),
         title: z.string(),
         image: z.string().nullable(),
@@ -102,7 +118,7 @@ export const orderResponse = z
       .optional(),
     lines: z.array(
       z.object({
-        sku: z.string(),
+        ...variantFields,
         title: z.string(),
         quantity: z.int(),
         unitPrice: moneyResponse,

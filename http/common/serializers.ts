@@ -1,5 +1,6 @@
-import { z } from 'zod'
+import type { z } from 'zod'
 import type { CartView } from '../../node/shop/carts/cart.ts'
+import { getVariantId } from '../../node/shop/catalog/variant.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import type { AppContext } from '../context.ts'
@@ -40,10 +41,10 @@ function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown
 /** Serializes a cart for the API. */
 export function serializeCart(cart: CartView, currency: Currency): z.output<typeof cartResponse> {
   const items = cart.items.map((item) => {
-    const { sku, handle, title, image, quantity, forSale, previousPrice } = item
+    const { variant, sku, handle, title, image, quantity, forSale, previousPrice } = item
     const unitPrice = serializeMoney(item.unitPrice, currency)
     const lineTotal = serializeMoney(item.lineTotal, currency)
-    const line = { sku, handle, title, image, quantity, unitPrice, lineTotal, forSale }
+    const line = { variant, sku, handle, title, image, quantity, unitPrice, lineTotal, forSale }
     return previousPrice === undefined
       ? line
       : { ...line, previousPrice: serializeMoney(previousPrice, currency) }
@@ -55,10 +56,13 @@ export function serializeCart(cart: CartView, currency: Currency): z.output<type
 
 /** Serializes an order for staff and integrations. */
 export function serializeOrder(order: OrderRecord, currency: Currency): object {
-  const lines = order.lines.map(({ unitPrice, ...line }) => ({
-    ...line,
-    unitPrice: serializeMoney(unitPrice, currency),
-    lineTotal: serializeMoney(unitPrice * line.quantity, currency),
+  const lines = order.lines.map((line) => ({
+    variant: getVariantId(line),
+    sku: line.sku,
+    title: line.title,
+    quantity: line.quantity,
+    unitPrice: serializeMoney(line.unitPrice, currency),
+    lineTotal: serializeMoney(line.unitPrice * line.quantity, currency),
   }))
   const url = trackingUrl(order.shipment ?? {})
   const shipment = url === null ? order.shipment : { ...order.shipment, url }
@@ -115,25 +119,17 @@ export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize
   return markStale(shop, { items, next: page.next }, page)
 }
 
-/** Serializes the price changes that caused an order to be refused. */
-export function serializeOrderChanges({ changes = [] }: OrderRecord, currency: Currency): object[] {
-  return changes.map((change) => serializeChange(change, currency))
-}
-
-const refusedChange = z.object({ sku: z.string(), old: z.number().nullable(), new: z.number().nullable() })
-
-function serializeChange(change: z.output<typeof refusedChange>, currency: Currency): object {
-  const toMoney = (amount: number | null): Money | null =>
-    amount === null ? null : serializeMoney(amount, currency)
-  return { sku: change.sku, old: toMoney(change.old), new: toMoney(change.new) }
-}
-
-/**
- * Serializes the old and new prices in the error of a rejected cart change. If `raw` is malformed, returns one entry for
- * `sku` without prices.
- */
-export function serializeCartErrorChanges(raw: unknown, sku: string, currency: Currency): object[] {
-  const parsed = z.array(refusedChange).safeParse(raw)
-  const changes = parsed.success ? parsed.data : [{ sku, old: null, new: null }]
-  return changes.map((change) => serializeChange(change, currency))
+/** Serializes the price changes for which an order or a cart change was refused. */
+export function serializePriceChanges({ node }: AppContext, changes: OrderRecord['changes'] = []): object[] {
+  const currency = node.catalog.currency()
+  return changes.map((change) => {
+    const variant = getVariantId(change)
+    return {
+      variant,
+      // The state machine does not know the SKU of a deleted variant.
+      sku: change.sku ?? node.catalog.variantLabel(variant).sku,
+      old: serializeMoney(change.old, currency),
+      new: change.new === null ? null : serializeMoney(change.new, currency),
+    }
+  })
 }

@@ -70,8 +70,8 @@ export class ImportTally {
 
   /**
    * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected because the
-   * batch was too large, and items with a SKU conflict if this batch committed ahead of an earlier batch, because that
-   * batch may have freed the SKU.
+   * batch was too large, and items with an id conflict if this batch committed ahead of an earlier batch, because that
+   * batch may have freed the variant id.
    */
   add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
     const isReordered = version < this.#newest

@@ -49,7 +49,7 @@ function productJsonLd(shop: AppContext, product: Product): Html {
   const path = productPath(product.handle)
   const offers = variants.map(({ sku, price }) => ({
     '@type': 'Offer',
-    sku,
+    sku: sku ?? undefined,
     price: formatPrice(price.amount, shop.node.catalog.currency().digits),
     priceCurrency: price.currency,
     availability: 'https://schema.org/InStock',

@@ -16,6 +16,7 @@ const variants = [
   ['White', 'XL', 4_000],
   ['Blue', 'M', 5_000],
 ].map(([Color, Size, amount]) => ({
+  id: `${Color}-${Size}`,
   sku: `${Color}-${Size}`,
   options: { Color, Size },
   price: { amount, currency: 'USD' },
@@ -26,7 +27,7 @@ const options = [
 ]
 const single = (title: string, amount: number): object => ({
   title,
-  variants: [{ sku: title, price: { amount, currency: 'USD' } }],
+  variants: [{ id: title, sku: title, price: { amount, currency: 'USD' } }],
 })
 const products = {
   tee: { title: 'Tee', options, variants },
@@ -109,7 +110,7 @@ describe('options', needs(chromium), () => {
     await expectTrue(page, `getComputedStyle(document.querySelector('.price')).opacity === '0'`)
     release()
     await expectShown(page, `${choice}, [name=quantity]`, ['$40.00', 'White', 'XL', '3'])
-    expect(page.url()).toMatch(/sku=White-XL$/)
+    expect(page.url()).toMatch(/variant=White-XL$/)
     await page.click('#add')
     await page.waitForSelector('.added:has-text("$120.00")')
   })

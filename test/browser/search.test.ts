@@ -13,6 +13,7 @@ const variants = [
   ['White', 'M', 5_200],
   ['Blue', 'M', 5_500],
 ].map(([Colour, Size, amount]) => ({
+  id: `tee-${Colour}-${Size}`,
   sku: `TEE-${Colour}-${Size}`,
   options: { Colour, Size },
   price: { amount, currency: 'USD' },
@@ -80,7 +81,7 @@ describe('in a browser', needs(chromium), () => {
     expect(await page.getByRole('radio', { name: 'S', exact: true }).isChecked()).toBe(true)
     await page.getByRole('radio', { name: 'Blue' }).focus()
     await page.keyboard.press('Space')
-    await page.waitForURL(/sku=TEE-Blue-M$/)
+    await page.waitForURL(/variant=tee-Blue-M$/)
     expect(await page.locator('.price').textContent()).toBe('$55.00')
     expect(await page.getByRole('radio', { name: 'S unavailable' }).isDisabled()).toBe(true)
     // The focus stays on the option.

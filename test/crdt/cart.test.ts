@@ -6,24 +6,24 @@ import { CartDocument, requestKey, writerId, type CartEdit, type OrderIntent } f
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
 import { checkUpdate } from '../../crdt/updates.ts'
 import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'4'.repeat(32)}` as UserId
 const guest = `g1-${'4'.repeat(24)}` as UserId
 const id = `o${'4'.repeat(32)}` as OrderId
-const sku = 'tea' as Sku
+const variant = 'tea' as VariantId
 const writer = writerId(user, 'one', 0)
 const otherWriter = writerId(user, 'other', 0)
-const add = (quantity: number, of = sku): CartEdit => ({ kind: 'add', sku: of, quantity })
+const teas = (quantity: number) => ({ variant, quantity })
+const add = (quantity: number, of = variant): CartEdit => ({ kind: 'add', variant: of, quantity })
 const keyed = (key: string, edit: CartEdit) => requestKey(user, key, edit)
-const create = (lineage = 'lineage-1', clientId = 1): CartDocument =>
-  CartDocument.create({ clientId, lineage })
+const create = (lineage = 'lineage-1', clientId = 1) => CartDocument.create({ clientId, lineage })
 const copy = (doc: CartDocument, clientId: number): CartDocument =>
   CartDocument.load(doc.encode(), { clientId })
 const hasCode = (code: ErrorCode) => (error: unknown) => isSoukError(error) && error.code === code
 
 function quantities(doc: CartDocument): Record<string, number> {
-  return Object.fromEntries(doc.contents().lines.map((line) => [line.sku, line.quantity]))
+  return Object.fromEntries(doc.contents().lines.map((line) => [line.variant, line.quantity]))
 }
 
 function createIntent(doc: CartDocument, changes: Partial<OrderIntent> = {}): OrderIntent {
@@ -34,7 +34,7 @@ function createIntent(doc: CartDocument, changes: Partial<OrderIntent> = {}): Or
     bodyHash: 'b',
     cartHash: 'c',
     currency: 'USD',
-    lines: lines.map((line) => ({ ...line, unitPrice: 5 })),
+    lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 5 })),
     tags,
     dots,
     catalogVersion: 1,
@@ -81,9 +81,9 @@ describe('edits', () => {
     const hash = doc.contentHash()
     for (const edit of [
       add(3),
-      add(2, 'milk' as Sku),
+      add(2, 'milk' as VariantId),
       { kind: 'clear' } as const,
-      { kind: 'remove', sku } as const,
+      { kind: 'remove', variant } as const,
     ]) {
       assert.throws(() => doc.edit(edit, writer, keyed('K', edit)), hasCode('key-reused'))
     }
@@ -97,18 +97,19 @@ describe('edits', () => {
     for (const quantity of [0, -1, 1.5, 1_000, Number.NaN]) {
       assert.throws(() => doc.edit(add(quantity), writer), hasCode('invalid-request'))
     }
-    assert.throws(() => doc.edit({ kind: 'set', sku, quantity: -1 }, writer), hasCode('invalid-request'))
-    assert.equal(doc.edit({ kind: 'set', sku, quantity: 0 }, writer).update, null)
-    assert.equal(doc.edit({ kind: 'remove', sku }, writer).update, null)
+    assert.throws(() => doc.edit({ kind: 'set', variant, quantity: -1 }, writer), hasCode('invalid-request'))
+    assert.equal(doc.edit({ kind: 'set', variant, quantity: 0 }, writer).update, null)
+    assert.equal(doc.edit({ kind: 'remove', variant }, writer).update, null)
   })
 
-  test('sorts lines by SKU, and accepts SKUs named like Object properties', () => {
+  test('sorts lines by variant id, and accepts ids named like Object properties', () => {
     const doc = create()
-    for (const name of ['zoo', '__proto__', 'constructor', 'äpfel']) doc.edit(add(1, name as Sku), writer)
+    for (const name of ['zoo', '__proto__', 'constructor', 'äpfel'])
+      doc.edit(add(1, name as VariantId), writer)
     assert.deepEqual(
       copy(doc, 5)
         .contents()
-        .lines.map((line) => line.sku as string),
+        .lines.map((line) => line.variant as string),
       ['__proto__', 'constructor', 'zoo', 'äpfel'],
     )
   })
@@ -130,13 +131,13 @@ describe('merge', () => {
     assert.equal(doc.contentHash(), peer.contentHash())
   })
 
-  test('reports additions per SKU, and ignores duplicates', () => {
+  test('reports additions per variant, and ignores duplicates', () => {
     const doc = create()
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
-    const update = peer.edit(add(4, 'milk' as Sku), otherWriter).update
+    const update = peer.edit(add(4, 'milk' as VariantId), otherWriter).update
     assert.ok(update)
-    const additions = [{ sku: 'milk', quantity: 4 }]
+    const additions = [{ variant: 'milk', quantity: 4 }]
     assert.deepEqual(doc.merge(update), { kind: 'merged', changed: true, lineageChanged: false, additions })
     const nothing = { kind: 'merged', changed: false, lineageChanged: false, additions: [] }
     assert.deepEqual(doc.merge(update), nothing)
@@ -187,7 +188,7 @@ describe('orders', () => {
     doc.edit(add(1), writer)
     const peer = copy(doc, 2)
     doc.addIntent(createIntent(doc))
-    peer.edit(add(2, 'milk' as Sku), otherWriter)
+    peer.edit(add(2, 'milk' as VariantId), otherWriter)
     const sold = createIntent(peer)
     peer.addIntent(sold)
     doc.merge(peer.encode())
@@ -205,7 +206,7 @@ describe('orders', () => {
     const doc = create()
     doc.edit(add(1), writer)
     doc.addIntent(createIntent(doc, { verdict: 'cart-changed' }))
-    assert.deepEqual(doc.contents(), { lines: [{ sku, quantity: 1 }], ordering: [] })
+    assert.deepEqual(doc.contents(), { lines: [teas(1)], ordering: [] })
     assert.equal(doc.pendingIntents().length, 1)
   })
 
@@ -215,7 +216,7 @@ describe('orders', () => {
     const intent = createIntent(doc, { note: 'please', contact: { name: 'Ada' } })
     assert.ok(doc.addIntent(intent))
     assert.equal(doc.addIntent(intent), null)
-    assert.deepEqual(doc.contents(), { lines: [], ordering: [{ order: id, lines: [{ sku, quantity: 3 }] }] })
+    assert.deepEqual(doc.contents(), { lines: [], ordering: [{ order: id, lines: [teas(3)] }] })
     assert.deepEqual(copy(doc, 2).intents(), [intent])
     doc.recordOutcome(id, { status: 'cancelled' })
     assert.deepEqual(quantities(doc), { tea: 3 })
@@ -225,7 +226,7 @@ describe('orders', () => {
     for (const isFrozen of [false, true]) {
       const doc = create()
       doc.edit(add(1), writer)
-      doc.edit(add(2, 'milk' as Sku), writer)
+      doc.edit(add(2, 'milk' as VariantId), writer)
       const { tags } = doc.checkout()
       if (isFrozen) doc.addIntent(createIntent(doc))
       const other = copy(doc, 2)
@@ -243,7 +244,7 @@ describe('orders', () => {
 
   test('remembers the entries of an order until compaction', () => {
     const doc = create()
-    doc.edit({ kind: 'set', sku, quantity: 4 }, writer)
+    doc.edit({ kind: 'set', variant, quantity: 4 }, writer)
     doc.edit(add(1), writer)
     const checkout = doc.checkout()
     doc.markSold(id, checkout.tags)
@@ -319,7 +320,7 @@ describe('lineages', () => {
     const first = copy(doc, 2)
     const gap = first.edit(add(1), otherWriter).update
     const second = CartDocument.load(first.encode(), { clientId: 3 })
-    const later = second.edit(add(2, 'milk' as Sku), otherWriter).update
+    const later = second.edit(add(2, 'milk' as VariantId), otherWriter).update
     assert.ok(gap && later)
     doc.merge(later)
     const rebased = doc.compact({ clientId: 4, lineage: 'lineage-2', hour: 1 })
@@ -333,13 +334,13 @@ describe('lineages', () => {
     const account = create('account-cart', 2)
     const guestWriter = writerId(guest, 'one', 0)
     cart.edit(add(1), guestWriter)
-    account.edit(add(2, 'milk' as Sku), writer)
+    account.edit(add(2, 'milk' as VariantId), writer)
     assert.ok(account.mergeGuest(cart))
     assert.equal(account.mergeGuest(cart), null)
     assert.ok(cart.setForwardedTo(user))
     assert.equal(account.forwardedTo, null)
     assert.deepEqual(account.checkout().tags.includes(`${guestWriter}.1` as Tag), true)
-    account.edit({ kind: 'remove', sku }, writer)
+    account.edit({ kind: 'remove', variant }, writer)
     const rebased = account.compact({ clientId: 3, lineage: 'account-2', hour: 1 })
     cart.edit(add(5), guestWriter)
     rebased.mergeGuest(cart)

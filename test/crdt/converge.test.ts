@@ -10,7 +10,7 @@ const step: fc.Arbitrary<Step> = fc.record({
   kind: fc.constantFrom(...stepKinds) as fc.Arbitrary<Step['kind']>,
   replica: fc.nat(99),
   other: fc.nat(99),
-  sku: fc.nat(2),
+  variant: fc.nat(2),
   quantity: fc.nat(99),
   pick: fc.nat(40),
 })

@@ -10,7 +10,7 @@ import {
   type CartEdit,
 } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame, type Frame } from '../../crdt/encoding.ts'
-import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, UserId } from '../../node/util/ids.ts'
 
 const order = `o${'c'.repeat(32)}` as OrderId
 
@@ -31,9 +31,9 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
   const writer = writerId(user, 'm', 0)
   const edit = (each: CartEdit, key?: string): void =>
     void doc.edit(each, writer, key === undefined ? undefined : requestKey(user, key, each))
-  edit({ kind: 'add', sku: 'a' as Sku, quantity: 2 })
-  edit({ kind: 'add', sku: 'b' as Sku, quantity: 1 }, 'k1')
-  edit({ kind: 'set', sku: 'a' as Sku, quantity: 4 }, 'k2')
+  edit({ kind: 'add', variant: 'a' as VariantId, quantity: 2 })
+  edit({ kind: 'add', variant: 'b' as VariantId, quantity: 1 }, 'k1')
+  edit({ kind: 'set', variant: 'a' as VariantId, quantity: 4 }, 'k2')
   const { lines, tags, dots } = doc.checkout()
   doc.addIntent({
     id: order,
@@ -41,7 +41,7 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
     bodyHash: 'b',
     cartHash: 'c',
     currency: 'EUR',
-    lines: lines.map((line) => ({ ...line, unitPrice: 1 })),
+    lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 1 })),
     tags,
     dots,
     note: 'Grüße ✓',
@@ -49,13 +49,13 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
     verdict: 'agreed',
     createdAtMs: 1,
   })
-  edit({ kind: 'add', sku: 'c' as Sku, quantity: 9 })
+  edit({ kind: 'add', variant: 'c' as VariantId, quantity: 9 })
   const peer = CartDocument.load(doc.encode(), { clientId: 42 })
   const peerWriter = writerId(user, 'n', 0)
-  const delta = peer.edit({ kind: 'add', sku: 'd' as Sku, quantity: 3 }, peerWriter).update
+  const delta = peer.edit({ kind: 'add', variant: 'd' as VariantId, quantity: 3 }, peerWriter).update
   const sold = peer.recordOutcome(order, { status: 'placed', tags })
-  const early = peer.edit({ kind: 'add', sku: 'e' as Sku, quantity: 1 }, peerWriter).update
-  const gap = peer.edit({ kind: 'add', sku: 'f' as Sku, quantity: 1 }, peerWriter).update
+  const early = peer.edit({ kind: 'add', variant: 'e' as VariantId, quantity: 1 }, peerWriter).update
+  const gap = peer.edit({ kind: 'add', variant: 'f' as VariantId, quantity: 1 }, peerWriter).update
   assert.ok(delta && sold && early && gap)
   const rebased = peer.compact({ clientId: 43, lineage: 'greater-one', hour: 5 })
   return { doc, next: [delta, sold, peer.encode(), rebased.encode(), doc.encode(), gap], gap }

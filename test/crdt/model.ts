@@ -3,17 +3,17 @@
  * show the same contents after every step. Shares no code with it.
  */
 
-import type { OrderId, Sku, Tag } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, Tag } from '../../node/util/ids.ts'
 
 /** An operation of the reference model. */
 export type ModelOperation =
-  | { is: 'entry'; dot: string; set: boolean; sku: Sku; quantity: number; tag: string }
+  | { is: 'entry'; dot: string; set: boolean; variant: VariantId; quantity: number; tag: string }
   | { is: 'removed'; name: string }
   | { is: 'sold'; tag: string; order: OrderId }
   | { is: 'intent'; order: OrderId; holds: boolean; tags: readonly string[]; lines: readonly ModelLine[] }
   | { is: 'decided'; order: OrderId }
-type ModelLine = { sku: Sku; quantity: number }
-type ModelEdit = { kind: 'add' | 'set' | 'remove' | 'clear'; sku: Sku; quantity: number }
+type ModelLine = { variant: VariantId; quantity: number }
+type ModelEdit = { kind: 'add' | 'set' | 'remove' | 'clear'; variant: VariantId; quantity: number }
 type EntryOperation = Extract<ModelOperation, { is: 'entry' }>
 
 /** One replica of the reference model. */
@@ -59,13 +59,15 @@ export class CartModel {
 
   lines(): ModelLine[] {
     const visible = this.visible()
-    const skus = [...new Set(visible.map((entry) => entry.sku))].sort()
-    return skus.map((sku) => {
-      const byTag = new Map(visible.filter((entry) => entry.sku === sku).map((entry) => [entry.tag, entry]))
+    const variants = [...new Set(visible.map((entry) => entry.variant))].sort()
+    return variants.map((variant) => {
+      const byTag = new Map(
+        visible.filter((entry) => entry.variant === variant).map((entry) => [entry.tag, entry]),
+      )
       const nodeConfig = [...byTag.values()].filter((entry) => entry.set).map((entry) => entry.quantity)
       const additions = [...byTag.values()].filter((entry) => !entry.set).map((entry) => entry.quantity)
       return {
-        sku,
+        variant,
         quantity: Math.max(0, ...nodeConfig) + additions.reduce((sum, quantity) => sum + quantity, 0),
       }
     })
@@ -102,7 +104,7 @@ export class CartModel {
     const seen =
       edit.kind === 'add'
         ? []
-        : this.live().filter((entry) => edit.kind === 'clear' || entry.sku === edit.sku)
+        : this.live().filter((entry) => edit.kind === 'clear' || entry.variant === edit.variant)
     const facts: ModelOperation[] = seen.flatMap((entry) => [
       { is: 'removed', name: entry.dot },
       { is: 'removed', name: entry.tag },
@@ -113,7 +115,7 @@ export class CartModel {
         is: 'entry',
         dot,
         set: edit.kind === 'set',
-        sku: edit.sku,
+        variant: edit.variant,
         quantity: edit.quantity,
         tag: tag ?? dot,
       })

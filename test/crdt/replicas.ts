@@ -13,9 +13,9 @@ import {
   type OrderOutcome,
 } from '../../crdt/cart.ts'
 import { isSoukError } from '../../node/util/errors.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'
 import { CartModel, type ModelOperation } from './model.ts'
-import { toEdit, toSku, type Step } from './steps.ts'
+import { toEdit, toVariant, type Step } from './steps.ts'
 
 type Replica = {
   user: UserId
@@ -156,7 +156,7 @@ export class CartSimulation {
       const request = this.requests[step.pick % Math.max(1, this.requests.length)]
       if (request === undefined || request.user !== replica.user) return
       if (step.kind === 'retry') return this.edit(replica, request.edit, request.key)
-      return this.edit(replica, { kind: 'add', sku: toSku(step), quantity: 500 }, request.key)
+      return this.edit(replica, { kind: 'add', variant: toVariant(step), quantity: 500 }, request.key)
     }
     const edit = toEdit(step)
     const key = isKeyed ? `key ${this.requests.length}` : undefined
@@ -180,7 +180,7 @@ export class CartSimulation {
       return
     }
     const { update } = replica.doc.edit(edit, replica.writer, made)
-    const plain = { sku: '' as Sku, quantity: 0, ...edit }
+    const plain = { variant: '' as VariantId, quantity: 0, ...edit }
     const operations = replica.model.edit(plain, replica.writer, tag)
     assert.equal(
       update === null,
@@ -239,7 +239,7 @@ export class CartSimulation {
       bodyHash: 'b',
       cartHash: 'c',
       currency: 'USD',
-      lines: lines.map((line) => ({ ...line, unitPrice: 100 })),
+      lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 100 })),
       tags,
       dots,
       catalogVersion: 1,

@@ -4,7 +4,7 @@ import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
 import { CartDocument, cartEntriesMax, requestKey, writerId, type CartEdit } from '../../crdt/cart.ts'
 import { isSoukError } from '../../node/util/errors.ts'
-import type { OrderId, Sku, UserId } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'3'.repeat(32)}` as UserId
 const atRestSizeBytesMax = 32_000
@@ -21,17 +21,17 @@ function simulateEdits(
     doc = CartDocument.load(doc.encode(), { clientId: (clientId += 1) })
     const writer = writerId(user, `life ${opening}`, 0)
     for (let count = 0; count < edits / openings; count += 1) {
-      const sku = `SKU-${(opening * 7 + count) % 12}` as Sku
+      const variant = `SKU-${(opening * 7 + count) % 12}` as VariantId
       const edit: CartEdit =
         count % 10 === 9
           ? { kind: 'clear' }
           : count % 3 === 2
-            ? { kind: 'remove', sku }
-            : { kind: 'add', sku, quantity: 1 }
+            ? { kind: 'remove', variant }
+            : { kind: 'add', variant, quantity: 1 }
       doc.edit(edit, writer, requestKey(user, `${opening} ${count}`, edit))
     }
     if (opening % (openings / orders) === 0) {
-      const edit: CartEdit = { kind: 'add', sku: 'SKU-1' as Sku, quantity: 2 }
+      const edit: CartEdit = { kind: 'add', variant: 'SKU-1' as VariantId, quantity: 2 }
       doc.edit(edit, writer, requestKey(user, `order ${opening}`, edit))
       order(doc, `o${opening.toString(16).padStart(32, '0')}` as OrderId)
     }
@@ -57,7 +57,12 @@ function order(doc: CartDocument, id: OrderId): void {
     bodyHash: 'b'.repeat(64),
     cartHash: 'c'.repeat(64),
     currency: 'USD',
-    lines: lines.map((line) => ({ ...line, unitPrice: 1_999, title: 'A thing with a name' })),
+    lines: lines.map((line) => ({
+      sku: line.variant,
+      quantity: line.quantity,
+      unitPrice: 1_999,
+      title: 'A thing with a name',
+    })),
     tags,
     dots,
     contact: { name: 'Ada', email: 'ada@example.org', address: '1 Main Street' },
@@ -85,12 +90,15 @@ test('a large cart accepts edits indefinitely, and is not full once emptied', ()
     doc.edit(edit, writer, requestKey(user, `${edits}`, edit))
     if (doc.needsCompaction()) doc = doc.compact({ clientId: edits, lineage: `lineage-${edits}`, hour: 1 })
   }
-  const skus = Array.from({ length: cartEntriesMax - 1 }, (_, index) => `${index}`.padEnd(64, '-x') as Sku)
-  for (const sku of skus) change({ kind: 'add', sku, quantity: 1 })
-  for (const quantity of [2, 3]) for (const sku of skus) change({ kind: 'set', sku, quantity })
-  assert.equal(doc.contents().lines.length, skus.length)
+  const variants = Array.from(
+    { length: cartEntriesMax - 1 },
+    (_, index) => `${index}`.padEnd(64, '-x') as VariantId,
+  )
+  for (const variant of variants) change({ kind: 'add', variant, quantity: 1 })
+  for (const quantity of [2, 3]) for (const variant of variants) change({ kind: 'set', variant, quantity })
+  assert.equal(doc.contents().lines.length, variants.length)
   change({ kind: 'clear' })
-  for (const sku of skus) change({ kind: 'add', sku, quantity: 1 })
+  for (const variant of variants) change({ kind: 'add', variant, quantity: 1 })
 })
 
 test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
@@ -99,7 +107,11 @@ test('replicas stay as small as the compacting home server, even when a few edit
   const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
   let [earlier, rebases, peakSizeBytes]: [string[], number, number] = [[home.contentHash()], 0, 0]
   for (let count = 0; count < 1_200; count += 1) {
-    const edit: CartEdit = { kind: 'set', sku: `SKU-${count % 12}` as Sku, quantity: 1 + (count % 7) }
+    const edit: CartEdit = {
+      kind: 'set',
+      variant: `SKU-${count % 12}` as VariantId,
+      quantity: 1 + (count % 7),
+    }
     home.edit(edit, writer, requestKey(user, String(count), edit))
     if (home.needsCompaction()) {
       rebases += 1
@@ -122,7 +134,7 @@ test('the estimated size is never below the encoded one, and is exact after enco
   const doc = CartDocument.create({ clientId: 1, lineage: 'estimates' })
   const writer = writerId(user, 'm', 0)
   for (let count = 0; count < 200; count += 1) {
-    doc.edit({ kind: 'set', sku: 'x' as Sku, quantity: 3 }, writer)
+    doc.edit({ kind: 'set', variant: 'x' as VariantId, quantity: 3 }, writer)
     const estimate = doc.sizeBytes()
     if (count % 20 > 0) continue
     assert.ok(estimate >= doc.encode().byteLength)
@@ -133,7 +145,7 @@ test('the estimated size is never below the encoded one, and is exact after enco
 test('a cart limits its entries, and still allows removals at the limit', () => {
   const doc = CartDocument.create({ clientId: 1, lineage: 'full-cart' })
   const writer = writerId(user, 'm', 0)
-  const add: CartEdit = { kind: 'add', sku: 'x' as Sku, quantity: 1 }
+  const add: CartEdit = { kind: 'add', variant: 'x' as VariantId, quantity: 1 }
   for (let count = 0; count < cartEntriesMax; count += 1) doc.edit(add, writer)
   const hash = doc.contentHash()
   assert.throws(

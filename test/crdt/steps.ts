@@ -1,12 +1,12 @@
 import type { CartEdit } from '../../crdt/cart.ts'
-import type { Sku } from '../../node/util/ids.ts'
+import type { VariantId } from '../../node/util/ids.ts'
 
 /** One random action of the simulation. */
 export type Step = {
   kind: (typeof stepKinds)[number]
   replica: number
   other: number
-  sku: number
+  variant: number
   quantity: number
   pick: number
 }
@@ -19,16 +19,16 @@ export const stepKinds = [
   'restore', 'compact', 'compact', 'merge-guest',
 ] as const
 
-/** Returns the SKU that a step edits. */
-export function toSku(step: Step): Sku {
-  return `sku-${step.sku}` as Sku
+/** Returns the variant that a step edits. */
+export function toVariant(step: Step): VariantId {
+  return `variant-${step.variant}` as VariantId
 }
 
 /** Returns the edit of an `add`, `set`, `remove` or `clear` step, keyed or not. */
 export function toEdit(step: Step): CartEdit {
   const kind = step.kind.replace('keyed-', '')
-  const sku = toSku(step)
-  if (kind === 'add') return { kind, sku, quantity: 1 + (step.quantity % 9) }
-  if (kind === 'set') return { kind, sku, quantity: step.quantity % 10 }
-  return kind === 'remove' ? { kind, sku } : { kind: 'clear' }
+  const variant = toVariant(step)
+  if (kind === 'add') return { kind, variant, quantity: 1 + (step.quantity % 9) }
+  if (kind === 'set') return { kind, variant, quantity: step.quantity % 10 }
+  return kind === 'remove' ? { kind, variant } : { kind: 'clear' }
 }

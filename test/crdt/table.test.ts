@@ -13,13 +13,13 @@ import {
   type CartLine,
   type OrderIntent,
 } from '../../crdt/cart.ts'
-import type { OrderId, Sku, Tag, UserId } from '../../node/util/ids.ts'
+import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'1'.repeat(32)}` as UserId
-const tea = 'tea' as Sku
-const add = (quantity: number): CartEdit => ({ kind: 'add', sku: tea, quantity })
-const set = (quantity: number): CartEdit => ({ kind: 'set', sku: tea, quantity })
-const remove: CartEdit = { kind: 'remove', sku: tea }
+const tea = 'tea' as VariantId
+const add = (quantity: number): CartEdit => ({ kind: 'add', variant: tea, quantity })
+const set = (quantity: number): CartEdit => ({ kind: 'set', variant: tea, quantity })
+const remove: CartEdit = { kind: 'remove', variant: tea }
 const orderA = `o${'a'.repeat(32)}` as OrderId
 const orderB = `o${'b'.repeat(32)}` as OrderId
 
@@ -54,7 +54,7 @@ class Node {
       bodyHash: 'body',
       cartHash: 'cart',
       currency: 'USD',
-      lines: lines.map((line) => ({ ...line, unitPrice: 250 })),
+      lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 250 })),
       tags,
       dots,
       catalogVersion: 7,
@@ -111,7 +111,7 @@ function mergeBothWays(one: Node, other: Node): void {
   assert.deepEqual(one.doc.contents(), other.doc.contents())
 }
 
-const lines = (quantity: number): CartLine[] => [{ sku: tea, quantity }]
+const lines = (quantity: number): CartLine[] => [{ variant: tea, quantity }]
 
 row(
   'add 1, add 1: both, 2 more',

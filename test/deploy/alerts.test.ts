@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { requestsInFlightMax } from '../../http/common/limits.ts'
-import type { Product } from '../../node/shop/catalog/product.ts'
+import { parseProduct } from '../../node/shop/catalog/canonical.ts'
 import type { Digest, Sku } from '../../node/util/ids.ts'
 import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
@@ -69,7 +69,7 @@ async function leaveAlone(shop: TestShop): Promise<string> {
 /** Flips a bit in a stored product, and runs the scrubber. */
 function corruptProduct(host: Host): void {
   const [text] = host.stores.shop.products.texts()
-  const product = JSON.parse(text as string) as Product
+  const product = parseProduct(text as string)
   host.stores.shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
   host.parts.catalogReplicator.scrubber.suspect()
 }

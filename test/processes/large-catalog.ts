@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { commandVersion, type Command } from '../../node/core/log/commands.ts'
 import { applyEntry } from '../../node/core/state/apply.ts'
 import { openStores } from '../../node/core/state/databases.ts'
-import type { ProductChange, ProductFields } from '../../node/shop/catalog/product.ts'
+import type { ProductChange, ProductPatch } from '../../node/shop/catalog/product.ts'
 import { application } from '../../node/shop/modules.ts'
 import { createIncarnationId, type CommandId, type Handle, type Sku } from '../../node/util/ids.ts'
 import type { CommandBody, OpenedStores } from '../fixtures/stores.ts'
@@ -21,7 +21,7 @@ function change(number: number): ProductChange {
   const scattered = (number * 2_654_435_761) % 4_294_967_296
   const title = `${word(number)} ${word(scattered)} lamp ${number}`
   const description = `<p>A ${word(number * 3)} thing of ${word(Math.floor(scattered / 8))} and ${word(number * 11)}, number ${scattered.toString(36)}. Useful in every home and in many an office.</p>`
-  const fields: ProductFields = {
+  const fields: ProductPatch = {
     title,
     description,
     vendor: `Vendor ${scattered % 200}`,
@@ -64,7 +64,7 @@ export function seedCatalog(directory: string, products: number): void {
   for (let from = 0; from < products; from += productsPerVersion) {
     const count = Math.min(productsPerVersion, products - from)
     const changes = Array.from({ length: count }, (_, position) => change(from + position))
-    apply(stores, { kind: 'catalog.change', changes, by: 'seed' })
+    apply(stores, { kind: 'catalog.update', changes, by: 'seed' })
   }
   const { index, term, config } = stores.shop.applied()
   stores.log.resetTo(index, term, config)

@@ -64,6 +64,7 @@ test(
         await buyer.arrive()
         await buyer.order()
         await changeOrder(cluster, node, { status: 'shipped', shipment: { tracking: '1' } })
+        expect(await putVase(cluster, node, [`VASE-${buyers}`])).toBe(200)
       }
       await shopWhile(shoppers, async () => {
         for (const node of ['n1', 'n2']) await move(node, old, root)
@@ -77,6 +78,7 @@ test(
       await waitForConvergence(cluster, nodes)
       for (const node of nodes) expect((await fetchOrders(cluster, node)).size).toBe(buyers)
       await changeOrder(cluster, 'n1', { status: 'paid', reference: 'pi_1' })
+      await until('a SKU can repeat', async () => (await putVase(cluster, 'n1', ['VASE', 'VASE'])) === 200)
     })
   },
 )
@@ -93,6 +95,20 @@ async function changeOrder(cluster: TestCluster, node: string, change: object): 
     body: JSON.stringify(change),
   })
   expect([response.status, await response.json()]).toMatchObject([200, { status: 'shipped' }])
+}
+
+/** Replaces a product's variants through a node of either release, and returns the response's status. */
+async function putVase(cluster: TestCluster, node: string, skus: readonly string[]): Promise<number> {
+  const headers = { ...cluster.adminHeaders(), 'content-type': 'application/json' }
+  const variants = skus.map((sku) => ({ sku, price: { amount: 100, currency: 'USD' } }))
+  const body = JSON.stringify({ title: 'Vase', variants })
+  const response = await fetch(cluster.url(node, '/api/admin/products/vase'), {
+    method: 'PUT',
+    headers,
+    body,
+  })
+  await response.body?.cancel()
+  return response.status
 }
 
 type Description = { readonly info: { readonly version: string } }

@@ -77,13 +77,13 @@ function nodeFiles(...names: readonly string[]): RegExp {
 /** Files with only value types and their schemas, which http/ and pure files may import. */
 const values = nodeFiles(
   'core/cluster/(member|user-events)',
-  'shop/catalog/(product|queries|synonyms)',
+  'shop/catalog/(product|queries|synonyms|variant)',
   'shop/monitoring/(event|stats|status)',
   'shop/(carts/cart|orders/order(-number)?|erasure/erasure|events/event|webhooks/webhook)',
   'shop/(images/image|accounts/account|settings/setting)',
 )
 /** The files outside http/ that it may import, besides `values`. */
-const knownToHttp = /^(node\/(api|util\/.+)|crdt\/order-details)\.ts$/
+const knownToHttp = /^(node\/(api|util\/.+|shop\/catalog\/(canonical|merge))|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
 
@@ -139,7 +139,10 @@ export const pureFiles = [
   'shop/catalog/apply-broadcast',
   'shop/catalog/canonical',
   'shop/catalog/diff',
+  'shop/catalog/legacy-change',
+  'shop/catalog/merge',
   'shop/catalog/validation',
+  'shop/catalog/variant-matching',
   'shop/monitoring/event-messages',
   'shop/monitoring/health',
   'shop/monitoring/replication-issues',

@@ -173,7 +173,7 @@ class Simulation {
     checkOrderPrices(cluster)
     await this.#checkEventConsumers()
     await this.#checkNewOrder()
-    await checkCutLink(this.scene, cluster.random.pick(this.merchant.skus))
+    await checkCutLink(this.scene, cluster.random.pick(this.merchant.variants))
     await this.#restoreTwice()
     // The healed cluster must stay healthy.
     await cluster.runFor(Math.max(0, runMin.virtualMs - cluster.nowMs))

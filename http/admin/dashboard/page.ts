@@ -1,12 +1,12 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
+import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../context.ts'
 import { defaultAdminName } from '../../security/roles.ts'
 import { table } from '../../ui/components.ts'
-import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { notice, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
@@ -17,6 +17,7 @@ import {
   orderLink,
   refusalMessages,
 } from '../orders/components.ts'
+import { productHref } from '../products/history.ts'
 import { isFailing } from '../webhooks.ts'
 import { barChart } from './bars.ts'
 import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
@@ -122,11 +123,12 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
 function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
   const period = isComplete ? `${daysShown} days` : formatCount(lookedAt, 'order')
   const currency = shop.node.catalog.currency().code
-  const rows = best.map(({ sku, title, quantity, total }) => [
-    html`<a href="/admin/products${toQueryString({ q: sku })}">${title}</a>`,
-    quantity,
-    shop.i18n.money(total, currency),
-  ])
+  const rows = best.map((line) => {
+    const { sku, title, quantity, total } = line
+    const handle = shop.node.catalog.variant(getVariantId(line))?.handle
+    const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
+    return [html`${name}<small>${sku}</small>`, quantity, shop.i18n.money(total, currency)]
+  })
   return html`<section>
     <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
     ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}

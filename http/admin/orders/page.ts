@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import { orderStepSchema, type OrderReadResult, type OrderRecord } from '../../../node/shop/orders/order.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { check, computeCommandId, pathOrder } from '../../common/input.ts'
@@ -37,15 +38,18 @@ const erasureNotice =
 const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const
 
 /** Renders the price changes that caused an order to be refused, if any. */
-function changesTable({ i18n }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
+function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
-  const rows = changes.map(({ sku, old, new: price }) => [
-    sku,
-    i18n.money(old, currency),
-    price === null ? 'Unavailable' : i18n.money(price, currency),
-  ])
+  const rows = changes.map((change) => {
+    const { title, sku } = node.catalog.variantLabel(getVariantId(change))
+    return [
+      html`${title}<small>${change.sku ?? sku}</small>`,
+      i18n.money(change.old, currency),
+      change.new === null ? 'Unavailable' : i18n.money(change.new, currency),
+    ]
+  })
   return html`<section class="box">
-    ${table('list amounts', ['SKU', 'Price at checkout', 'Catalog price'], rows)}
+    ${table('list amounts', ['Item', 'Price at checkout', 'Catalog price'], rows)}
   </section>`
 }
 

@@ -10,7 +10,23 @@ import type { Html } from '../../ui/layout.ts'
 import { capitalize } from '../components.ts'
 
 const none = '(none)'
-const variantField = /^variants\.(.+?)(?:\.(title|options|price))?$/
+const variantLabels: { readonly [field: string]: string } = {
+  title: 'Name',
+  options: 'Options',
+  price: 'Price',
+  sku: 'SKU',
+  compareAtPrice: 'Compare-at price',
+  image: 'Image',
+  barcode: 'Barcode',
+  weightGrams: 'Weight in grams',
+  taxable: 'Taxable',
+  requiresShipping: 'Requires shipping',
+}
+const productLabels: { readonly [field: string]: string } = {
+  seoTitle: 'SEO title',
+  seoDescription: 'SEO description',
+}
+const variantField = new RegExp(`^variants\\.(.+?)(?:\\.(${Object.keys(variantLabels).join('|')}))?$`)
 const pricePattern = /^(\d+) ([A-Z]{3})$/
 
 function formatMoney(i18n: I18n, text: string): string {
@@ -59,13 +75,15 @@ const formatters: { readonly [field: string]: (text: string) => string } = {
 type FieldFormat = { readonly label: string; readonly format: (text: string) => string }
 
 function getFieldFormat(i18n: I18n, field: string): FieldFormat {
-  const [, sku, part] = variantField.exec(field) ?? []
+  const [, name, part] = variantField.exec(field) ?? []
   if (field === 'variants') return { label: 'Variant order', format: formatList }
-  if (sku === undefined) return { label: capitalize(field), format: formatters[field] ?? ((text) => text) }
-  if (part === 'price') return { label: `Price of ${sku}`, format: (text) => formatMoney(i18n, text) }
-  if (part === 'options') return { label: `Options of ${sku}`, format: formatOptions }
-  if (part === 'title') return { label: `Name of ${sku}`, format: (text) => text }
-  return { label: `Variant ${sku}`, format: (text) => formatVariant(i18n, text) }
+  if (name === undefined)
+    return { label: productLabels[field] ?? capitalize(field), format: formatters[field] ?? String }
+  if (part === undefined) return { label: `Variant ${name}`, format: (text) => formatVariant(i18n, text) }
+  const label = `${variantLabels[part]} of ${name}`
+  if (part === 'price' || part === 'compareAtPrice')
+    return { label, format: (text) => formatMoney(i18n, text) }
+  return { label, format: part === 'options' ? formatOptions : String }
 }
 
 /** Renders a product change as a list of `field: before → after`. */

@@ -5,12 +5,13 @@
 
 import type { z } from 'zod'
 import type { Product } from '../../../node/shop/catalog/product.ts'
+import { variantTitle, variantsMax } from '../../../node/shop/catalog/variant.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { Money } from '../../../node/util/money.ts'
 import { formatPrice, parsePrice } from '../../common/price.ts'
 import { productBody, type ProductBody } from '../../common/request-schemas.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
-import { deriveOptions, variantTitle } from '../../import-export/product-input.ts'
+import { deriveOptions } from '../../import-export/product-input.ts'
 import type { Errors } from '../../ui/fields.ts'
 import { parseImages, formatImages } from '../images/fields.ts'
 import { plainTextToHtml } from './plain-text.ts'
@@ -19,8 +20,8 @@ import { buildVariantMatrix, type VariantRow } from './variant-matrix.ts'
 /** The product form's values by input name. */
 export type Draft = { readonly [name: string]: string }
 
-/** The maximum number of variants of a product. */
-export const variantsMax = 500
+/** The most variants that the form generates from options. */
+const generatedVariantsMax = 500
 /**
  * The most variant rows read from the form. It exceeds the variant limit, so that validation reports excess rows instead of
  * dropping them silently.
@@ -58,7 +59,8 @@ export function toDraft(product: Product, currency: Currency): Draft {
     draft[`values.${column}`] = joinValues(values)
   })
   product.variants.forEach((variant, line) => {
-    draft[`sku.${line}`] = variant.sku
+    draft[`id.${line}`] = variant.id
+    draft[`sku.${line}`] = variant.sku ?? ''
     // Leave the input empty if the variant's title was generated from its option values, so that it follows their changes.
     draft[`name.${line}`] = variant.title === variantTitle(variant.options) ? '' : variant.title
     draft[`price.${line}`] = formatPrice(variant.price.amount, currency.digits)
@@ -99,9 +101,10 @@ export function readOptionColumns(draft: Draft): Column[] {
   return columns.filter(({ name }) => name !== '')
 }
 
-/** Returns the indexes of the variant rows that have a SKU. Clearing a SKU removes the variant. */
+/** Returns the indexes of the variant rows that have a SKU, or an id and a price. Clearing SKU and price removes a variant. */
 export function findVariantRows(draft: Draft): number[] {
-  return range(linesMax).filter((line) => trimmed(draft, `sku.${line}`) !== '')
+  const has = (name: string, line: number): boolean => trimmed(draft, `${name}.${line}`) !== ''
+  return range(linesMax).filter((line) => has('sku', line) || (has('id', line) && has('price', line)))
 }
 
 function readVariant(draft: Draft, line: number, price: Money): object {
@@ -109,7 +112,8 @@ function readVariant(draft: Draft, line: number, price: Money): object {
     .map(({ column, name }) => [name, trimmed(draft, `value.${line}.${column}`)])
     .filter(([, value]) => value !== '')
   const title = trimmed(draft, `name.${line}`) || undefined
-  return { sku: trimmed(draft, `sku.${line}`), title, options: Object.fromEntries(options), price }
+  const [id, sku] = [trimmed(draft, `id.${line}`) || undefined, trimmed(draft, `sku.${line}`) || null]
+  return { id, sku, title, options: Object.fromEntries(options), price }
 }
 
 /** Returns the product's options, such as size, without the values whose last variant this edit removed. */
@@ -133,6 +137,7 @@ function resolveOptions(body: ProductBody, draft: Draft, before: Product | null)
 export function generateVariants(draft: Draft): Draft | null {
   const columns = readOptionColumns(draft)
   const lines = findVariantRows(draft).map((line): VariantRow => ({
+    id: trimmed(draft, `id.${line}`),
     sku: trimmed(draft, `sku.${line}`),
     name: trimmed(draft, `name.${line}`),
     price: trimmed(draft, `price.${line}`),
@@ -148,13 +153,14 @@ export function generateVariants(draft: Draft): Draft | null {
   const rows = buildVariantMatrix(
     values.filter((own) => own.length > 0),
     lines.length === 0 ? [first] : lines,
-    { handle, linesMax: variantsMax },
+    { handle, linesMax: generatedVariantsMax },
   )
   if (rows === null) return null
-  const others = Object.entries(draft).filter(([name]) => !/^(sku|name|price|value)\./.test(name))
+  const others = Object.entries(draft).filter(([name]) => !/^(id|sku|name|price|value)\./.test(name))
   const after: { [name: string]: string } = Object.fromEntries(others)
   const named = columns.filter((_, index) => (values[index]?.length ?? 0) > 0)
   rows.forEach((line, number) => {
+    after[`id.${number}`] = line.id ?? ''
     after[`sku.${number}`] = line.sku
     after[`name.${number}`] = line.name
     after[`price.${number}`] = line.price

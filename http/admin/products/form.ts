@@ -1,11 +1,12 @@
 import { html, raw } from 'hono/html'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
+import { variantsMax } from '../../../node/shop/catalog/variant.ts'
 import { optionColumnsMax } from '../../import-export/csv/columns.ts'
 import { hidden, select, table } from '../../ui/components.ts'
 import type { Errors } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
 import { imageSection } from '../images/section.ts'
-import { readOptionColumns, findVariantRows, range, variantsMax, type Draft } from './draft.ts'
+import { readOptionColumns, findVariantRows, range, type Draft } from './draft.ts'
 
 /** The number of empty rows for new variants. */
 const spareLines = 1
@@ -87,14 +88,14 @@ function variantsHtml(fields: Fields, currency: string): Html {
   const rows = range(Math.min(variantsMax + 1, count)).map((line) => [
     ...options.map(({ name, column }) => cell(fields, `value.${line}.${column}`, name)),
     cell(fields, `price.${line}`, 'Price', 'inputmode="decimal" class="amount"'),
-    cell(fields, `sku.${line}`, 'SKU'),
+    html`${hidden({ [`id.${line}`]: draft[`id.${line}`] })}${cell(fields, `sku.${line}`, 'SKU')}`,
     cell(fields, `name.${line}`, 'Custom name', 'maxlength="500"'),
   ])
   const heads = [...options.map(({ name }) => name), `Price in ${currency}`, 'SKU', 'Name']
   return html`${table('variants-edit', heads, rows)}
     <small
-      >Clear a SKU to remove the variant. Variants without a custom name are named after their option
-      values.</small
+      >Clear the price and the SKU to remove a variant. Variants without a custom name are named after their
+      option values.</small
     >`
 }
 

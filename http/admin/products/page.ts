@@ -146,7 +146,7 @@ function toFailedState(draft: Draft, error: SoukError): FormState {
 function expandVariants(draft: Draft): FormState {
   const after = generateVariants(draft)
   if (after === null)
-    return { draft, message: 'A product can have at most 500 variants. Use fewer options or values.' }
+    return { draft, message: 'The form generates at most 500 variants. Use fewer options or values.' }
   return { draft: after, message: 'Variants generated. Review the prices and SKUs, then save.' }
 }
 
@@ -162,7 +162,8 @@ async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   if ('errors' in read) return await editView(shop, before, toInvalidState(draft, read.errors))
   try {
     const fields = toProductFields(read.body, currency)
-    await save(visit, draft, { op: 'replace', handle, fields, ifMatch: seenVersion(draft) })
+    // A merge keeps the fields that the form does not show.
+    await save(visit, draft, { op: 'merge', handle, fields, ifMatch: seenVersion(draft) })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (!isSoukError(error)) throw error

@@ -1,7 +1,9 @@
+import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { mergeFields } from '../../../node/shop/catalog/merge.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { pathHandle } from '../../common/input.ts'
+import type { Handle, VariantId } from '../../../node/util/ids.ts'
+import { pathHandle, invalidRequest } from '../../common/input.ts'
 import type { AppContext } from '../../context.ts'
 import { toProductFields } from '../../import-export/product-input.ts'
 import { catalogPages } from '../../storefront/catalog/pages.ts'
@@ -41,7 +43,12 @@ async function preview(visit: AdminVisit) {
   }
   const fields = toProductFields(read.body, catalog.currency())
   const stamps = { catalogVersion: catalog.version(), updatedAt: new Date(shop.now()).toISOString() }
-  const product: Product = { ...fields, status: 'active', handle, ...stamps }
+  const merged = mergeFields({ op: 'merge', handle, fields }, before, {
+    createId: () => randomUUID() as VariantId,
+    isLegacy: false,
+  })
+  if ('reason' in merged) throw invalidRequest(merged.reason)
+  const product: Product = { ...merged.fields, status: 'active', handle, ...stamps }
   const page = catalogPages.find(({ path }) => path === '/products/:handle')
   if (page === undefined) throw new Error('the shop has no page for products')
   return await page.respond(withUnsavedProduct(shop, product), context)

@@ -1,9 +1,15 @@
 /** A variant row of the product form. `values` has one entry per option, empty if the variant has no value for it. */
 export type VariantRow = {
+  /** The variant's id, if it is saved. */
+  readonly id?: string
   readonly sku: string
   readonly name: string
   readonly price: string
   readonly values: readonly string[]
+}
+
+function isVariant({ id = '', sku }: VariantRow): boolean {
+  return id !== '' || sku !== ''
 }
 
 function cartesianProduct(values: readonly (readonly string[])[]): string[][] {
@@ -87,10 +93,10 @@ export function buildVariantMatrix(
   const prefix = findSkuPrefix(lines, handle)
   const rows = combinations.map((wanted) => {
     const line = matched.get(wanted)
-    if (line !== undefined && line.sku !== '') return { ...line, values: wanted }
+    if (line !== undefined && isVariant(line)) return { ...line, values: wanted }
     const price = line?.price || suggestPrice(wanted, lines)
     return { sku: claimUniqueSku(`${prefix}${toSkuSuffix(wanted)}`, taken), name: '', price, values: wanted }
   })
-  const others = [...unmatched].filter(({ sku }) => sku !== '')
+  const others = [...unmatched].filter(isVariant)
   return rows.length + others.length > linesMax ? null : [...rows, ...others]
 }

@@ -4,6 +4,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import { describeVariant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
@@ -100,10 +101,11 @@ function toProductChange(
   if (ifMatch > seen) return `it was changed in catalog version ${ifMatch}`
   if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
   const variants = []
-  for (const { sku, price } of product.variants) {
+  for (const variant of product.variants) {
+    const { id, sku, price } = variant
     const amount = applyPriceChange(price.amount, change)
-    if (amount === null) return `the new price of ${sku} is below zero or too high`
-    variants.push({ sku, price: { amount, currency: price.currency } })
+    if (amount === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
+    variants.push({ id, sku, price: { amount, currency: price.currency } })
   }
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }

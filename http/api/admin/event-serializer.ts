@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import { eventTypes, type ShopEvent } from '../../../node/shop/events/event.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { orderResponse, productResponse } from '../../common/response-schemas.ts'
@@ -69,7 +70,8 @@ function serializeEventData(event: ShopEvent, currency: Currency, links: Passwor
     return { account: account ?? { id: subject }, ...(reset === null ? {} : { reset }) }
   }
   if (!type.startsWith('product.')) return {}
-  const now: unknown = product === undefined ? null : JSON.parse(serializeProduct(product, currency))
+  const now: unknown =
+    product === undefined ? null : JSON.parse(serializeProduct(expandProductJson(product), currency))
   return { product: { handle: subject, now } }
 }
 

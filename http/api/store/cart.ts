@@ -1,25 +1,53 @@
 import { createHash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { quantityMax, type CartChange, type CartChangeResult } from '../../../node/shop/carts/cart.ts'
+import {
+  quantityMax,
+  type CartChange,
+  type CartChangeResult,
+  type VariantSelector,
+} from '../../../node/shop/carts/cart.ts'
+import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { parseSku, type Sku, type UserId } from '../../../node/util/ids.ts'
-import { idempotencyKey } from '../../common/input.ts'
-import { keyHeader, skuField } from '../../common/request-schemas.ts'
+import { parseSku, type Sku, type UserId, type VariantId } from '../../../node/util/ids.ts'
+import { idempotencyKey, invalidField } from '../../common/input.ts'
+import { keyHeader, skuField, variantField } from '../../common/request-schemas.ts'
 import { cartResponse } from '../../common/response-schemas.ts'
-import { serializeCart, serializeCartErrorChanges } from '../../common/serializers.ts'
+import { serializeCart, serializePriceChanges } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import { shopper, type JsonResult } from '../endpoint.ts'
 
 const addItemBody = z
-  .strictObject({ sku: skuField, quantity: z.int().min(1).max(quantityMax) })
+  .strictObject({
+    variant: variantField.optional(),
+    sku: skuField.optional().describe('Instead of `variant`, if only one variant for sale has this SKU'),
+    quantity: z.int().min(1).max(quantityMax),
+  })
   .openapi('AddItem')
 
 const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
-/** Returns the change that sets a SKU's quantity. Zero removes the SKU. */
-export function quantityChange(sku: Sku, quantity: number): CartChange {
-  return quantity === 0 ? { kind: 'remove', sku } : { kind: 'set', sku, quantity }
+/** Returns the selector for a request's fields. `variant` takes precedence. @throws `invalid-request` if it has neither */
+export function toSelector({
+  variant,
+  sku,
+}: {
+  variant?: VariantId | undefined
+  sku?: Sku | undefined
+}): VariantSelector {
+  if (variant !== undefined) return { variant }
+  if (sku !== undefined) return { sku }
+  throw invalidField('variant', 'missing; send `variant` or `sku`')
+}
+
+/** Returns the selector for the item in the path, which is a variant's id or its SKU. */
+function pathSelector(context: Context): VariantSelector {
+  return { sku: parseSku(context.req.param('variant')) }
+}
+
+/** Returns the change that sets an item's quantity. Zero removes the item. */
+export function quantityChange(selector: VariantSelector, quantity: number): CartChange {
+  return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
 }
 
 /** Derives a stable idempotency key for one of several changes that share a form's key. */
@@ -40,8 +68,11 @@ export async function changeCart(
   try {
     return await shop.node.carts.change(user, change, key)
   } catch (error) {
-    if (!isSoukError(error) || error.code !== 'not-for-sale' || !('sku' in change)) throw error
-    const changes = serializeCartErrorChanges(error.data['changes'], change.sku, shop.node.catalog.currency())
+    if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
+    const changes = serializePriceChanges(
+      shop,
+      orderRecordSchema.shape.changes.safeParse(error.data['changes']).data,
+    )
     throw new SoukError(error.code, error.message, { ...error.data, changes }, { cause: error })
   }
 }
@@ -60,7 +91,7 @@ async function respondToChange(
 const changeEndpoint = {
   headers: keyHeader,
   responses: { 200: cartResponse },
-  problems: ['no-home', 'outcome-unknown', 'key-reused', 'overloaded', 'disk-full'],
+  problems: ['no-home', 'outcome-unknown', 'key-reused', 'conflict', 'overloaded', 'disk-full'],
 } as const
 const addEndpoint = {
   ...changeEndpoint,
@@ -82,22 +113,20 @@ export const cartRoutes = [
     ...addEndpoint,
     summary: 'Add an item to the cart',
     body: addItemBody,
-    handler: (request) => respondToChange(request, { kind: 'add', ...request.body }),
-  }),
-  shopper.put('/api/cart/items/{sku}', {
-    ...addEndpoint,
-    summary: 'Set the quantity of an item; 0 removes it',
-    body: setItemBody,
-    handler: (request) => {
-      const sku = parseSku(request.context.req.param('sku'))
-      return respondToChange(request, quantityChange(sku, request.body.quantity))
-    },
-  }),
-  shopper.delete('/api/cart/items/{sku}', {
-    ...changeEndpoint,
-    summary: 'Remove an item. Idempotent',
     handler: (request) =>
-      respondToChange(request, { kind: 'remove', sku: parseSku(request.context.req.param('sku')) }),
+      respondToChange(request, { kind: 'add', ...toSelector(request.body), quantity: request.body.quantity }),
+  }),
+  shopper.put('/api/cart/items/{variant}', {
+    ...addEndpoint,
+    summary: 'Set the quantity of an item, named by its variant’s id or SKU; 0 removes it',
+    body: setItemBody,
+    handler: (request) =>
+      respondToChange(request, quantityChange(pathSelector(request.context), request.body.quantity)),
+  }),
+  shopper.delete('/api/cart/items/{variant}', {
+    ...changeEndpoint,
+    summary: 'Remove an item, named by its variant’s id or SKU. Idempotent',
+    handler: (request) => respondToChange(request, { kind: 'remove', ...pathSelector(request.context) }),
   }),
   shopper.delete('/api/cart', {
     ...changeEndpoint,

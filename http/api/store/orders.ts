@@ -14,7 +14,7 @@ import {
 } from '../../common/response-schemas.ts'
 import {
   serializeCart,
-  serializeOrderChanges,
+  serializePriceChanges,
   serializeOrder,
   serializeOrderForShopper,
   toOrderResponse,
@@ -31,7 +31,7 @@ async function toRefusalError(
   { order, cart }: PlaceOrderResult,
 ): Promise<SoukError> {
   const currency = shop.node.catalog.currency()
-  const changes = serializeOrderChanges(order, currency)
+  const changes = serializePriceChanges(shop, order.changes)
   switch (order.reason) {
     case 'price-changed':
       return new SoukError('price-changed', 'prices have changed', { changes })

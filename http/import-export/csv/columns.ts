@@ -1,6 +1,6 @@
 /** The columns of Shopify's product CSV that Souk reads. Other columns are ignored and reported. */
 
-import { singleVariantTitle } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle } from '../../../node/shop/catalog/variant.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
 export const optionColumnsMax = 10

@@ -5,8 +5,8 @@ import type {
   ProductFields,
   ProductPatch,
   ProductStatus,
-  Variant,
 } from '../../../node/shop/catalog/product.ts'
+import { variantTitle, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -14,7 +14,7 @@ import { isCleanText, parseHandle, parseSku, type Handle, type Sku } from '../..
 import { priceAmountMax } from '../../../node/util/money.ts'
 import { importProductsMax } from '../../common/limits.ts'
 import { parsePrice } from '../../common/price.ts'
-import { deriveOptions, variantTitle } from '../product-input.ts'
+import { deriveOptions } from '../product-input.ts'
 import type { Spool } from '../spool.ts'
 import { noOptionName, noOptionValue, optionNameColumn, optionValueColumn, type Header } from './columns.ts'
 import type { CsvFile } from './records.ts'
@@ -75,8 +75,6 @@ type ReadContext = {
   readonly currency: string
   readonly digits: number
   readonly current: ProductLookup
-  /** The product that owns each SKU seen so far. */
-  readonly owners: Map<Sku, Handle>
 }
 
 /** The most characters that a CSV import buffers for products whose rows have not all been read yet. */
@@ -260,14 +258,9 @@ function readVariants(
   const isPlain = hasNoOptions(names, read)
   const before = reading.current(handle)
   const known = new Map(before?.variants.map((variant) => [variant.sku, variant]))
-  const seen = new Set<Sku>()
   const variants = variantRows.map((row, index) => {
     const options = isPlain ? {} : (read[index] ?? {})
     const sku = readSku(handle, row, options)
-    const owner = reading.owners.get(sku)
-    if (seen.has(sku)) throw new LineError(row.line, `SKU ${sku} occurs twice in the product`)
-    if (owner !== undefined) throw new LineError(row.line, `SKU ${sku} belongs to product ${owner}`)
-    seen.add(sku)
     const title = hasOptions || before === null ? deriveVariantTitle(known.get(sku), options) : undefined
     const price = readPrice(reading, row)
     return omitUndefined({ sku, title, options: hasOptions ? options : undefined, price })
@@ -289,23 +282,20 @@ function readGroup(reading: ReadContext, group: Group, reject: OnReject): LineCh
     const fields = productFields(first)
     if (header.has('Image Src')) fields.images = readImages(rows)
     if (hasVariants) Object.assign(fields, readVariants(reading, group))
-    for (const { sku } of fields.variants ?? []) reading.owners.set(sku, handle)
     return { line, change: { op: 'merge', handle, fields } }
   })
 }
 
 /**
- * Yields one change per product. A product is accepted or rejected as a whole; a duplicate SKU goes to the first product
- * that uses it.
+ * Yields one change per product. A product is accepted or rejected as a whole.
  * @throws `too-large`
  */
 export async function* readCsvProducts(
   file: CsvFile,
   rows: RowSpool,
-  shop: Omit<ReadContext, 'owners'>,
+  reading: ReadContext,
   reject: OnReject,
 ): AsyncGenerator<LineChange> {
-  const reading: ReadContext = { ...shop, owners: new Map() }
   const counts = await countRows(file, rows, reject)
   for await (const group of groupRows(file.header, rows, counts)) {
     const found = readGroup(reading, group, reject)

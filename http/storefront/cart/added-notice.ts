@@ -1,11 +1,11 @@
 /** HTML fragments that the cart script shows after "Add to cart", without leaving the page. */
 
 import { html } from 'hono/html'
-import type { CartView } from '../../../node/shop/carts/cart.ts'
-import type { Sku } from '../../../node/util/ids.ts'
+import type { CartView, VariantSelector } from '../../../node/shop/carts/cart.ts'
 import type { AppContext } from '../../context.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
+import { findItem, itemTitle } from './items.ts'
 
 async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
   const text = await html`<div class="added">
@@ -19,12 +19,12 @@ async function noticeFragment({ responses, i18n }: AppContext, content: Html): P
 export async function addedNotice(
   shop: AppContext,
   cart: CartView,
-  sku: Sku,
+  selector: VariantSelector,
   quantity: number,
 ): Promise<Response> {
   const { i18n } = shop
-  const item = cart.items.find((one) => one.sku === sku)
-  const title = item?.title ?? sku
+  const item = findItem(cart, selector)
+  const title = itemTitle(i18n, item)
   const content = html`${productImage(item?.image, '', 'thumbnail')}
     <p>
       <strong>${i18n.t('cart.added')}</strong><br />

@@ -4,30 +4,38 @@ import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { quantityMax, type CartItemView, type CartView } from '../../../node/shop/carts/cart.ts'
+import {
+  quantityMax,
+  type CartItemView,
+  type CartView,
+  type CartLineView,
+} from '../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { skuSchema } from '../../../node/util/id-schemas.ts'
+import { skuSchema, variantIdSchema } from '../../../node/util/id-schemas.ts'
 import { createGuest } from '../../api/store/accounts.ts'
-import { changeCart, deriveIdempotencyKey, quantityChange } from '../../api/store/cart.ts'
+import { changeCart, deriveIdempotencyKey, quantityChange, toSelector } from '../../api/store/cart.ts'
 import { check } from '../../common/input.ts'
 import { keyField } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { alert, hidden } from '../../ui/components.ts'
-import { productPath } from '../../ui/format.ts'
+import { productPath, toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { renderStorefront, readForm, seeOther, visitors, type Page, type Visit } from '../../ui/pages.ts'
 import type { ErrorMessages } from '../../ui/problem-view.ts'
-import { resolveSku } from '../catalog/product-page.ts'
+import { resolveVariant } from '../catalog/product-page.ts'
 import { addedNotice, addFailedNotice } from './added-notice.ts'
 import { itemCountCookie } from './item-count.ts'
+import { findItem, itemTitle, variantFormFields } from './items.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
-const addForm = z.object({ key: keyField, sku: skuSchema, quantity })
-const changeForm = addForm.extend({
+const addForm = z
+  .object({ key: keyField, variant: variantIdSchema.optional(), sku: skuSchema.optional(), quantity })
+  .refine(({ variant, sku }) => (variant ?? sku) !== undefined, { path: ['variant'], message: 'missing' })
+const changeForm = addForm.safeExtend({
   /** Set by the plus and minus buttons, which work without JavaScript. */
   step: z.enum(['1', '-1']).transform(Number).optional(),
   remove: z.literal('true').optional(),
@@ -54,8 +62,10 @@ function cartChangeForm(content: Html): Html {
   </form>`
 }
 
-function quantityField(i18n: I18n, { sku, title, quantity: count, forSale }: CartItemView): Html {
-  const id = encodeURIComponent(sku)
+function quantityField(i18n: I18n, item: CartItemView): Html {
+  const { variant, sku, quantity: count, forSale } = item
+  const title = itemTitle(i18n, item)
+  const id = encodeURIComponent(variant)
   const step = (value: string, sign: string, label: string): Html =>
     html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
       ${sign}
@@ -74,7 +84,7 @@ function quantityField(i18n: I18n, { sku, title, quantity: count, forSale }: Car
     />
     ${step('1', '+', i18n.t('cart.more', { title }))}`
   return cartChangeForm(
-    html`${hidden({ key: randomUUID(), sku, title, was: String(count) })}
+    html`${hidden({ key: randomUUID(), ...variantFormFields({ id: variant, sku }), title, was: String(count) })}
       ${forSale ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
       <button
         id="remove-${id}"
@@ -102,14 +112,14 @@ export function itemRemark(
 }
 
 function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
-  const { sku, title, forSale } = item
-  const href = productPath(item.handle)
-  return html`<li id="item-${encodeURIComponent(sku)}" ${raw(forSale ? '' : 'class="unavailable"')}>
-    <a class="thumb" href="${href}" tabindex="-1" aria-hidden="true"
-      >${productImage(item.image, '', 'thumbnail')}</a
-    >
+  const { variant, handle, forSale } = item
+  const title = itemTitle(i18n, item)
+  const image = productImage(item.image, '', 'thumbnail')
+  const href = `${productPath(handle)}${toQueryString({ variant })}`
+  return html`<li id="item-${encodeURIComponent(variant)}" ${raw(forSale ? '' : 'class="unavailable"')}>
+    ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
     <div class="item-details">
-      <a href="${href}">${title}</a>
+      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
       <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
       ${itemRemark(i18n, item, currency)}
     </div>
@@ -118,11 +128,10 @@ function itemRow(i18n: I18n, item: CartItemView, currency: string): Html {
   </li>`
 }
 
-function notices(i18n: I18n, { complete, merged, ordering, items }: CartView): Html {
+function notices(i18n: I18n, { complete, merged, ordering }: CartView): Html {
   const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
-  const findTitle = (sku: string): string => items.find((item) => item.sku === sku)?.title ?? sku
-  const listed = (some: readonly { sku: string; quantity: number }[]): string =>
-    some.map(({ sku, quantity: count }) => `${count} × ${findTitle(sku)}`).join(', ')
+  const listed = (lines: readonly CartLineView[]): string =>
+    lines.map((line) => `${line.quantity} × ${itemTitle(i18n, line)}`).join(', ')
   return html`${complete ? '' : notice(i18n.t('cart.incomplete'))}
   ${merged.length === 0 ? '' : notice(i18n.t('cart.merged', { items: listed(merged) }))}
   ${ordering.map(({ order, items: ordered }) => {
@@ -172,6 +181,7 @@ function cartView(i18n: I18n, cart: CartView, { error, done = '' }: CartMessages
 const cartErrors: ErrorMessages = {
   'not-for-sale': 'cart.notForSale',
   'not-found': 'cart.notForSale',
+  conflict: 'cart.notForSale',
   'too-large': 'cart.full',
   'invalid-request': 'cart.quantityWrong',
 }
@@ -191,7 +201,7 @@ function cartForm<Form extends z.ZodType>(
   run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
 ): Page {
   return visitors.post(path, async ({ shop, context, shopper: known }) => {
-    const chosen = resolveSku(shop, await readForm(context))
+    const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
     const shopper = known ?? (await guestSession(shop, context))
@@ -234,10 +244,11 @@ async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<
   const { shop, context, shopper, form } = request
   try {
     const count = requireQuantity(form.quantity, 1)
-    const change = { kind: 'add', sku: form.sku, quantity: count } as const
+    const selector = toSelector(form)
+    const change = { kind: 'add', ...selector, quantity: count } as const
     const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
     const response = wantsFragment(context)
-      ? await addedNotice(shop, cart, form.sku, count)
+      ? await addedNotice(shop, cart, selector, count)
       : seeOther(shop, '/cart')
     return { cart, response }
   } catch (error) {
@@ -246,14 +257,15 @@ async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<
 }
 
 /** Renders the status message for a cart change. After a removal, it includes an undo button. */
-function changedText(i18n: I18n, cart: CartView, { sku, title, was }: z.output<typeof changeForm>): Html {
+function changedText(i18n: I18n, cart: CartView, form: z.output<typeof changeForm>): Html {
+  const { variant, sku, title, was } = form
   const total = i18n.money(cart.total, cart.currency)
-  const item = cart.items.find((one) => one.sku === sku)
+  const item = findItem(cart, toSelector(form))
   if (item !== undefined)
     return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
   const quantity = String(Math.min(Number(was) || 1, quantityMax))
   const undo = cartChangeForm(
-    html`${hidden({ key: randomUUID(), sku, title, was: '0', quantity })}
+    html`${hidden({ key: randomUUID(), variant, sku, title, was: '0', quantity })}
       <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
   )
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
@@ -261,13 +273,18 @@ function changedText(i18n: I18n, cart: CartView, { sku, title, was }: z.output<t
 
 async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
   const { shop, context, shopper, form } = request
-  const { key, sku, quantity: typed, step = 0, remove } = form
+  const { key, quantity: typed, step = 0, remove } = form
   try {
     const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
     // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
     const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
-    const { cart } = await changeCart(shop, user, quantityChange(sku, Math.max(0, count)), idempotencyKey)
+    const { cart } = await changeCart(
+      shop,
+      user,
+      quantityChange(toSelector(form), Math.max(0, count)),
+      idempotencyKey,
+    )
     const done = changedText(shop.i18n, cart, form)
     const response = wantsFragment(context) ? cartView(shop.i18n, cart, { done }) : seeOther(shop, '/cart')
     return { cart, response }

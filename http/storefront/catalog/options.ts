@@ -1,6 +1,7 @@
 /** Resolves a shopper's option selections (size, color) to a product variant. */
 
-import type { Product, Variant } from '../../../node/shop/catalog/product.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { Variant } from '../../../node/shop/catalog/variant.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]
@@ -65,11 +66,14 @@ function choose({ options, variants }: Product, wanted: SelectedValues): Variant
   return { variant: remaining[0] as Variant, isExact, options: choices }
 }
 
-/** Resolves form or query fields to a variant. Option fields take precedence over `sku`. */
+/** Resolves form or query fields to a variant. Option fields take precedence over `variant`, and the `sku` of older links. */
 export function selectVariant(product: Product, fields: Fields): VariantSelection {
-  const named = product.variants.find(({ sku }) => sku === fields['sku'])
+  const wanted = fields['variant'] ?? fields['sku']
+  const byId = product.variants.find(({ id }) => id === wanted)
+  const bySku = product.variants.find(({ sku }) => sku === wanted)
+  const named = fields['variant'] === undefined ? (bySku ?? byId) : (byId ?? bySku)
   const variant = named ?? (product.variants[0] as Variant)
-  const isExact = named !== undefined || fields['sku'] === undefined
+  const isExact = named !== undefined || wanted === undefined
   if (!hasUniqueOptions(product)) return { variant, isExact, options: null }
   const typed = product.options.map((_, index) => fields[optionFieldName(index)])
   if (typed.some((value) => value !== undefined)) return choose(product, typed)

@@ -2,7 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
-import { singleVariantTitle, type Product } from '../../../node/shop/catalog/product.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { parseHandle } from '../../../node/util/ids.ts'
 import { activeProduct } from '../../api/store/catalog.ts'
@@ -14,6 +15,7 @@ import { productPath, toQueryString } from '../../ui/format.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
+import { variantFormFields } from '../cart/items.ts'
 import {
   selectVariant,
   findVariantImage,
@@ -48,13 +50,19 @@ function optionChoice(i18n: I18n, { name, field, values }: OptionChoice): Html {
   </fieldset>`
 }
 
+/** Returns the name that shoppers see, which is never the variant's id. */
+function nameVariant(product: Product, { title, options, sku }: Variant): string {
+  if (title !== '' && title !== singleVariantTitle) return title
+  return Object.values(options).join(' / ') || (sku ?? product.title)
+}
+
 function variantChoice(i18n: I18n, product: Product, { variant, options }: VariantSelection): Html {
-  if (product.variants.length === 1) return html`${hidden({ sku: variant.sku })}`
+  if (product.variants.length === 1) return html`${hidden(variantFormFields(variant))}`
   if (options !== null)
     return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(i18n, option))}`
   return html`<fieldset class="option">
     <legend>${i18n.t('product.choose')}</legend>
-    ${product.variants.map(({ sku, title }) => radio('sku', sku, title || sku, sku === variant.sku))}
+    ${product.variants.map((one) => radio('variant', one.id, nameVariant(product, one), one === variant))}
   </fieldset>`
 }
 
@@ -103,10 +111,11 @@ function substitutionMessage(
   query: Fields,
 ): string | null {
   if (chosen.isExact) return null
-  const { title, sku } = chosen.variant
   const wanted = formatSelection(product, query) || (query['sku'] ?? '')
-  const instead = ['', singleVariantTitle].includes(title) ? sku : title
-  return i18n.t('product.adjusted', { wanted, instead })
+  const instead = nameVariant(product, chosen.variant)
+  return wanted === ''
+    ? i18n.t('product.replaced', { instead })
+    : i18n.t('product.adjusted', { wanted, instead })
 }
 
 /** Renders a product with the variant that the query selects. @throws `not-found` */
@@ -146,18 +155,18 @@ export function productPage({ shop, context }: Visit): View {
         }
       </div>
     </article>`
-  // Put the SKU in the URL, so that a shared link opens the same variant.
-  const variantUrl = `${productPath(handle)}${product.variants.length === 1 ? '' : toQueryString({ sku: chosen.variant.sku })}`
+  // Put the variant in the URL, so that a shared link opens the same variant.
+  const variantUrl = `${productPath(handle)}${product.variants.length === 1 ? '' : toQueryString({ variant: chosen.variant.id })}`
   const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': variantUrl } : {}
   return { title, canonical: productPath(handle), product, body, headers }
 }
 
 /**
- * Resolves the options of an add-to-cart form to a SKU. If no variant matches, returns instead the URL of the product page,
+ * Resolves the options of an add-to-cart form to a variant. If no variant matches, returns instead the URL of the product page,
  * which offers the closest variant.
  * @throws `not-found`
  */
-export function resolveSku(
+export function resolveVariant(
   shop: AppContext,
   fields: Fields,
 ): { readonly fields: Fields } | { readonly page: string } {
@@ -166,7 +175,7 @@ export function resolveSku(
   const product = shop.node.catalog.product(parseHandle(name))
   if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
   const { variant, isExact } = selectVariant(product, fields)
-  if (isExact) return { fields: { ...others, sku: variant.sku } }
+  if (isExact) return { fields: { ...others, variant: variant.id } }
   const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))
   return { page: `${productPath(product.handle)}${toQueryString(Object.fromEntries(typed))}` }
 }

@@ -24,6 +24,7 @@ import { addressFields, addressLines, validateAddress, addressToFormValues } fro
 import { emailInput } from '../accounts/components.ts'
 import { lastContact, savedAddresses } from '../accounts/prefill.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
+import { itemTitle } from '../cart/items.ts'
 import { itemRemark } from '../cart/pages.ts'
 
 /** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
@@ -87,7 +88,7 @@ function summaryRow(i18n: I18n, item: CartItemView, currency: string): Html {
   return html`<li>
     ${productImage(item.image, '', 'thumbnail')}
     <span class="item-details">
-      ${item.title}<br />
+      ${itemTitle(i18n, item)}<br />
       <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
       ${itemRemark(i18n, item, currency)}
     </span>

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../node/shop/carts/cart.ts'
+import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -214,10 +215,11 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
   const client = { address: shop.clientIps.resolve(getIncoming(context)), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
-  const add = async ({ sku, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
-    const change = { kind: 'add', sku, quantity: Math.min(quantity, quantityMax) } as const
+  const add = async (line: OrderRecord['lines'][number]): Promise<boolean> => {
+    const variant = getVariantId(line)
+    const change = { kind: 'add', variant, quantity: Math.min(line.quantity, quantityMax) } as const
     try {
-      await changeCart(shop, user, change, deriveIdempotencyKey(key, sku))
+      await changeCart(shop, user, change, deriveIdempotencyKey(key, variant))
       return true
     } catch (error) {
       if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error

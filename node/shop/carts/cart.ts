@@ -1,14 +1,9 @@
 import { z } from 'zod'
 import { userEvent } from '../../core/cluster/user-events.ts'
-import {
-  handleSchema,
-  nodeNameSchema,
-  orderIdSchema,
-  skuSchema,
-  text,
-  userIdSchema,
-} from '../../util/id-schemas.ts'
+import { handleSchema, nodeNameSchema, orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import type { Sku, VariantId } from '../../util/ids.ts'
 import { currencySchema } from '../../util/money.ts'
+import { getVariantId, variantReferenceShape, type VariantReference } from '../catalog/variant.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999
@@ -20,25 +15,38 @@ export const orderLinesMax = 500
  */
 export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3)
 
-const linesSchema = z.array(z.object({ sku: skuSchema, quantity: z.int() }))
+/** Completes a line from release 0.9, which has no `variant`, and no `title` outside `items`. */
+function completeLine<Line extends VariantReference & { readonly title?: string | undefined }>(line: Line) {
+  const variant = getVariantId(line)
+  return { ...line, variant, title: line.title ?? (variant as string) } as Omit<Line, 'variant' | 'title'> & {
+    variant: VariantId
+    title: string
+  }
+}
+
+const linesSchema = z.array(
+  z.object({ ...variantReferenceShape, title: text().optional(), quantity: z.int() }).transform(completeLine),
+)
 
 /** Schema of a priced shopping cart. Amounts are in minor units of `currency`. */
 export const cartViewSchema = z.object({
   user: userIdSchema,
   items: z.array(
-    z.object({
-      sku: skuSchema,
-      /** Empty if the SKU no longer exists. `unitPrice` is then zero. */
-      handle: z.union([handleSchema, z.literal('')]),
-      title: text(),
-      image: text().nullable(),
-      quantity: z.int(),
-      unitPrice: z.number(),
-      lineTotal: z.number(),
-      forSale: z.boolean(),
-      /** The unit price that the shopper agreed to in a refused order, if it has changed since. */
-      previousPrice: z.number().optional(),
-    }),
+    z
+      .object({
+        ...variantReferenceShape,
+        /** Empty if the variant no longer exists. `unitPrice` is then zero. */
+        handle: z.union([handleSchema, z.literal('')]),
+        title: text(),
+        image: text().nullable(),
+        quantity: z.int(),
+        unitPrice: z.number(),
+        lineTotal: z.number(),
+        forSale: z.boolean(),
+        /** The unit price that the shopper agreed to in a refused order, if it has changed since. */
+        previousPrice: z.number().optional(),
+      })
+      .transform(completeLine),
   ),
   total: z.number(),
   currency: currencySchema,
@@ -60,18 +68,22 @@ export type CartView = z.infer<typeof cartViewSchema>
 /** A cart line with its product data and current price. */
 export type CartItemView = CartView['items'][number]
 
+/** A quantity of a variant that is being ordered, or that a merge added. */
+export type CartLineView = CartView['merged'][number]
+
 /** The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`. */
 export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 
-/** Schema of a shopper's change to a cart. */
-export const cartChangeSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('add'), sku: skuSchema, quantity: z.int().min(1).max(quantityMax) }),
-  z.object({ kind: z.literal('set'), sku: skuSchema, quantity: z.int().min(0).max(quantityMax) }),
-  z.object({ kind: z.literal('remove'), sku: skuSchema }),
-  z.object({ kind: z.literal('clear') }),
-])
-/** A shopper's change to a cart. `set` with quantity 0 removes the line. */
-export type CartChange = z.infer<typeof cartChangeSchema>
+/**
+ * Names the variant of a cart change. The home server resolves a `sku` with its cart and catalog. In `set` and `remove`, a
+ * `sku` may also be an id, because the URL of a cart item takes both.
+ */
+export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
+/** A change to one line of a cart. `set` with quantity 0 removes the line. */
+type LineChange = VariantSelector &
+  ({ readonly kind: 'add' | 'set'; readonly quantity: number } | { readonly kind: 'remove' })
+/** A shopper's change to a cart. */
+export type CartChange = LineChange | { readonly kind: 'clear' }
 
 /** Emitted when a subscribed cart changes. */
 export const cartEvent = userEvent<CartView>('cart')

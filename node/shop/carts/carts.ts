@@ -4,10 +4,11 @@ import {
   type CartLine,
   type OrderIntent,
   type OrderOutcome,
+  type CartEdit,
 } from '../../../crdt/cart.ts'
 import { notHome } from '../../core/homes/retry-policy.ts'
 import { Emitter } from '../../util/emitter.ts'
-import type { MemberId, OrderId, Sku, UserId } from '../../util/ids.ts'
+import type { MemberId, OrderId, UserId, VariantId } from '../../util/ids.ts'
 import type { Lock } from '../../util/keyed-mutex.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { CartActivation } from './activation.ts'
@@ -15,13 +16,21 @@ import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
 import { GuestMerger, type Mutation } from './guests.ts'
 import { MergedNotices } from './merged-notices.ts'
-import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
+import {
+  cartChangeRpc,
+  cartViewRpc,
+  cartsHeartbeat,
+  type ViewPurpose,
+  decodeChange,
+  encodeChange,
+} from './messages.ts'
 import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
 import { CartRedactor } from './redaction.ts'
 import type { BacklogCounts } from './replication/backlog.ts'
 import { CartReplication } from './replication/replication.ts'
 import { pullWaitMs } from './replication/takeover.ts'
+import { resolveChange } from './resolve-sku.ts'
 import type { Sale } from './sales-table.ts'
 import { prefetch } from './scans.ts'
 import { SoldEntries } from './sold-entries.ts'
@@ -32,15 +41,15 @@ import { buildCartView } from './view.ts'
 /** Interval at which a new home server retries the quorum read of carts for which too few replicas responded. */
 const retryIntervalMs = 1_000
 
-function getQuantity(document: CartDocument, sku: Sku): number {
-  return document.contents().lines.find((line) => line.sku === sku)?.quantity ?? 0
+function getQuantity(document: CartDocument, variant: VariantId): number {
+  return document.contents().lines.find((line) => line.variant === variant)?.quantity ?? 0
 }
 
 /** Returns whether the cart reflects the change. A retried removal may have missed entries on its first attempt. */
-function hasEffect(document: CartDocument, change: CartChange): boolean {
+function hasEffect(document: CartDocument, change: CartEdit): boolean {
   if (change.kind === 'add') return true
   if (change.kind === 'clear') return document.contents().lines.length === 0
-  return getQuantity(document, change.sku) === (change.kind === 'set' ? change.quantity : 0)
+  return getQuantity(document, change.variant) === (change.kind === 'set' ? change.quantity : 0)
 }
 
 /** Shopping carts. Forwards requests to the home server, serves carts as a home server, and stores replicas. */
@@ -88,7 +97,7 @@ export class CartService {
       },
     })
     this.#callChange = homes.route(cartChangeRpc, {
-      handle: ({ user, change, key }) => this.changeAtHome(user, change, key),
+      handle: ({ user, change, key }) => this.changeAtHome(user, decodeChange(change), key),
     })
     this.#connect()
   }
@@ -161,8 +170,9 @@ export class CartService {
 
   /** Changes the cart on its home server. Idempotent per `key`. Throws like `HomeCaller`. */
   change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    if (key === undefined) return this.#callChange({ user, change }, { kind: 'unkeyed' })
-    return this.#callChange({ user, change, key }, { kind: 'keyed' })
+    const request = { user, change: encodeChange(change) }
+    if (key === undefined) return this.#callChange(request, { kind: 'unkeyed' })
+    return this.#callChange({ ...request, key }, { kind: 'keyed' })
   }
 
   /** Merges the guest's cart into the account's at login, even if their home servers differ. */
@@ -212,16 +222,17 @@ export class CartService {
     using lock = await this.lock(user)
     using transaction = this.begin(user)
     const { document, writer } = transaction.cart
+    const toKey = key === undefined ? null : (edit: CartEdit) => requestKey(user, key, edit)
+    const edit = resolveChange({ variants: stores.shop.variants, document }, change, toKey)
     const raises =
-      change.kind === 'add' || (change.kind === 'set' && change.quantity > getQuantity(document, change.sku))
-    const request = key === undefined ? undefined : requestKey(user, key, change)
-    const { update } = document.edit(change, writer, request)
-    // Check that the SKU is for sale only if the edit changed the cart, so that a retry of an applied change never fails.
+      edit.kind === 'add' || (edit.kind === 'set' && edit.quantity > getQuantity(document, edit.variant))
+    const { update } = document.edit(edit, writer, toKey?.(edit))
+    // Check that the variant is for sale only if the edit changed the cart, so that a retry of an applied change never fails.
     // Throwing rolls the edit back.
-    if (raises && update !== null) checkForSale(change.sku, stores.shop.products.sku(change.sku))
+    if (raises && update !== null) checkForSale(edit.variant, stores.shop.variants.get(edit.variant))
     // Report the cart as incomplete if a retried change is not reflected in it. The first attempt may have run on a home
     // server that lacked some of the entries to remove.
-    const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, change))
+    const wasComplete = this.isComplete(user) && (update !== null || hasEffect(document, edit))
     const committed = await transaction.commit()
     lock.release()
 

@@ -1,6 +1,6 @@
 import type { CartLine } from '../../../crdt/cart.ts'
 import type { Clock } from '../../util/clock.ts'
-import type { Sku, UserId } from '../../util/ids.ts'
+import type { VariantId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 
 const cartsMax = 10_000
@@ -10,7 +10,7 @@ const cartsMax = 10_000
  */
 const shownForMs = 10_000
 
-type Notice = { readonly lines: Map<Sku, number>; firstShownAtMs: number | null }
+type Notice = { readonly lines: Map<VariantId, number>; firstShownAtMs: number | null }
 
 /** Remembers the items that a merge added to a cart until the shopper has seen them. In memory only. */
 export class MergedNotices {
@@ -23,17 +23,17 @@ export class MergedNotices {
 
   add(user: UserId, additions: readonly CartLine[]): void {
     if (additions.length === 0) return
-    const { lines } = this.#current(user) ?? { lines: new Map<Sku, number>() }
-    for (const { sku, quantity } of additions) lines.set(sku, (lines.get(sku) ?? 0) + quantity)
+    const { lines } = this.#current(user) ?? { lines: new Map<VariantId, number>() }
+    for (const { variant, quantity } of additions) lines.set(variant, (lines.get(variant) ?? 0) + quantity)
     this.#notices.set(user, { lines, firstShownAtMs: null })
   }
 
   /** Returns the merged items. `isShown` means that the shopper sees them, which starts their expiry. */
-  read(user: UserId, isShown: boolean): { sku: Sku; quantity: number }[] {
+  read(user: UserId, isShown: boolean): CartLine[] {
     const notice = this.#current(user)
     if (notice === null) return []
     if (isShown) notice.firstShownAtMs ??= this.#clock.monotonicMs()
-    return [...notice.lines].map(([sku, quantity]) => ({ sku, quantity }))
+    return [...notice.lines].map(([variant, quantity]) => ({ variant, quantity }))
   }
 
   delete(user: UserId): void {

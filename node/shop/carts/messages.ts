@@ -5,8 +5,9 @@ import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messag
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { batches } from '../../util/batches.ts'
-import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import { cartChangeSchema, cartViewSchema } from './cart.ts'
+import { memberIdSchema, text, userIdSchema, skuSchema } from '../../util/id-schemas.ts'
+import type { Sku, VariantId } from '../../util/ids.ts'
+import { cartViewSchema, quantityMax, type CartChange } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
@@ -91,9 +92,33 @@ export const cartViewRpc = rpc('cart-view', {
   response: z.object({ cart: cartViewSchema }),
 })
 
+/** `sku` holds the variant's id unless `isSku` is set. Release 0.9 ignores that flag, and beside it every id is a SKU. */
+const selector = { sku: skuSchema, isSku: z.literal(true).optional() }
+const changeSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('add'), ...selector, quantity: z.int().min(1).max(quantityMax) }),
+  z.object({ kind: z.literal('set'), ...selector, quantity: z.int().min(0).max(quantityMax) }),
+  z.object({ kind: z.literal('remove'), ...selector }),
+  z.object({ kind: z.literal('clear') }),
+])
+
+/** Converts a change to its form in `cart-change`. */
+export function encodeChange(change: CartChange): z.infer<typeof changeSchema> {
+  if (change.kind === 'clear') return change
+  if ('sku' in change) return { ...change, isSku: true }
+  const { variant, ...rest } = change
+  return { ...rest, sku: variant as string as Sku }
+}
+
+/** The inverse of `encodeChange`. */
+export function decodeChange(change: z.infer<typeof changeSchema>): CartChange {
+  if (change.kind === 'clear') return change
+  const { sku, isSku, ...rest } = change
+  return isSku === true ? { ...rest, sku } : { ...rest, variant: sku as string as VariantId }
+}
+
 /** Changes a cart at its home server. */
 export const cartChangeRpc = rpc('cart-change', {
-  request: z.object({ ...homeRequestFields, change: cartChangeSchema, key: keySchema.optional() }),
+  request: z.object({ ...homeRequestFields, change: changeSchema, key: keySchema.optional() }),
   response: z.object({ cart: cartViewSchema, acks: z.int(), wanted: z.int() }),
 })
 

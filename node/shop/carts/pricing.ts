@@ -1,33 +1,35 @@
 import { hash as hashOnce } from 'node:crypto'
 import { SoukError } from '../../util/errors.ts'
-import type { Sku } from '../../util/ids.ts'
+import type { VariantId, Sku } from '../../util/ids.ts'
 import { priceAmountMax } from '../../util/money.ts'
-import type { SkuInfo } from '../catalog/queries.ts'
+import type { VariantInfo } from '../catalog/queries.ts'
 import { orderLinesMax } from './cart.ts'
 
-type HashedLine = { readonly sku: string; readonly quantity: number; readonly unitPrice: number }
+type HashedLine = { readonly variant: string; readonly quantity: number; readonly unitPrice: number }
 
-/** Hashes what the shopper sees (SKUs, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
+/** Hashes what the shopper sees (variants, quantities, unit prices, currency) to 64 hex digits, ignoring line order. */
 export function cartHash(lines: readonly HashedLine[], currency: string): string {
-  return hashSorted(sortBySku(lines), currency)
+  return hashSorted(sortByVariant(lines), currency)
 }
 
 function hashSorted(sorted: readonly HashedLine[], currency: string): string {
-  const tuples = sorted.map(({ sku, quantity, unitPrice }) => [sku, quantity, unitPrice])
+  const tuples = sorted.map(({ variant, quantity, unitPrice }) => [variant, quantity, unitPrice])
   return hashOnce('sha256', JSON.stringify(['cart', currency, tuples]), 'hex')
 }
 
-function sortBySku<Line extends HashedLine>(lines: readonly Line[]): Line[] {
-  return lines.toSorted((one, other) => (one.sku < other.sku ? -1 : one.sku > other.sku ? 1 : 0))
+function sortByVariant<Line extends HashedLine>(lines: readonly Line[]): Line[] {
+  return lines.toSorted((one, other) =>
+    one.variant < other.variant ? -1 : one.variant > other.variant ? 1 : 0,
+  )
 }
 
 /**
- * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in SKU order. The prices let
+ * Returns the `hash` that clients see: `cartHash`, a dot, and the displayed unit prices in id order. The prices let
  * checkout distinguish a price change from a cart change. They are not trusted: they must match the hash, and the state
  * machine compares them with the catalog.
  */
 export function encodeCartToken(lines: readonly HashedLine[], currency: string): string {
-  const sorted = sortBySku(lines)
+  const sorted = sortByVariant(lines)
   const hash = hashSorted(sorted, currency)
   if (lines.length === 0 || lines.length > orderLinesMax) return hash
   const bytes: number[] = []
@@ -35,7 +37,7 @@ export function encodeCartToken(lines: readonly HashedLine[], currency: string):
   return `${hash}.${Buffer.from(bytes).toString('base64url')}`
 }
 
-/** Splits a client's cart `hash` into the hash and the displayed prices in SKU order (null if absent or invalid). */
+/** Splits a client's cart `hash` into the hash and the displayed prices in id order (null if absent or invalid). */
 export function decodeCartToken(shown: string): { hash: string; prices: readonly number[] | null } {
   const [hash = '', encoded = ''] = shown.split('.', 2)
   if (encoded === '') return { hash, prices: null }
@@ -62,29 +64,37 @@ function appendVarint(bytes: number[], value: number): void {
   bytes.push(rest)
 }
 
-/** Returns the lines with the displayed prices, sorted by SKU, or null if the number of prices does not match. */
+/** Returns the lines with the displayed prices, sorted by id, or null if the number of prices does not match. */
 export function atShownPrices<Line extends HashedLine>(
   lines: readonly Line[],
   prices: readonly number[] | null,
 ): Line[] | null {
   if (prices?.length !== lines.length) return null
-  return sortBySku(lines).map((line, index) => ({ ...line, unitPrice: prices[index] ?? line.unitPrice }))
+  return sortByVariant(lines).map((line, index) => ({ ...line, unitPrice: prices[index] ?? line.unitPrice }))
 }
 
 /** Returns the total in minor units, capped at `Number.MAX_SAFE_INTEGER`. A cart at the cap can't be ordered. */
-export function cartTotal(lines: readonly HashedLine[]): number {
+export function cartTotal(lines: readonly Omit<HashedLine, 'variant'>[]): number {
   const sum = lines.reduce((total, { quantity, unitPrice }) => total + quantity * unitPrice, 0)
   return Math.min(sum, Number.MAX_SAFE_INTEGER)
 }
 
+/** Sorts lines as people see them: by SKU, with those that have none last. Lines with the same SKU keep their order. */
+export function sortBySku<Line extends { readonly sku: Sku | null }>(lines: readonly Line[]): Line[] {
+  const getKey = ({ sku }: Line): string => sku ?? '\uffff'
+  return lines.toSorted((one, other) =>
+    getKey(one) < getKey(other) ? -1 : Number(getKey(one) > getKey(other)),
+  )
+}
+
 /**
- * Checks that a SKU is for sale. `info` is its entry in the catalog.
+ * Checks that a variant is for sale. `info` is its entry in the catalog.
  * @throws `not-found`, `not-for-sale`
  */
-export function checkForSale(sku: Sku, info: SkuInfo | null): void {
-  if (info === null) throw new SoukError('not-found', `no variant has the SKU ${sku}`)
+export function checkForSale(variant: VariantId, info: VariantInfo | null): void {
+  if (info === null) throw new SoukError('not-found', `no variant has the id ${variant}`)
   if (info.status === 'active') return
   throw new SoukError('not-for-sale', `${info.title} is not for sale`, {
-    changes: [{ sku, old: info.price, new: null }],
+    changes: [{ variant, sku: info.sku, old: info.price, new: null }],
   })
 }

@@ -1,19 +1,18 @@
 import type { CartContents, CartDocument, CartLine } from '../../../crdt/cart.ts'
 import { initialCurrency } from '../../util/currencies.ts'
-import type { Sku, UserId } from '../../util/ids.ts'
-import { fullTitle } from '../catalog/product.ts'
-import type { CartItemView, CartView } from './cart.ts'
+import type { UserId, VariantId } from '../../util/ids.ts'
+import type { CartItemView, CartView, CartLineView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
-import { cartTotal, encodeCartToken } from './pricing.ts'
+import { cartTotal, encodeCartToken, sortBySku } from './pricing.ts'
 
 const noContents: CartContents = { lines: [], ordering: [] }
-const noPrices: ReadonlyMap<Sku, number> = new Map()
+const noPrices: ReadonlyMap<VariantId, number> = new Map()
 
 /**
  * Returns the prices that the shopper agreed to in the latest order that was refused for a price or availability change,
  * unless an order has been placed since.
  */
-function findRefusedPrices(document: CartDocument): ReadonlyMap<Sku, number> {
+function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, number> {
   const candidates = document.intents().flatMap((intent) => {
     const outcome = document.getOutcome(intent.id)
     if (outcome?.status === 'placed') return [{ intent, prices: noPrices }]
@@ -31,13 +30,19 @@ function withPreviousPrice(item: CartItemView, agreed: number | undefined): Cart
   return agreed === undefined || agreed === item.unitPrice ? item : { ...item, previousPrice: agreed }
 }
 
-function priceLine({ stores }: CartContext, { sku, quantity }: CartLine): CartItemView {
-  const info = stores.shop.products.sku(sku)
+function labelLine({ stores }: CartContext, { variant, quantity }: CartLine): CartLineView {
+  const { sku, title } = stores.shop.variants.getLabel(variant)
+  return { variant, sku, title, quantity }
+}
+
+function priceLine({ stores }: CartContext, { variant, sku, title, quantity }: CartLineView): CartItemView {
+  const info = stores.shop.variants.get(variant)
   const unitPrice = info?.price ?? 0
   return {
+    variant,
     sku,
     handle: info?.handle ?? '',
-    title: info === null ? sku : fullTitle(info),
+    title,
     image: info?.image ?? null,
     quantity,
     unitPrice,
@@ -51,12 +56,15 @@ export function buildCartView(
   context: CartContext,
   user: UserId,
   document: CartDocument | null,
-  { complete, merged = [] }: { complete: boolean; merged?: CartView['merged'] },
+  { complete, merged = [] }: { complete: boolean; merged?: readonly CartLine[] },
 ): CartView {
   const { homes, members, nodeConfig, selfId, stores } = context
   const { lines, ordering } = document?.contents() ?? noContents
   const agreed = document === null ? noPrices : findRefusedPrices(document)
-  const items = lines.map((line) => withPreviousPrice(priceLine(context, line), agreed.get(line.sku)))
+  const label = (some: readonly CartLine[]) => sortBySku(some.map((line) => labelLine(context, line)))
+  const items = label(lines).map((line) =>
+    withPreviousPrice(priceLine(context, line), agreed.get(line.variant)),
+  )
   const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
   const assignment = homes.record(user)
   return {
@@ -66,9 +74,9 @@ export function buildCartView(
     currency,
     hash: encodeCartToken(items, currency),
     complete,
-    ordering: ordering.map(({ order, lines: reserved }) => ({ order, items: [...reserved] })),
+    ordering: ordering.map(({ order, lines: reserved }) => ({ order, items: label(reserved) })),
     neverOrdered: document?.mayHaveOrders() !== true,
-    merged,
+    merged: label(merged),
     home: members.address(assignment?.home ?? selfId) ?? { node: nodeConfig.node, url: nodeConfig.nodeUrl },
     epoch: assignment?.epoch ?? 0,
     catalogVersion: stores.shop.versions.current().version,

@@ -1,6 +1,6 @@
 import type { CatalogState } from '../../core/log/catalog-versions.ts'
 import { RunningDigest } from '../../util/digest.ts'
-import { decodeProduct, encodeProduct } from './canonical.ts'
+import { decodeProduct, encodeProduct, parseProduct } from './canonical.ts'
 import type { CatalogVersionRecord } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 
@@ -47,16 +47,18 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
   for (const change of record.changes) {
     if (change.product !== null && change.product.handle !== change.handle)
       throw new CatalogDivergenceError(`version ${record.version} has a product with a mismatched handle`)
-    const before = tables.products.text(change.handle)
-    if (before !== null) digest.remove(before)
-    if (change.product === null) {
+    const textBefore = tables.products.text(change.handle)
+    if (textBefore !== null) digest.remove(textBefore)
+    const before = textBefore === null ? null : parseProduct(textBefore)
+    const product = change.product === null ? null : decodeProduct(change.product)
+    tables.variants.recordFormer(before, product)
+    if (product === null) {
       tables.products.delete(change.handle)
       continue
     }
-    const product = decodeProduct(change.product)
     const text = JSON.stringify(encodeProduct(product))
     digest.add(text)
-    tables.products.put(product, text)
+    tables.products.put(product, text, before)
   }
   const result = digest.toDigest()
   if (result !== record.digest)

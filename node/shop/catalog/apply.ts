@@ -15,6 +15,7 @@ import type {
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { validateFields, type Rejection } from './validation.ts'
+import { formatVariantId } from './variant.ts'
 
 /** Maximum JSON size of one version. Versions carry whole products, so a small command can produce a large version. */
 export const catalogVersionSizeBytesMax = 2 * 1024 * 1024
@@ -23,6 +24,8 @@ type CatalogChange = {
   readonly changes: readonly ProductChange[]
   readonly by: string
   readonly node?: NodeName | undefined
+  /** True for `catalog.change`, which must write exactly the rows that release 0.9 writes. */
+  readonly isLegacy?: boolean
 }
 
 /** Reports the catalog version that a command created, with its diff for each product. */
@@ -39,7 +42,9 @@ type Batch = {
   readonly tables: CatalogRows
   readonly currency: string
   readonly version: CatalogVersion
+  readonly atMs: number
   readonly updatedAt: string
+  readonly isLegacy: boolean
   readonly digest: RunningDigest
   /** Each changed product before the batch and now, in the order in which the products were first changed. */
   readonly touched: Map<
@@ -91,11 +96,11 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
   return { handle, outcome: 'deleted' }
 }
 
-/** Returns a variant id that no variant has or had. Only an id that a client chose can be in the way. */
+/** Returns an unused variant id. Only an id that a client chose can be in the way. */
 function createVariantId(batch: Batch): VariantId {
   for (;;) {
     batch.idsCount += 1
-    const id = `var_${batch.version}_${batch.idsCount}` as VariantId
+    const id = formatVariantId(batch.atMs, batch.version, batch.idsCount)
     if (batch.tables.variants.findOwner(id) === null) return id
   }
 }
@@ -107,7 +112,8 @@ function put(
 ): ProductOutcome {
   const { handle } = change
   const { products, variants } = batch.tables
-  const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch))
+  const context = { createId: () => createVariantId(batch), isLegacy: batch.isLegacy }
+  const merged = mergeFields(change, before?.product ?? null, context)
   if ('reason' in merged) return rejected(handle, merged)
   const { fields, othersCount } = merged
   const rejection = validateFields(handle, fields, batch.currency, (id) => variants.findOwner(id))
@@ -164,7 +170,9 @@ export function applyCatalogChange(
     tables,
     currency,
     version: own.version + 1,
+    atMs,
     updatedAt: formatInstant(atMs),
+    isLegacy: body.isLegacy === true,
     digest: new RunningDigest(own.digest),
     touched: new Map(),
     sizeBytes: 0,
@@ -181,5 +189,8 @@ export function applyCatalogChange(
   tables.versions.setCurrent({ version: record.version, digest })
   tables.versions.append(record)
   tables.history.append(history)
+  // A voter that is rolled back to release 0.9 scrubs every table that it finds, so these rows must not exist before then.
+  if (!batch.isLegacy)
+    for (const { before, after } of batch.touched.values()) tables.variants.recordFormer(before, after)
   return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))
 }

@@ -1,7 +1,6 @@
-import type { VariantId } from '../../util/ids.ts'
 import type { Money } from '../../util/money.ts'
 import type { Product, StoredProduct } from './product.ts'
-import { isIdSku, type Variant } from './variant.ts'
+import { isIdSku, type Variant, getVariantId } from './variant.ts'
 
 type StoredVariant = StoredProduct['variants'][number]
 
@@ -70,7 +69,7 @@ export function encodeProduct(product: Product): StoredProduct {
 
 function decodeVariant(stored: StoredVariant): Variant {
   return {
-    id: stored.id ?? (stored.sku as string as VariantId),
+    id: getVariantId({ sku: stored.sku, variant: stored.id }),
     sku: stored.sku,
     title: stored.title,
     options: stored.options,

@@ -6,13 +6,13 @@ import type { Core } from '../../core/wiring.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
-import type { CommandId, Handle } from '../../util/ids.ts'
+import type { CommandId, Handle, VariantId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { legacyChangeCatalog, updateCatalog } from './commands.ts'
-import { toLegacyChange } from './legacy-change.ts'
+import { toLegacyChange, type LegacyChange } from './legacy-change.ts'
 import {
   catalogHistoryEntrySchema,
   type CatalogHistoryEntry,
@@ -27,6 +27,8 @@ import type {
   ProductFacets,
   ProductPage,
   ProductQuery,
+  VariantInfo,
+  VariantLabel,
 } from './queries.ts'
 import type { CatalogReplicator } from './replicator.ts'
 import type { CatalogRows } from './rows.ts'
@@ -148,6 +150,15 @@ export class CatalogService {
     return product === null ? null : decodeProduct(product)
   }
 
+  variant(id: VariantId): VariantInfo | null {
+    return this.#options.shop.variants.get(id)
+  }
+
+  /** Returns a variant's SKU and full title, even if it was deleted. */
+  variantLabel(id: VariantId): VariantLabel {
+    return this.#options.shop.variants.getLabel(id)
+  }
+
   products(query: ProductQuery): ProductPage {
     return this.#options.shop.lists.page(query)
   }
@@ -207,25 +218,33 @@ export class CatalogService {
     return value
   }
 
-  /** @throws SoukError `conflict` if the changes need a feature that a member's release lacks. */
   async #propose(changes: readonly ProductChange[], by: string, id: CommandId): Promise<CatalogChangeResult> {
-    const { log, nodeConfig, shop } = this.#options
+    const { log, nodeConfig } = this.#options
     const [origin, options] = [{ by, node: nodeConfig.node }, { timeoutMs: changeTimeoutMs }]
-    if (commonFeatureLevel(shop.members.all()) >= updateCatalog.level)
+    const legacy = this.#downgrade(changes)
+    if (legacy === null)
       return await log.propose(updateCatalog, id, { changes: [...changes], ...origin }, options)
-    const legacy = changes.flatMap((change) => toLegacyChange(change, (handle) => this.product(handle)) ?? [])
-    if (legacy.length < changes.length)
-      throw new SoukError(
-        'conflict',
-        "not every member's release supports variant ids and the new product fields yet",
-      )
     return await log.propose(legacyChangeCatalog, id, { changes: legacy, ...origin }, options)
+  }
+
+  /**
+   * Returns the changes for `catalog.change` while a member runs release 0.9, and null afterward.
+   * @throws SoukError `conflict` if they need a feature that release 0.9 lacks.
+   */
+  #downgrade(changes: readonly ProductChange[]): LegacyChange[] | null {
+    if (commonFeatureLevel(this.#options.shop.members.all()) >= updateCatalog.level) return null
+    const legacy = changes.flatMap((change) => toLegacyChange(change, (handle) => this.product(handle)) ?? [])
+    if (legacy.length === changes.length) return legacy
+    const feature = 'missing, repeated or changed SKUs, partial variant lists and the new product fields'
+    throw new SoukError('conflict', `not every member's release supports ${feature} yet`)
   }
 
   /** Performs a dry run of the changes on the local replica. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
     const { commands, shop, clock, log } = this.#options
-    const body = { kind: updateCatalog.kind, changes, by: 'preview' }
+    const legacy = this.#downgrade(changes)
+    const { kind } = legacy === null ? updateCatalog : legacyChangeCatalog
+    const body = { kind, changes: legacy ?? changes, by: 'preview' }
     const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), logTimeMs: shop.logTimeMs() }
     const outcome = dryRun(commands, shop, { v: commandVersion, ...envelope, body })
     const { result } = outcome

@@ -66,7 +66,7 @@ export const legacyChangeCatalog = command('catalog.change', {
   body: z.object({ changes: z.array(legacyChangeSchema).min(1).max(catalogChangeItemsMax), ...origin }),
   isRepeatableForDay: true,
   apply: (rows: CatalogRows, body, { atMs }) =>
-    applyCatalogChange(rows, { ...body, changes: body.changes.map(fromLegacyChange) }, atMs),
+    applyCatalogChange(rows, { ...body, changes: body.changes.map(fromLegacyChange), isLegacy: true }, atMs),
   shrink: ({ version, outcomes }) =>
     shrink({ version, outcomes: outcomes.map(({ variantsDeleted: _count, ...outcome }) => outcome) }),
   restore: (_rows, stored, { changes }) => restore(stored, changes),

@@ -1,6 +1,7 @@
+import type { VariantId } from '../../util/ids.ts'
 import type { Money } from '../../util/money.ts'
 import { fieldChangesMax, type FieldChange, type ProductFields } from './product.ts'
-import { isIdSku, variantAttributes, variantDefaults, type Variant } from './variant.ts'
+import { variantAttributes, type Variant, describeVariant } from './variant.ts'
 
 /** Maximum length of a field value in the catalog history. Longer ones are truncated, as they are only displayed. */
 const textLengthMax = 200
@@ -43,35 +44,46 @@ function formatFields(variant: Variant): Map<string, string | null> {
   ])
 }
 
-/** Formats a whole variant, without the fields that its stored form omits. */
-function formatVariant(variant: Variant): string {
-  const fields = formatFields(variant)
-  if (isIdSku(variant)) fields.delete('sku')
-  for (const name of variantAttributes) if (variant[name] === variantDefaults[name]) fields.delete(name)
-  return JSON.stringify(Object.fromEntries(fields))
+/** Formats a variant that was added or deleted. Its other attributes would not fit. */
+function formatVariant({ title, options, price }: Variant): string {
+  return JSON.stringify({ title, options: JSON.stringify(options), price: formatValue(price) })
+}
+
+/** Returns the name of each variant id in a field path: the SKU if no other variant has it, or else a description. */
+function nameVariants(variants: ReadonlyMap<VariantId, Variant>): (id: VariantId) => string {
+  const bySku = Map.groupBy(variants.values(), ({ sku }) => sku)
+  return (id) => {
+    const variant = variants.get(id) as Variant
+    const { sku } = variant
+    const description = describeVariant({ ...variant, sku: null })
+    if (sku === null) return description
+    return bySku.get(sku)?.length === 1 ? sku : `${sku} (${description})`
+  }
 }
 
 function* variantChanges(before: ProductFields, after: ProductFields): Generator<FieldChange> {
   const old = new Map(before.variants.map((variant) => [variant.id, variant]))
   const now = new Map(after.variants.map((variant) => [variant.id, variant]))
+  const getName = nameVariants(new Map([...old, ...now]))
   for (const [id, variant] of old)
-    if (!now.has(id)) yield fieldChange(`variants.${id}`, formatVariant(variant), null)
+    if (!now.has(id)) yield fieldChange(`variants.${getName(id)}`, formatVariant(variant), null)
   for (const [id, variant] of now) {
     const earlier = old.get(id)
     if (earlier === undefined) {
-      yield fieldChange(`variants.${id}`, null, formatVariant(variant))
+      yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
       continue
     }
     const earlierTexts = formatFields(earlier)
     for (const [name, text] of formatFields(variant)) {
       const was = earlierTexts.get(name) ?? null
-      if (was !== text) yield fieldChange(`variants.${id}.${name}`, was, text)
+      if (was !== text) yield fieldChange(`variants.${getName(id)}.${name}`, was, text)
     }
   }
   const orderBefore = [...old.keys()].filter((id) => now.has(id))
   const orderAfter = [...now.keys()].filter((id) => old.has(id))
+  const formatOrder = (ids: readonly VariantId[]): string => JSON.stringify(ids.map(getName))
   if (orderBefore.join('\0') !== orderAfter.join('\0'))
-    yield fieldChange('variants', JSON.stringify(orderBefore), JSON.stringify(orderAfter))
+    yield fieldChange('variants', formatOrder(orderBefore), formatOrder(orderAfter))
 }
 
 function* changes(before: ProductFields, after: ProductFields): Generator<FieldChange> {

@@ -3,14 +3,8 @@
 import { z } from 'zod'
 import { handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle, VariantId } from '../../util/ids.ts'
-import { keepsOtherVariants } from './merge.ts'
-import {
-  ifMatchSchema,
-  productDefaults,
-  productFieldsSchema,
-  type Product,
-  type ProductChange,
-} from './product.ts'
+import { keepsOtherVariants, mergeFields } from './merge.ts'
+import { ifMatchSchema, productFieldsSchema, type Product, type ProductChange } from './product.ts'
 import { variantAttributes, variantDefaults, variantSchema, type VariantPatch } from './variant.ts'
 
 const variantsMax = 500
@@ -34,7 +28,8 @@ export const legacyChangeSchema = z.discriminatedUnion('op', [
   z.object({ op: z.literal('replace'), handle: handleSchema, fields: legacyFields, ifMatch: ifMatchSchema }),
   z.object({ op: z.literal('delete'), handle: handleSchema, ifMatch: ifMatchSchema }),
 ])
-type LegacyChange = z.infer<typeof legacyChangeSchema>
+/** One change of `catalog.change`. */
+export type LegacyChange = z.infer<typeof legacyChangeSchema>
 
 /** Converts a change of `catalog.change`, by giving each variant its SKU as id. */
 export function fromLegacyChange(change: LegacyChange): ProductChange {
@@ -69,6 +64,9 @@ export function toLegacyChange(
     const kept = keepsOtherVariants(change) ? (findProduct(change.handle)?.variants ?? []) : []
     if (skus.size < variants.length || kept.some(({ sku }) => !skus.has(sku))) return null
   }
-  const fields = change.op === 'replace' ? { ...productDefaults, ...change.fields } : change.fields
+  if (change.op === 'merge') return legacyChangeSchema.safeParse(change).data ?? null
+  // A `replace` of `catalog.change` has every field. Parsing drops the ids.
+  const merged = mergeFields(change, null, { createId: () => '' as VariantId, isLegacy: false })
+  const fields = 'reason' in merged ? change.fields : merged.fields
   return legacyChangeSchema.safeParse({ ...change, fields }).data ?? null
 }

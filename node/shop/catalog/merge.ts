@@ -5,7 +5,7 @@ import type { VariantId } from '../../util/ids.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
 import { matchVariants } from './variant-matching.ts'
-import { describeVariant, variantDefaults, type Variant, type VariantPatch } from './variant.ts'
+import { describeVariant, variantDefaults, type Variant, type VariantPatch, variantTitle } from './variant.ts'
 
 type Upsert = Exclude<ProductChange, { op: 'delete' }>
 
@@ -14,6 +14,14 @@ type MergedVariants = { readonly variants: Variant[]; readonly others: readonly 
 
 /** A product's new fields, and the number of its earlier variants that the change did not name. */
 export type Merged = { readonly fields: ProductFields; readonly othersCount: number }
+
+/** What a merge needs from the command. */
+export type MergeContext = {
+  /** Returns an unused variant id. */
+  readonly createId: () => VariantId
+  /** True for `catalog.change`, which gives a new variant no title and drops no option values. */
+  readonly isLegacy: boolean
+}
 
 /** Returns whether a change keeps the variants that it does not name. */
 export function keepsOtherVariants(change: ProductChange): boolean {
@@ -64,7 +72,7 @@ function checkFits(patch: VariantPatch, match: Variant | undefined, other: Varia
 function mergeVariants(
   change: Upsert,
   before: readonly Variant[],
-  createId: () => VariantId,
+  { createId, isLegacy }: MergeContext,
 ): MergedVariants | Rejection {
   const patches = change.fields.variants ?? before
   const matches = matchVariants(patches, before)
@@ -81,7 +89,7 @@ function mergeVariants(
     const id = patch.id ?? match?.id ?? createId()
     named.push({
       sku: null,
-      title: '',
+      title: isLegacy ? '' : variantTitle(patch.options ?? {}),
       options: {},
       ...variantDefaults,
       ...base,
@@ -98,27 +106,28 @@ function mergeVariants(
 }
 
 /**
- * Applies a change to a product's fields. `createId` returns an unused variant id. If `options` is omitted, the existing
- * options are extended to cover the variants.
+ * Applies a change to a product's fields. If `options` is omitted, the existing options are extended to cover the variants,
+ * and lose their unused values if variants are deleted.
  */
 export function mergeFields(
   change: Upsert,
   before: ProductFields | null,
-  createId: () => VariantId,
+  context: MergeContext,
 ): Merged | Rejection {
   const patch = change.fields
   const inherited = change.op === 'merge' ? before : null
   const title = patch.title ?? inherited?.title
   if (title === undefined) return invalid('a new product needs a title')
   if (patch.variants === undefined && inherited === null) return invalid('a new product needs variants')
-  const merged = mergeVariants(change, before?.variants ?? [], createId)
+  const merged = mergeVariants(change, before?.variants ?? [], context)
   if ('reason' in merged) return merged
   const { variants, others } = merged
   const base = inherited ?? productDefaults
-  const isPartial = keepsOtherVariants(change) && others.length > 0
-  const options = isPartial
-    ? selectUsedOptions([...base.options], variants)
-    : (patch.options ?? addMissingOptions(base.options, variants))
+  const isDerived = keepsOtherVariants(change) || (patch.options === undefined && !context.isLegacy)
+  const options =
+    isDerived && others.length > 0
+      ? selectUsedOptions([...base.options], variants)
+      : (patch.options ?? addMissingOptions(base.options, variants))
   const fields = {
     title,
     description: patch.description ?? base.description,

@@ -31,8 +31,8 @@ export const catalogModule = defineModule({
     // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog digest.
     products: { scope: 'every-node', catalog: 'source', scrub: false },
     variants: { scope: 'every-node', catalog: 'derived' },
-    // A node remembers only the deletions since it has run release 0.10, so the rows may differ between nodes.
-    deleted_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
+    // A node remembers only the changes since it has run release 0.10, so the rows may differ between nodes.
+    former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     product_search: { scope: 'every-node', catalog: 'derived' },
     catalog_history: 'voters',
   },
@@ -43,12 +43,13 @@ export const catalogModule = defineModule({
         additive: `
           ALTER TABLE variants ADD COLUMN merchant_sku TEXT;
           CREATE INDEX variants_by_merchant_sku ON variants (merchant_sku, status) WHERE merchant_sku IS NOT NULL;
-          CREATE TABLE deleted_variants (
+          CREATE TABLE former_variants (
             id INTEGER PRIMARY KEY,
             variant TEXT NOT NULL UNIQUE,
             sku TEXT,
             title TEXT NOT NULL
-          );`,
+          );
+          CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
       },
     },
   },

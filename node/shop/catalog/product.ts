@@ -2,10 +2,10 @@ import { z } from 'zod'
 import type { ErrorCode } from '../../util/errors.ts'
 import { digestSchema, handleSchema, text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
-import { variantPatchSchema, variantSchema, variantsMax } from './variant.ts'
+import { variantPatchSchema, variantSchema, variantsMax, singleVariantTitle } from './variant.ts'
 
-/** Maximum JSON size of one catalog change. It fits a product with 2,048 variants, and is well below gossipsub's limit. */
-export const catalogChangeSizeBytesMax = 1_536 * 1024
+/** Maximum JSON size of one catalog change. It fits a product with 2,048 variants and all their attributes. */
+export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
 
@@ -43,12 +43,9 @@ export type Product = ProductFields & {
   updatedAt: string
 }
 
-const storedVariantSchema = variantPatchSchema.required({
-  sku: true,
-  title: true,
-  options: true,
-  price: true,
-})
+const storedVariantSchema = variantPatchSchema
+  .required({ sku: true, title: true, options: true, price: true })
+  .refine(({ id, sku }) => id !== undefined || sku !== null, 'a variant has an id or a SKU')
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   handle: handleSchema,
@@ -105,7 +102,7 @@ export type CatalogChangeResult = { version: number; outcomes: ProductOutcome[] 
 
 /** Maximum number of changed fields listed in one history entry. */
 export const fieldChangesMax = 20
-/** `field` is a path such as `variants.ID.price`. Values are truncated for display, and null if absent. */
+/** `field` is a path such as `variants.SKU.price`. Values are truncated for display, and null if absent. */
 const fieldChangeSchema = z.object({
   field: text(),
   before: text().nullable(),
@@ -149,9 +146,6 @@ export const productDefaults = {
   seoTitle: '',
   seoDescription: '',
 } as const
-
-/** Shopify's placeholder title for a product's only variant. It is hidden from shoppers. */
-export const singleVariantTitle = 'Default Title'
 
 /** Returns the title of a cart or order line: the product title, followed by the variant title if that adds anything. */
 export function fullTitle({ title, variantTitle }: { title: string; variantTitle: string }): string {

@@ -63,8 +63,8 @@ export type VariantInfo = {
   readonly status: ProductStatus
 }
 
-/** A deleted variant. `title` includes the product's title. */
-export type DeletedVariant = { readonly sku: Sku | null; readonly title: string }
+/** What people see of a variant. `title` includes the product's title, and is empty if nothing is known. */
+export type VariantLabel = { readonly sku: Sku | null; readonly title: string }
 
 /** Selects a page of the catalog history, optionally for one product. */
 export type CatalogHistoryQuery = { handle?: Handle; limit: number; cursor?: string }

@@ -7,22 +7,28 @@ function getOptionsKey({ options = {} }: VariantPatch): string {
   return JSON.stringify(Object.entries(options).sort(([one], [other]) => (one < other ? -1 : 1)))
 }
 
+function hasOptions({ options = {} }: VariantPatch): boolean {
+  return Object.keys(options).length > 0
+}
+
 function getWholeKey(variant: VariantPatch): string {
-  const options = getOptionsKey(variant)
-  return JSON.stringify([variant.sku ?? null, options, options === '[]' ? (variant.title ?? '') : ''])
+  const title = hasOptions(variant) ? '' : (variant.title ?? '')
+  return JSON.stringify([variant.sku ?? null, getOptionsKey(variant), title])
 }
 
 /** The rules for a patch without an id, strongest first. Only the first may pair variants that share a key. */
 const rules: readonly { readonly getKey: Key; readonly mustBeUnique: boolean }[] = [
   { getKey: getWholeKey, mustBeUnique: false },
+  { getKey: (variant) => (hasOptions(variant) ? getOptionsKey(variant) : null), mustBeUnique: true },
   { getKey: ({ sku }) => sku ?? null, mustBeUnique: true },
   { getKey: getOptionsKey, mustBeUnique: true },
 ]
 
 /**
  * Returns, for each patch, the existing variant that it changes, or undefined if it adds one. A patch with an `id` matches
- * only by it. Any other matches by SKU and options together, or else by its SKU, or else by its options. The last two count
- * only if no other patch and no other variant has the same value, so a size never inherits the id of another size.
+ * only by it. Any other matches by SKU and options together, or else by its options, by its SKU, or by having no options.
+ * The last three count only if no other patch and no other variant has the same value. Options outrank the SKU, so that
+ * renumbering SKUs puts no other size into a shopper's cart.
  */
 export function matchVariants(
   patches: readonly VariantPatch[],

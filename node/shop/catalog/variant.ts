@@ -1,11 +1,12 @@
 import { z } from 'zod'
 import { skuSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
+import type { Sku, VariantId } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 
 /** Maximum variants of one product, as at Shopify. */
 export const variantsMax = 2_048
 /** Maximum weight of a variant: 1,000 metric tons. */
-export const weightGramsMax = 1_000_000_000
+const weightGramsMax = 1_000_000_000
 
 const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema })
 
@@ -50,7 +51,50 @@ export function describeVariant({ id, sku, title, options = {} }: VariantPatch):
   return [sku, Object.values(options).join(' / '), title, id].find(Boolean) ?? 'without a name'
 }
 
+/** Shopify's placeholder title for a product's only variant. It is hidden from shoppers. */
+export const singleVariantTitle = 'Default Title'
+
+/** Returns a variant's default title: its option values, or Shopify's title for a variant without options. */
+export function variantTitle(options: Variant['options']): string {
+  const values = Object.values(options)
+  if (values.length === 0) return singleVariantTitle
+  // Truncation must not leave a lone surrogate.
+  return values
+    .join(' / ')
+    .slice(0, 500)
+    .replace(/\p{Cs}$/u, '')
+}
+
 /** Returns whether a variant's id equals its SKU, as it does for every variant of a release before 0.10. */
 export function isIdSku({ id, sku }: Pick<Variant, 'id' | 'sku'>): boolean {
   return (id as string) === sku
+}
+
+/**
+ * Returns the `count`th id of a catalog version that was proposed at `atMs`. Ids ascend, which keeps index writes
+ * sequential. The time keeps them apart from the ids of another shop's export, and from those that a restore has undone.
+ */
+export function formatVariantId(atMs: number, version: number, count: number): VariantId {
+  const time = Math.floor(atMs).toString(36).padStart(9, '0')
+  return `var_${time}_${version.toString(36)}_${count.toString(36)}` as VariantId
+}
+
+/** Returns the SKU to assume for a variant that the catalog lacks: its id, unless `formatVariantId` made that. */
+export function inferSku(id: VariantId): Sku | null {
+  return /^var_[0-9a-z]{9}_[0-9a-z]+_[0-9a-z]+$/.test(id) ? null : (id as string as Sku)
+}
+
+/** The fields that name a variant in an order or a message. Without `variant`, the id is `sku`, as before release 0.10. */
+export const variantReferenceShape = { sku: skuSchema.nullable(), variant: variantIdSchema.optional() }
+/** A variant's SKU, and its id unless that is the same. */
+export type VariantReference = { readonly sku: Sku | null; readonly variant?: VariantId | undefined }
+
+/** Returns the reference to a variant. */
+export function toVariantReference({ id, sku }: Pick<Variant, 'id' | 'sku'>): VariantReference {
+  return isIdSku({ id, sku }) ? { sku } : { sku, variant: id }
+}
+
+/** Returns the id of the variant that a reference names. */
+export function getVariantId({ sku, variant }: VariantReference): VariantId {
+  return variant ?? (sku as string as VariantId)
 }

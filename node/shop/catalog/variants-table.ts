@@ -2,17 +2,20 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Handle, Sku, VariantId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
-import type { DeletedVariant, VariantInfo } from './queries.ts'
-import { isIdSku } from './variant.ts'
+import type { VariantInfo, VariantLabel } from './queries.ts'
+import { isIdSku, inferSku } from './variant.ts'
 
 /** Capacity of the variant cache (a few megabytes). */
 const cachedMax = 10_000
-/** The number of deleted variants whose titles are kept for the carts that still have them (about 25 MB). */
-export const deletedVariantsMax = 250_000
+/** The number of former variants that are retained for the carts that still have them (about 35 MB). */
+const formerVariantsMax = 250_000
 
 /**
- * The `variants` table, an index of the products by variant, and `deleted_variants`. The column `sku` predates variant ids
- * and holds the id. `merchant_sku` holds the SKU if that differs, and is empty for a variant without one.
+ * The `variants` table, an index of the products by variant, and `former_variants`. In `variants`, the column `sku` predates
+ * variant ids and holds the id. `merchant_sku` holds the SKU if that differs, and is empty for a variant without one.
+ *
+ * `former_variants` has what a variant was before it was deleted or got another SKU. Nodes may differ in what they remember,
+ * so no command may read it.
  */
 export class VariantTable {
   readonly #connection: Connection
@@ -51,12 +54,32 @@ export class VariantTable {
       .slice(0, limit)
   }
 
-  /** Returns what a deleted variant was. Nodes may differ in what they remember, so no command may depend on it. */
-  getDeleted(id: VariantId): DeletedVariant | null {
-    return (
-      this.#connection.one<DeletedVariant>('SELECT sku, title FROM deleted_variants WHERE variant = ?', id) ??
-      null
-    )
+  /** Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first. */
+  findByFormerSku(sku: Sku, limit: number): VariantId[] {
+    const sql = 'SELECT variant FROM former_variants WHERE sku = ? ORDER BY id DESC LIMIT ?'
+    return this.#connection.all<{ variant: VariantId }>(sql, sku, limit).map(({ variant }) => variant)
+  }
+
+  /** Returns a variant's SKU and full title, even if it was deleted. Not for commands, since it reads `former_variants`. */
+  getLabel(id: VariantId): VariantLabel {
+    const info = this.get(id)
+    if (info !== null) return { sku: info.sku, title: fullTitle(info) }
+    const sql = 'SELECT sku, title FROM former_variants WHERE variant = ?'
+    const sku = inferSku(id)
+    return this.#connection.one<VariantLabel>(sql, id) ?? { sku, title: sku ?? '' }
+  }
+
+  /** Records the variants of `before` that `after` lacks, or has with another SKU. */
+  recordFormer(before: Product | null, after: Product | null): void {
+    if (before === null) return
+    const skus = new Map(after?.variants.map(({ id, sku }) => [id, sku]))
+    const former = before.variants.filter(({ id, sku }) => skus.get(id) !== sku)
+    if (former.length === 0) return
+    const sql = 'INSERT OR REPLACE INTO former_variants (variant, sku, title) VALUES (?, ?, ?)'
+    for (const { id, sku, title: variantTitle } of former)
+      this.#connection.run(sql, id, sku, fullTitle({ title: before.title, variantTitle }))
+    const trimSql = 'DELETE FROM former_variants WHERE id <= (SELECT max(id) FROM former_variants) - ?'
+    this.#connection.run(trimSql, formerVariantsMax)
   }
 
   /** Replaces the variants of `before` with those of `after`. Either is null if the product does not exist. */
@@ -79,16 +102,9 @@ export class VariantTable {
       )
   }
 
-  #deleteOthers({ handle, title, variants }: Product, remaining: ReadonlySet<VariantId>): void {
-    const deleted = variants.filter(({ id }) => !remaining.has(id))
-    if (deleted.length === 0) return
-    for (const { id, sku, title: variantTitle } of deleted) {
-      // Matches the handle too, because the variant may have moved to another product in the same version.
-      this.#connection.run('DELETE FROM variants WHERE sku = ? AND handle = ?', id, handle)
-      const sql = 'INSERT OR REPLACE INTO deleted_variants (variant, sku, title) VALUES (?, ?, ?)'
-      this.#connection.run(sql, id, sku, fullTitle({ title, variantTitle }))
-    }
-    const trimSql = 'DELETE FROM deleted_variants WHERE id <= (SELECT max(id) FROM deleted_variants) - ?'
-    this.#connection.run(trimSql, deletedVariantsMax)
+  #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
+    // Matches the handle too, because the variant may have moved to another product in the same version.
+    const sql = 'DELETE FROM variants WHERE sku = ? AND handle = ?'
+    for (const { id } of variants) if (!remaining.has(id)) this.#connection.run(sql, id, handle)
   }
 }

@@ -42,7 +42,7 @@ export const shopEventSchema = z.object({
    * again after the reset was requested.
    */
   sessionsSince: z.int().min(0).optional(),
-  /** The product's current JSON. Absent if it was deleted. */
+  /** The product's current stored JSON. Absent if it was deleted. */
   product: text().optional(),
   /** For `shop.restored`: the number of the last event that the restored data contains, if any. */
   fork: z.int().min(1).optional(),

@@ -6,7 +6,6 @@ import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, OrderId, UserId } from '../../util/ids.ts'
-import { expandProductJson } from '../catalog/canonical.ts'
 import { getOrderAtRevision } from '../orders/apply.ts'
 import { pickPersonalData } from '../orders/order.ts'
 import { startFeed, type FeedRows } from './commands.ts'
@@ -166,7 +165,7 @@ export class EventFeed {
       return fork === 0 ? event : { ...event, fork }
     }
     const product = type.startsWith('product.') ? products.text(subject as Handle) : null
-    return product === null ? event : { ...event, product: expandProductJson(product) }
+    return product === null ? event : { ...event, product }
   }
 }
 

@@ -6,8 +6,9 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import type { LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
+import type { LogIndex, OrderId, Tag, UserId, VariantId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
+import { inferSku, toVariantReference, type VariantReference } from '../catalog/variant.ts'
 import { orderText } from './digest.ts'
 import {
   isClosed,
@@ -48,15 +49,20 @@ function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | nul
   return { reason: 'already-sold', soldTo, soldTags: Object.fromEntries(sold) }
 }
 
+/** Returns the fields that name a variant in an order, with the SKU that it has at this point of the log. */
+function toReference(tables: OrderRows, id: VariantId): VariantReference {
+  return toVariantReference(tables.variants.get(id) ?? { id, sku: inferSku(id) })
+}
+
 /** Refuses an intent with lines that are no longer for sale or whose price has changed. */
 function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const sameCurrency = tables.currency.code() === intent.currency
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
-    const sku = tables.products.sku(line.sku)
-    const price = sku !== null && sku.status === 'active' ? sku.price : null
+    const info = tables.variants.get(line.sku)
+    const price = info?.status === 'active' ? info.price : null
     if (price !== line.unitPrice || !sameCurrency)
-      changes.push({ sku: line.sku, old: line.unitPrice, new: price })
+      changes.push({ ...toReference(tables, line.sku), old: line.unitPrice, new: price })
   }
   if (changes.length === 0) return null
   const gone = changes.some((change) => change.new === null)
@@ -120,7 +126,7 @@ function update(tables: OrderRows, before: OrderRecord, after: OrderRecord, inde
 }
 
 function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): string {
-  const info = tables.products.sku(line.sku)
+  const info = tables.variants.get(line.sku)
   return info === null ? (line.title ?? line.sku) : fullTitle(info)
 }
 
@@ -137,7 +143,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
     bodyHash: intent.bodyHash,
     currency: intent.currency,
     lines: intent.lines.map((line) => ({
-      sku: line.sku,
+      ...toReference(tables, line.sku),
       title: lineTitle(tables, line),
       quantity: line.quantity,
       unitPrice: line.unitPrice,

@@ -12,8 +12,9 @@ import { SoukError, assert } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
 import { addressLengthMax } from '../../util/postal-address.ts'
-import { atShownPrices, cartHash, cartTotal, decodeCartToken } from '../carts/pricing.ts'
-import { fullTitle } from '../catalog/product.ts'
+import { atShownPrices, cartHash, cartTotal, decodeCartToken, sortBySku } from '../carts/pricing.ts'
+import type { VariantLabel } from '../catalog/queries.ts'
+import { toVariantReference } from '../catalog/variant.ts'
 import {
   orderIntentSchema,
   pickPersonalData,
@@ -61,7 +62,7 @@ type CheckoutInput = {
   readonly id: OrderId
   readonly request: OrderRequest
   readonly complete: boolean
-  readonly catalog: Pick<OrderRows, 'products' | 'versions'>
+  readonly catalog: Pick<OrderRows, 'variants' | 'versions'>
   readonly currency: string
   readonly nowMs: number
 }
@@ -79,14 +80,18 @@ type Proposal = {
 
 type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'lines' | 'tags' | 'dots' | 'verdict'>
 type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
+type PricedLine = CartLine & VariantLabel & { readonly unitPrice: number }
 
 /** Adds the titles and current prices from this node's catalog. */
-function priceLines(lines: readonly CartLine[], catalog: CheckoutInput['catalog']): IntentLine[] {
-  return lines.map(({ sku, quantity }) => {
-    const info = catalog.products.sku(sku)
-    const title = (info === null ? sku : fullTitle(info)).slice(0, titleLengthMax).toWellFormed()
-    return { sku, quantity, unitPrice: info?.price ?? 0, title }
+function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): PricedLine[] {
+  return lines.map(({ variant, quantity }) => {
+    const { sku, title } = variants.getLabel(variant)
+    return { variant, sku, title, quantity, unitPrice: variants.get(variant)?.price ?? 0 }
   })
+}
+
+function toIntentLine({ variant, title, quantity, unitPrice }: PricedLine): IntentLine {
+  return { sku: variant, quantity, unitPrice, title: title.slice(0, titleLengthMax).toWellFormed() }
 }
 
 /** Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current prices. */
@@ -97,7 +102,8 @@ function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }
   // Use the prices that the shopper saw, even if outdated. The state machine then refuses the order as repriced.
   const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
   const seenHash = cartHash(priced, currency)
-  return { cartHash: seenHash, lines: priced, matchesShown: priced.length > 0 && seenHash === shown.hash }
+  const matchesShown = priced.length > 0 && seenHash === shown.hash
+  return { cartHash: seenHash, lines: sortBySku(priced).map(toIntentLine), matchesShown }
 }
 
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
@@ -148,7 +154,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
   if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
   const whole = intent.data as OrderIntent
   if (verdict !== 'agreed') return { intent: stripIntent(whole), evidence: null, isRefusal: true }
-  const evidence = findEvidence(whole, catalog.products, sold !== null)
+  const evidence = findEvidence(whole, catalog.variants, sold !== null)
   return { intent: whole, evidence, isRefusal: sold !== null }
 }
 
@@ -159,14 +165,12 @@ export function validateIntent(intent: OrderIntent): OrderIntent | null {
 }
 
 /** Returns the `pending` order that the shopper sees until the intent is committed. */
-export function pendingOrder(intent: OrderIntent): OrderRecord {
+export function pendingOrder(intent: OrderIntent, { variants }: Pick<OrderRows, 'variants'>): OrderRecord {
   const createdAt = formatInstant(intent.createdAtMs)
-  const lines = intent.lines.map(({ sku, title, quantity, unitPrice }) => ({
-    sku,
-    title: title ?? sku,
-    quantity,
-    unitPrice,
-  }))
+  const lines = intent.lines.map(({ sku: id, title, quantity, unitPrice }) => {
+    const label = variants.getLabel(id)
+    return { ...toVariantReference({ id, sku: label.sku }), title: title ?? label.title, quantity, unitPrice }
+  })
   const total = lines.reduce((sum, line) => sum + line.quantity * line.unitPrice, 0)
   return {
     id: intent.id,

@@ -1,6 +1,10 @@
 import type { RunningDigestSpec } from '../../core/state/layout.ts'
 import type { OrderRecord } from './order.ts'
 
+function toTuple({ sku, variant, title, quantity, unitPrice }: OrderRecord['lines'][number]): unknown[] {
+  return [sku, title, quantity, unitPrice, ...(variant === undefined ? [] : [variant])]
+}
+
 /** Returns the digest input for an order. It omits contact and note, which can be erased. */
 export function orderText(order: OrderRecord): string {
   return JSON.stringify([
@@ -9,7 +13,7 @@ export function orderText(order: OrderRecord): string {
     order.user,
     order.status,
     order.currency,
-    order.lines.map((line) => [line.sku, line.title, line.quantity, line.unitPrice]),
+    order.lines.map(toTuple),
     order.total,
     order.reason ?? null,
     // Omitted when absent, so that the digest matches that of release 0.3, which has no payments.

@@ -1,4 +1,5 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
+import { getVariantId } from '../catalog/variant.ts'
 import { countOrders } from './order-pages.ts'
 import type { OrderRecord, OrderSummary } from './order.ts'
 
@@ -11,7 +12,7 @@ const bestSellersMax = 8
 
 type Ranking = Pick<OrderSummary, 'best' | 'lookedAt' | 'isComplete'>
 
-/** Ranks the SKUs of the latest orders since the hour `from` by revenue. */
+/** Ranks the variants of the latest orders since the hour `from` by revenue. */
 function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
   const latestSql = `SELECT decided_index FROM orders INDEXED BY orders_by_created
     WHERE json_extract(json, '$.createdAt') >= ? ORDER BY json_extract(json, '$.createdAt') DESC LIMIT ?`
@@ -25,8 +26,10 @@ function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
     const rows = reader.all<{ lines: string }>(linesSql, JSON.stringify(latest.slice(at, at + ordersPerStep)))
     lookedAt += rows.length
     for (const { lines } of rows)
-      for (const { sku, title, quantity, unitPrice } of JSON.parse(lines) as OrderRecord['lines']) {
-        const sums = sold.getOrInsertComputed(sku, () => ({ sku, title, quantity: 0, total: 0 }))
+      for (const line of JSON.parse(lines) as OrderRecord['lines']) {
+        const { sku, title, quantity, unitPrice } = line
+        const variant = getVariantId(line)
+        const sums = sold.getOrInsertComputed(variant, () => ({ variant, sku, title, quantity: 0, total: 0 }))
         sums.quantity += quantity
         sums.total += quantity * unitPrice
       }

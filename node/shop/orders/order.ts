@@ -2,9 +2,10 @@ import { z } from 'zod'
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import { orderDetailFields, orderDetailsSchema, type OrderDetails } from '../../../crdt/order-details.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
-import { orderIdSchema, skuSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { orderIdSchema, tagSchema, text, userIdSchema, variantIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax, type CartView } from '../carts/cart.ts'
+import { variantReferenceShape } from '../catalog/variant.ts'
 
 /** Schema of a shipment. `carrier` is free text; the pages recognize some names. */
 const shipmentSchema = z.object({
@@ -26,7 +27,7 @@ export const orderIntentSchema: z.ZodType<OrderIntent> = z.object({
   lines: z
     .array(
       z.object({
-        sku: skuSchema,
+        sku: variantIdSchema,
         quantity: z.int().min(1).max(1_000_000),
         unitPrice: z.int().min(0).max(priceAmountMax),
         title: text().max(1_100).optional(),
@@ -89,14 +90,16 @@ export const orderRecordSchema = z.object({
   status: orderStatusSchema,
   bodyHash: text(),
   currency: currencySchema,
-  lines: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), unitPrice: z.int() })),
+  lines: z.array(
+    z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), unitPrice: z.int() }),
+  ),
   total: z.int(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),
   reason: refusalReasonSchema.optional(),
-  /** For `price-changed` and `not-for-sale`: the old and new unit price per SKU (`new` is null if not for sale). */
-  changes: z.array(z.object({ sku: text(), old: z.int(), new: z.int().nullable() })).optional(),
+  /** For `price-changed` and `not-for-sale`: the old and new unit price per variant (`new` is null if not for sale). */
+  changes: z.array(z.object({ ...variantReferenceShape, old: z.int(), new: z.int().nullable() })).optional(),
   /** For `already-sold`: an order that bought some of the cart entries. `soldTags` has the order for each entry. */
   soldTo: orderIdSchema.optional(),
   soldTags: z.record(text(), orderIdSchema).optional(),
@@ -228,7 +231,7 @@ export const orderSummarySchema = z.object({
   refundDue: z.int().default(0),
   hours: z.array(orderHourSchema),
   /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
-  best: z.array(z.object({ sku: skuSchema, title: text(), quantity: z.int(), total: z.int() })),
+  best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
   /** Whether those are all orders of the period. */
   isComplete: z.boolean().default(false),

@@ -261,7 +261,7 @@ export class OrderService {
     for (const intent of intents) this.#outbox.track(intent)
     if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
     const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
+    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first, this.#context.stores.shop)
   }
 
   /** Returns sales since an hour such as `2026-12-24T08`, for at most two months. @throws `no-primary` */

@@ -208,7 +208,8 @@ export class OrderReads {
   }
 
   #localPending(user: UserId): OrderRecord[] {
-    return this.#pendingIntents(user).slice(0, pendingOrdersMax).map(pendingOrder)
+    const intents = this.#pendingIntents(user).slice(0, pendingOrdersMax)
+    return intents.map((intent) => pendingOrder(intent, this.#context.stores.shop))
   }
 
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {

@@ -4,6 +4,7 @@
  */
 
 import type { OrderIntent } from '../../../crdt/cart.ts'
+import { getVariantId } from '../catalog/variant.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
@@ -21,14 +22,14 @@ export function stripIntent(intent: OrderIntent): OrderIntent {
  */
 export function findEvidence(
   intent: OrderIntent,
-  products: OrderRows['products'],
+  variants: OrderRows['variants'],
   isSold: boolean,
 ): OrderIntent | null {
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
   const unavailable: OrderIntent['lines'][number][] = []
   const repriced: OrderIntent['lines'][number][] = []
   for (const { sku, quantity, unitPrice } of intent.lines) {
-    const info = products.sku(sku)
+    const info = variants.get(sku)
     if (info?.status !== 'active') unavailable.push({ sku, quantity, unitPrice })
     else if (info.price !== unitPrice) repriced.push({ sku, quantity, unitPrice })
   }
@@ -39,6 +40,6 @@ export function findEvidence(
 
 /** Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices. */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
-  const changed = new Set(changes.map(({ sku }) => sku))
+  const changed = new Set(changes.map(getVariantId))
   return { ...stripIntent(intent), lines: intent.lines.filter(({ sku }) => changed.has(sku)) }
 }

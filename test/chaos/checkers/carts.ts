@@ -3,7 +3,7 @@
  * client's operations against the simulator's `CartModel`.
  */
 
-import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
+import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
 import { CartModel, type Entry, type Stamp } from '../../sim/clients/cart-model.ts'
 import {
   cartChangeKinds,
@@ -35,7 +35,7 @@ function mayBeReserved({ removals, wasReserved }: Entry): boolean {
 }
 
 /** Whether the response shows the quantity of `sku` that the removal should leave. */
-function showsRequestedQuantity({ kind, input, output }: Operation, sku: Sku): boolean {
+function showsRequestedQuantity({ kind, input, output }: Operation, sku: VariantId): boolean {
   const left = output.cart?.items.find((item) => item.sku === sku)?.quantity ?? 0
   return left === (kind === 'cart.set' ? input.quantity : 0)
 }
@@ -114,7 +114,7 @@ class Replay {
   #change(operation: Operation): void {
     const { kind, outcome, input, output, number } = operation
     const model = this.#model(input.user)
-    const skus = kind === 'cart.clear' ? 'all' : ((input.sku ?? '') as Sku)
+    const skus = kind === 'cart.clear' ? 'all' : ((input.sku ?? '') as VariantId)
     const removal: Removal | null = kind === 'cart.add' ? null : model.beginRemoval(skus)
     const adds = (kind === 'cart.add' || kind === 'cart.set') && (input.quantity ?? 0) > 0
     const entry =
@@ -148,7 +148,7 @@ class Replay {
     return {
       ending,
       entries: entries.filter(
-        (entry) => showsRequestedQuantity(operation, entry.sku) && !mayBeReserved(entry),
+        (entry) => showsRequestedQuantity(operation, entry.variant) && !mayBeReserved(entry),
       ),
     }
   }
@@ -197,11 +197,11 @@ class Replay {
     cart: CartSeen,
     atMs: number,
     what: string,
-    computeBounds: (model: CartModel, sku: Sku) => { least: number; most: number },
+    computeBounds: (model: CartModel, sku: VariantId) => { least: number; most: number },
   ): void {
     const model = this.#model(user)
-    const shown = new Map(cart.items.map(({ sku, quantity }) => [sku as Sku, quantity]))
-    for (const sku of new Set([...model.skus(), ...shown.keys()])) {
+    const shown = new Map(cart.items.map(({ sku, quantity }) => [sku as VariantId, quantity]))
+    for (const sku of new Set([...model.variants(), ...shown.keys()])) {
       const quantity = shown.get(sku) ?? 0
       const { least, most } = computeBounds(model, sku)
       const where = `${what}: ${quantity} of ${sku} at ${cart.home}`
@@ -231,7 +231,7 @@ class Replay {
     if (!wasPlaced(order)) return this.#undone(order.id, order.reason ?? '')
     this.#open.delete(order.id)
     this.#known.add(order.id)
-    const lines = order.lines.map(({ sku, quantity }) => ({ sku: sku as Sku, quantity }))
+    const lines = order.lines.map(({ sku, quantity }) => ({ variant: sku as VariantId, quantity }))
     // An order's response does not name the home server, so the removal is checked only after convergence.
     const stamp = { epoch: Number.POSITIVE_INFINITY, node: '' as NodeName, atMs, strong: false }
     this.#model(user).orderPlaced(order.id as OrderId, lines, stamp)
@@ -275,7 +275,7 @@ class Replay {
     // A merged guest's entries are in both models.
     const entries = new Set([...this.#models.values()].flatMap((model) => model.entries))
     for (const [sku, quantity] of sums) {
-      const mine = [...entries].filter((entry) => entry.sku === sku && !entry.refused)
+      const mine = [...entries].filter((entry) => entry.variant === sku && !entry.refused)
       const most = mine.reduce((sum, entry) => sum + entry.quantity, 0)
       if (quantity > most) {
         const text = `${this.#name} ordered or has ${quantity} of ${sku}, and put in ${most} at most`

@@ -177,7 +177,11 @@ export class PerfectShop {
         quantity,
         unitPrice: this.#products.get(sku.toLowerCase())?.amount ?? 0,
       }))
-    return { user, home: 'n1', complete: true, hash: cartHash(items, 'USD'), items }
+    const hash = cartHash(
+      items.map((item) => ({ ...item, variant: item.sku })),
+      'USD',
+    )
+    return { user, home: 'n1', complete: true, hash, items }
   }
 
   #readCart(shopper: Shopper): PlannedOperation {

@@ -77,7 +77,8 @@ export class Administrator {
   async put(handle: string): Promise<OperationResult> {
     const amount = this.#options.wares.nextAmount()
     const sku = this.#options.wares.toSku(handle)
-    const json = { title: handle, variants: [{ sku, price: { amount, currency: 'USD' } }] }
+    // The checkers follow variants by SKU, so a product that is created again must get its earlier id.
+    const json = { title: handle, variants: [{ id: sku, sku, price: { amount, currency: 'USD' } }] }
     const path = `/api/admin/products/${handle}`
     return await this.#send('product.put', 'PUT', path, { handle, amount }, 'product', { json })
   }

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { importBatchProductsMax } from '../../../http/common/limits.ts'
 import { formatPrice, parsePrice } from '../../../http/common/price.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
 import { initialCurrency } from '../../../node/util/currencies.ts'
 import { asAdmin, fetchFrom, startShop, stock, type TestNode } from '../../fixtures/shop.ts'
 
@@ -18,7 +19,7 @@ async function shop(currency = 'USD') {
   return { ...made, app, load, product }
 }
 
-const allProducts = ({ node }: TestNode): string[] => [...node.catalog.allProducts()]
+const allProducts = ({ node }: TestNode): Product[] => [...node.catalog.allProducts()]
 
 const head =
   'Handle,Title,Body (HTML),Vendor,Type,Tags,Published,Option1 Name,Option1 Value,Option2 Name,Option2 Value,Variant SKU,Variant Price,Image Src,Image Alt Text,Status'
@@ -170,14 +171,13 @@ describe('importing CSV', () => {
     expect((await product('shirt'))['title']).toBe('Linen Shirt')
   })
 
-  test('a SKU belongs to one variant', async () => {
+  test('a SKU may repeat within and across products', async () => {
     const { load, app } = await shop()
     await stock(app)
     const file =
       'Handle,Title,Variant SKU,Variant Price\na,A,ONE,1\nb,B,ONE,1\nc,C,LAMP,1\nd,D,TWO,1\nd,,TWO,2\na,,THREE,1\n'
     const { json } = await load(file)
-    expect(json).toMatchObject({ created: 1 })
-    expect(json['rejected']?.map((entry) => entry['line'])).toEqual([3, 4, 6])
+    expect(json).toMatchObject({ created: 4, rejected: [] })
   })
 
   test('dryRun changes nothing', async () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { Sku } from '../../../node/util/ids.ts'
+import type { Sku, VariantId } from '../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../fixtures/shop.ts'
 import { Shopper } from '../../fixtures/shopper.ts'
 
@@ -90,8 +90,8 @@ test('items added by a cart merge are listed by title', async () => {
   await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
   const { carts } = app.node
   const view = carts.view.bind(carts)
-  const merged = [{ sku: 'LAMP' as Sku, quantity: 2 }]
+  const merged = [{ variant: 'lamp' as VariantId, sku: 'LAMP' as Sku, title: 'Brass Lamp', quantity: 2 }]
   carts.view = async (user) => ({ ...(await view(user)), merged })
   expect((await shopper.open('/cart')).text).toContain('2 × Brass Lamp')
-  expect((await shopper.open('/api/cart')).json['merged']).toEqual([{ sku: 'LAMP', quantity: 2 }])
+  expect((await shopper.open('/api/cart')).json['merged']).toEqual(merged)
 })

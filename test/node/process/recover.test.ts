@@ -25,12 +25,12 @@ import {
   otherUser,
   replace,
   setCluster,
-  sku,
   tag,
   temporaryDirectory,
   user,
   type CommandBody,
   type OpenedStores,
+  variantId,
 } from '../../fixtures/stores.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
@@ -45,14 +45,14 @@ const bodies = (self: MemberId): CommandBody[] => [
   { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1', self) },
   { kind: 'member.join', member: memberJoin('n2') },
   { kind: 'member.join', member: memberJoin('n3') },
-  { kind: 'catalog.change', changes: [replace('lamp')], by: 'test' },
+  { kind: 'catalog.update', changes: [replace('lamp')], by: 'test' },
   { kind: 'order.place', intent: intent({ id: orderId(1), lines: [line()] }) },
   {
     kind: 'order.place',
     intent: intent({ id: orderId(2), tags: [tag('w.2')], dots: ['w.2'], lines: [line()] }),
   },
 ]
-const line = () => ({ sku: sku('lamp-sku'), quantity: 1, unitPrice: 1_000 })
+const line = () => ({ sku: variantId('lamp-sku'), quantity: 1, unitPrice: 1_000 })
 
 type Shape = { applied?: number; feed?: 'log' | 'broadcast'; heardIndex?: number }
 
@@ -229,7 +229,7 @@ describe('a voter that survived', () => {
     const before = openStores(directory, options())
     const append = [1, 2].map((ifMatch): LogEntry => {
       const changes = [{ ...replace('lamp', { title: `Lamp ${ifMatch + 1}` }), ifMatch }]
-      const body = { kind: 'catalog.change', changes, by: 'test' }
+      const body = { kind: 'catalog.update', changes, by: 'test' }
       const data = JSON.stringify({ v: 1, id: `edit${ifMatch}`, atMs: 2_000, logTimeMs: 2_000, body })
       return { index: 6 + ifMatch, term: 3, kind: 'command', data }
     })

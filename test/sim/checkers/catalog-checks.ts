@@ -1,7 +1,9 @@
 /** End-of-run checks of guarantee P7: catalog rows match their digest, and orders use the prices of their version. */
 
+import { decodeProduct } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
-import type { CatalogVersion, Sku } from '../../../node/util/ids.ts'
+import { getVariantId, type Variant } from '../../../node/shop/catalog/variant.ts'
+import type { CatalogVersion, VariantId } from '../../../node/util/ids.ts'
 import { computeCatalogDigest } from '../../fixtures/catalog-digest.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -20,53 +22,50 @@ export function checkCatalogRows(cluster: Cluster): void {
   }
 }
 
-/** The price of each SKU at each catalog version, rebuilt from the stored versions. */
-class PriceHistory {
-  readonly #changes = new Map<Sku, { version: CatalogVersion; price: number | null }[]>()
+/** The variants for sale at each catalog version, rebuilt from the stored versions. */
+class VariantHistory {
+  readonly #changes = new Map<VariantId, { version: CatalogVersion; variant: Variant | null }[]>()
 
   constructor(incarnation: SimIncarnation) {
-    const owned = new Map<string, Sku[]>()
+    const owned = new Map<string, Variant[]>()
     const versions = incarnation.stores.shop.versions.after<CatalogVersionRecord>(0, historySizeBytesMax)
     if (versions === null) throw new Error('the run has more catalog versions than a store retains')
     for (const { version, changes } of versions) {
       for (const { handle, product } of changes) {
-        for (const sku of owned.get(handle) ?? []) this.#record(sku, version, null)
-        const variants = product?.variants ?? []
-        for (const { sku, price } of variants)
-          this.#record(sku, version, product?.status === 'active' ? price.amount : null)
-        owned.set(
-          handle,
-          variants.map(({ sku }) => sku),
-        )
+        for (const { id } of owned.get(handle) ?? []) this.#record(id, version, null)
+        const variants = product?.status === 'active' ? decodeProduct(product).variants : []
+        for (const variant of variants) this.#record(variant.id, version, variant)
+        owned.set(handle, variants)
       }
     }
   }
 
-  #record(sku: Sku, version: CatalogVersion, price: number | null): void {
-    const known = this.#changes.get(sku) ?? []
-    known.push({ version, price })
-    this.#changes.set(sku, known)
+  #record(id: VariantId, version: CatalogVersion, variant: Variant | null): void {
+    this.#changes.getOrInsert(id, []).push({ version, variant })
   }
 
-  /** Returns the price at `version`, or null if the SKU was not for sale. */
-  at(sku: Sku, version: CatalogVersion): number | null {
-    return this.#changes.get(sku)?.findLast((change) => change.version <= version)?.price ?? null
+  /** Returns the variant at `version`, or null if it was not for sale. */
+  at(id: VariantId, version: CatalogVersion): Variant | null {
+    return this.#changes.get(id)?.findLast((change) => change.version <= version)?.variant ?? null
   }
 }
 
-/** Checks that every placed order was priced from the catalog version that was current at its log index. */
+/** Checks that every placed order has the prices and SKUs of the catalog version that was current at its log index. */
 export function checkOrderPrices(cluster: Cluster): void {
   const incarnation = voters(cluster.incarnations())[0]?.incarnation
   if (incarnation === undefined) return
-  const history = new PriceHistory(incarnation)
+  const history = new VariantHistory(incarnation)
   for (const order of allOrders(incarnation).values()) {
     if (!wasPlaced(order)) continue
-    for (const { sku, unitPrice } of order.lines) {
-      const price = history.at(sku, order.catalogVersion)
-      if (price !== unitPrice)
-        cluster.violation(
-          `P7: order ${order.id} takes ${sku} at ${unitPrice}, in version ${order.catalogVersion} it is ${price ?? 'not for sale'}`,
-        )
+    for (const line of order.lines) {
+      const variant = history.at(getVariantId(line), order.catalogVersion)
+      if (variant?.price.amount === line.unitPrice && variant.sku === line.sku) continue
+      const sold = `${getVariantId(line)} at ${line.unitPrice} with the SKU ${line.sku}`
+      const offered =
+        variant === null ? 'not for sale' : `${variant.price.amount} with the SKU ${variant.sku}`
+      cluster.violation(
+        `P7: order ${order.id} takes ${sold}, in version ${order.catalogVersion} it is ${offered}`,
+      )
     }
   }
 }

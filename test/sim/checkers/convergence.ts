@@ -1,7 +1,8 @@
 /** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
 
+import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { OrderId, Sku, UserId } from '../../../node/util/ids.ts'
+import type { OrderId, VariantId, UserId } from '../../../node/util/ids.ts'
 import { storedCart } from '../../fixtures/stored-cart.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
@@ -167,24 +168,25 @@ export function allOrders(incarnation: SimIncarnation): Map<OrderId, OrderRecord
 export function checkConservation(
   cluster: Cluster,
   shopper: SimShopper,
-  left: readonly { sku: Sku; quantity: number }[],
+  left: readonly { variant: VariantId; quantity: number }[],
 ): void {
   const first = voters(cluster.incarnations())[0]
   if (first === undefined) return
-  const sums = new Map<Sku, number>()
-  const add = (sku: Sku, quantity: number): void => void sums.set(sku, (sums.get(sku) ?? 0) + quantity)
-  for (const { sku, quantity } of left) add(sku, quantity)
+  const sums = new Map<VariantId, number>()
+  const add = (variant: VariantId, quantity: number): void =>
+    void sums.set(variant, (sums.get(variant) ?? 0) + quantity)
+  for (const { variant, quantity } of left) add(variant, quantity)
   const users = new Set(shopper.users)
   for (const order of allOrders(first.incarnation).values())
     if (users.has(order.user) && wasPlaced(order))
-      for (const { sku, quantity } of order.lines) add(sku as Sku, quantity)
-  for (const [sku, quantity] of sums) {
+      for (const line of order.lines) add(getVariantId(line), line.quantity)
+  for (const [variant, quantity] of sums) {
     const most = shopper.model.entries
-      .filter((entry) => entry.sku === sku && !entry.refused)
+      .filter((entry) => entry.variant === variant && !entry.refused)
       .reduce((sum, entry) => sum + entry.quantity, 0)
     if (quantity > most)
       cluster.violation(
-        `P4: ${shopper.name} ordered or has ${quantity} of ${sku}, and put in ${most} at most`,
+        `P4: ${shopper.name} ordered or has ${quantity} of ${variant}, and put in ${most} at most`,
       )
   }
 }

@@ -3,7 +3,7 @@
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { Sku } from '../../../node/util/ids.ts'
+import type { VariantId } from '../../../node/util/ids.ts'
 import { cutLink } from '../faults/network-faults.ts'
 import type { Scene } from '../faults/scene.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -19,13 +19,13 @@ const addAttemptsMax = 20
 /** Stands in for an API key revocation, which is also a settings change. */
 const marker: Setting<string> = { name: 'cut-link', schema: z.string(), initial: '' }
 
-/** Cuts one link of a healthy cluster, reports violations to the cluster, and restores the link. `sku` must be for sale. */
-export async function checkCutLink(scene: Scene, sku: Sku): Promise<void> {
+/** Cuts one link of a healthy cluster, reports violations to the cluster, and restores the link. `variant` must be for sale. */
+export async function checkCutLink(scene: Scene, variant: VariantId): Promise<void> {
   const { cluster } = scene
   if (cluster.inService.length < 3) return
   const { ends, restore } = cutLink(scene)
   await cluster.runFor(detourMs)
-  const work = Promise.all(ends.map((host) => orderAndWrite(cluster, host, sku))).then(
+  const work = Promise.all(ends.map((host) => orderAndWrite(cluster, host, variant))).then(
     () => 'done',
     (error: unknown) => String(error),
   )
@@ -40,11 +40,11 @@ export async function checkCutLink(scene: Scene, sku: Sku): Promise<void> {
   restore()
 }
 
-async function orderAndWrite(cluster: Cluster, { api, name }: Host, sku: Sku): Promise<void> {
+async function orderAndWrite(cluster: Cluster, { api, name }: Host, variant: VariantId): Promise<void> {
   const { id: user } = (await api.users.createGuest()).user
   for (let attempt = 1; ; attempt += 1) {
     try {
-      await api.carts.change(user, { kind: 'add', sku, quantity: 1 }, 'add')
+      await api.carts.change(user, { kind: 'add', variant, quantity: 1 }, 'add')
       break
     } catch (error) {
       // The home server may serve a stale catalog while it installs a snapshot.

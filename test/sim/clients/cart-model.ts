@@ -3,7 +3,7 @@
  * read may return. Requests with an unknown outcome only widen the bounds.
  */
 
-import type { NodeName, OrderId, Sku } from '../../../node/util/ids.ts'
+import type { NodeName, OrderId, VariantId } from '../../../node/util/ids.ts'
 
 /** The home server and epoch that served a request. */
 export type HomeEpoch = { epoch: number; node: NodeName }
@@ -27,7 +27,7 @@ type Removal = {
 
 /** One addition to the cart, with the removals that may have affected it. */
 export type Entry = {
-  sku: Sku
+  variant: VariantId
   quantity: number
   key: string
   /** Null while the outcome is unknown. */
@@ -40,7 +40,7 @@ export type Entry = {
 }
 
 /** A removal with an unknown outcome that may still be in flight. */
-type InFlightRemoval = { skus: Sku | 'all'; ending: Removal; ended: () => boolean }
+type InFlightRemoval = { variants: VariantId | 'all'; ending: Removal; ended: () => boolean }
 
 /** The smallest and largest quantity that a read may return. */
 export type Bounds = { least: number; most: number }
@@ -60,13 +60,13 @@ export class CartModel {
   }
 
   /** Records an addition. Call it before sending the request. */
-  beginAddition(sku: Sku, quantity: number, key: string): Entry {
+  beginAddition(variant: VariantId, quantity: number, key: string): Entry {
     this.#inFlight = this.#inFlight.filter(({ ended }) => !ended())
     const removals = this.#inFlight
-      .filter(({ skus }) => skus === 'all' || skus === sku)
+      .filter(({ variants }) => variants === 'all' || variants === variant)
       .map(({ ending }) => ending)
     const entry: Entry = {
-      sku,
+      variant,
       quantity,
       key,
       stamp: null,
@@ -78,10 +78,13 @@ export class CartModel {
     return entry
   }
 
-  /** Records a remove, set or order, which may remove every existing entry of `skus`. Call it before sending the request. */
-  beginRemoval(skus: Sku | 'all', order: OrderId | null = null): { entries: Entry[]; ending: Removal } {
+  /** Records a remove, set or order, which may remove every existing entry of `variants`. Call it before sending the request. */
+  beginRemoval(
+    variants: VariantId | 'all',
+    order: OrderId | null = null,
+  ): { entries: Entry[]; ending: Removal } {
     const ending: Removal = { stamp: null, observed: false, order, sold: false, undone: false }
-    const entries = this.entries.filter((entry) => skus === 'all' || entry.sku === skus)
+    const entries = this.entries.filter((entry) => variants === 'all' || entry.variant === variants)
     for (const entry of entries) entry.removals.push(ending)
     return { entries, ending }
   }
@@ -102,16 +105,22 @@ export class CartModel {
   }
 
   /** Keeps a removal with an unknown outcome applicable to later additions until `ended` returns true. */
-  trackInFlight(skus: Sku | 'all', ending: Removal, ended: () => boolean): void {
-    this.#inFlight.push({ skus, ending, ended })
+  trackInFlight(variants: VariantId | 'all', ending: Removal, ended: () => boolean): void {
+    this.#inFlight.push({ variants, ending, ended })
   }
 
   /** Records that the order was placed with these quantities. */
-  orderPlaced(order: OrderId, lines: readonly { sku: Sku; quantity: number }[], stamp: Stamp): void {
-    for (const { sku, quantity } of lines) {
+  orderPlaced(
+    order: OrderId,
+    lines: readonly { variant: VariantId; quantity: number }[],
+    stamp: Stamp,
+  ): void {
+    for (const { variant, quantity } of lines) {
       const held = this.entries.filter(
         (entry) =>
-          entry.sku === sku && !entry.refused && entry.removals.some((ending) => ending.order === order),
+          entry.variant === variant &&
+          !entry.refused &&
+          entry.removals.some((ending) => ending.order === order),
       )
       // Includes entries removed earlier: the home server may not have seen that removal at checkout.
       const open = held.filter((entry) => !entry.removals.some((ending) => ending.sold))
@@ -164,21 +173,21 @@ export class CartModel {
     }
   }
 
-  skus(): Sku[] {
-    return [...new Set(this.entries.map(({ sku }) => sku))]
+  variants(): VariantId[] {
+    return [...new Set(this.entries.map(({ variant }) => variant))]
   }
 
   /**
-   * Returns the quantities of `sku` that a read may return. A null `view` is a read after convergence, which must reflect
+   * Returns the quantities of `variant` that a read may return. A null `view` is a read after convergence, which must reflect
    * every acknowledged change.
    */
-  limits(sku: Sku, view: CartRead | null): Bounds {
+  limits(variant: VariantId, view: CartRead | null): Bounds {
     const known = (stamp: Stamp | null): boolean =>
       stamp !== null &&
       (view === null || (view.complete && stamp.atMs <= view.requestedAtMs && this.#mustKnow(view, stamp)))
     const limits: Bounds = { least: 0, most: 0 }
     for (const entry of this.entries) {
-      if (entry.sku !== sku || entry.refused) continue
+      if (entry.variant !== variant || entry.refused) continue
       const isGone = entry.removals.some(({ observed, undone, stamp }) => observed && !undone && known(stamp))
       if (isGone) continue
       limits.most += entry.quantity

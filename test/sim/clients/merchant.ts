@@ -1,5 +1,5 @@
-import type { ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
-import type { CommandId, Handle, Sku } from '../../../node/util/ids.ts'
+import type { ProductChange, ProductPatch, ProductStatus } from '../../../node/shop/catalog/product.ts'
+import type { CommandId, Handle, VariantId, Sku } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { Client } from './client.ts'
@@ -9,9 +9,12 @@ const toCommandId = (number: number): CommandId => `sim-admin-${number}` as Comm
 
 /** Edits the simulated catalog, and records every price that it ever submitted. */
 export class Merchant {
-  readonly skus: Sku[] = Array.from({ length: productsCount }, (_, index) => `SKU-${index}` as Sku)
+  readonly variants: VariantId[] = Array.from(
+    { length: productsCount },
+    (_, index) => `variant-${index}` as VariantId,
+  )
   /** Every unit price ever submitted, in minor units. */
-  readonly prices = new Map<Sku, Set<number>>()
+  readonly prices = new Map<VariantId, Set<number>>()
   readonly #cluster: Cluster
   readonly #client: Client
   readonly #random: SeededRandom
@@ -26,7 +29,7 @@ export class Merchant {
 
   /** Puts every product on sale. Returns true if the change was acknowledged. */
   async open(): Promise<boolean> {
-    const changes = this.skus.map((sku) => this.#replace(sku, 'active'))
+    const changes = this.variants.map((variant) => this.#replace(variant, 'active'))
     const { outcome } = await this.#change(changes)
     return outcome.kind === 'done'
   }
@@ -47,8 +50,8 @@ export class Merchant {
   }
 
   /** Gives one product a new price. Returns true if the change was acknowledged. */
-  async reprice(sku: Sku): Promise<boolean> {
-    const { outcome } = await this.#change([this.#replace(sku, 'active')])
+  async reprice(variant: VariantId): Promise<boolean> {
+    const { outcome } = await this.#change([this.#replace(variant, 'active')])
     return outcome.kind === 'done'
   }
 
@@ -59,22 +62,25 @@ export class Merchant {
   }
 
   #anyChange(): ProductChange {
-    const sku = this.#random.pick(this.skus)
+    const variant = this.#random.pick(this.variants)
     const draw = this.#random.next()
     if (draw < 0.75) {
-      const price = { amount: this.#price(sku), currency: 'USD' }
-      return { op: 'merge', handle: toHandle(sku), fields: { variants: [{ sku, price }] } }
+      const price = { amount: this.#price(variant), currency: 'USD' }
+      // The change has no id, so the state machine must recognize the variant although its SKU may differ.
+      const variants = [{ sku: toSku(variant, price.amount), price }]
+      return { op: 'merge', handle: toHandle(variant), fields: { variants } }
     }
     if (draw < 0.9) {
       const status = this.#random.chance(0.6) ? 'active' : 'archived'
-      return { op: 'merge', handle: toHandle(sku), fields: { status } }
+      return { op: 'merge', handle: toHandle(variant), fields: { status } }
     }
-    return draw < 0.95 ? { op: 'delete', handle: toHandle(sku) } : this.#replace(sku, 'active')
+    return draw < 0.95 ? { op: 'delete', handle: toHandle(variant) } : this.#replace(variant, 'active')
   }
 
-  #replace(sku: Sku, status: ProductFields['status']): ProductChange {
-    const fields: ProductFields = {
-      title: `Thing ${sku}`,
+  #replace(variant: VariantId, status: ProductStatus): ProductChange {
+    const price = { amount: this.#price(variant), currency: 'USD' }
+    const fields: ProductPatch = {
+      title: `Thing ${variant}`,
       description: 'A thing.',
       vendor: 'Sim',
       category: 'Things',
@@ -82,21 +88,26 @@ export class Merchant {
       images: [],
       status,
       options: [],
-      variants: [{ sku, title: '', options: {}, price: { amount: this.#price(sku), currency: 'USD' } }],
+      variants: [{ id: variant, sku: toSku(variant, price.amount), price }],
     }
-    return { op: 'replace', handle: toHandle(sku), fields }
+    return { op: 'replace', handle: toHandle(variant), fields }
   }
 
   /** Returns a unique price, so that a price identifies the change that set it. */
-  #price(sku: Sku): number {
+  #price(variant: VariantId): number {
     this.#nextPrice += 1
-    const known = this.prices.get(sku) ?? new Set()
+    const known = this.prices.get(variant) ?? new Set()
     known.add(this.#nextPrice)
-    this.prices.set(sku, known)
+    this.prices.set(variant, known)
     return this.#nextPrice
   }
 }
 
-function toHandle(sku: Sku): Handle {
-  return sku.toLowerCase() as Handle
+/** Returns the SKU that comes with a price: the id, none, one that many variants share, or a new one. */
+function toSku(variant: VariantId, price: number): Sku | null {
+  return ([variant, null, 'SHARED', `SKU-${price}`][price % 4] ?? null) as Sku | null
+}
+
+function toHandle(variant: VariantId): Handle {
+  return variant.toLowerCase() as Handle
 }

@@ -1,6 +1,7 @@
 import type { CartView } from '../../../node/shop/carts/cart.ts'
+import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
-import type { NodeName, OrderId, Sku, UserId } from '../../../node/util/ids.ts'
+import type { NodeName, OrderId, UserId } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import type { CartModel } from './cart-model.ts'
@@ -163,7 +164,7 @@ export class OrderBook {
     }
     this.#checkPlaced(order, record)
     const stamp = { node: served?.node ?? ('none' as NodeName), epoch: served?.epoch ?? 0 }
-    model.orderPlaced(orderKey, record.lines as { sku: Sku; quantity: number }[], {
+    model.orderPlaced(orderKey, listLines(record), {
       ...stamp,
       atMs: cluster.nowMs,
       strong: false,
@@ -186,17 +187,23 @@ export class OrderBook {
   #checkPlaced(order: PlacedOrder, record: OrderRecord): void {
     const { cluster, shop } = this.#options
     const { key, hash } = order.request
-    for (const { sku, unitPrice } of record.lines)
-      if (shop.prices.get(sku as Sku)?.has(unitPrice) !== true)
-        cluster.violation(`P7: ${key} charges ${unitPrice} for ${sku}, a price that was never set`)
+    for (const { variant, unitPrice } of listLines(record))
+      if (shop.prices.get(variant)?.has(unitPrice) !== true)
+        cluster.violation(`P7: ${key} charges ${unitPrice} for ${variant}, a price that was never set`)
     if (hash === '*') return
-    const lines = (items: readonly { sku: string; quantity: number; unitPrice: number }[]): string =>
+    const lines = (items: readonly { variant: string; quantity: number; unitPrice: number }[]): string =>
       JSON.stringify(
         items
-          .map(({ sku, quantity, unitPrice }) => JSON.stringify([sku, quantity, unitPrice]))
+          .map(({ variant, quantity, unitPrice }) => JSON.stringify([variant, quantity, unitPrice]))
           .sort((a, b) => (a < b ? -1 : 1)),
       )
-    if (lines(record.lines) !== lines(order.seen.items))
-      cluster.violation(`P7: ${key} is of ${lines(record.lines)}, the shopper saw ${lines(order.seen.items)}`)
+    if (lines(listLines(record)) !== lines(order.seen.items))
+      cluster.violation(
+        `P7: ${key} is of ${lines(listLines(record))}, the shopper saw ${lines(order.seen.items)}`,
+      )
   }
+}
+
+function listLines({ lines }: OrderRecord) {
+  return lines.map((line) => ({ ...line, variant: getVariantId(line) }))
 }

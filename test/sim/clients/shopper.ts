@@ -1,7 +1,8 @@
-import type { CartChange, CartView } from '../../../node/shop/carts/cart.ts'
+import type { CartEdit } from '../../../crdt/cart.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRequest } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import type { CommandId, NodeName, Sku, UserId } from '../../../node/util/ids.ts'
+import type { CommandId, NodeName, VariantId, UserId } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
 import { CartModel, type Stamp, type CartRead } from './cart-model.ts'
@@ -63,8 +64,9 @@ export class SimShopper {
     const draw = random.next()
     if (hasAccount && !this.isAccount && draw < 0.08) return await this.#register()
     if (draw < 0.5) return await this.change(this.#anyAddition())
-    if (draw < 0.58) return await this.change({ kind: 'set', sku: this.#anySku(), quantity: random.below(6) })
-    if (draw < 0.66) return await this.change({ kind: 'remove', sku: this.#anySku() })
+    if (draw < 0.58)
+      return await this.change({ kind: 'set', variant: this.#anyVariant(), quantity: random.below(6) })
+    if (draw < 0.66) return await this.change({ kind: 'remove', variant: this.#anyVariant() })
     if (draw < 0.68) return await this.change({ kind: 'clear' })
     if (draw < 0.8) return await this.readCart()
     if (draw < 0.86) return await this.#retryOrder()
@@ -73,12 +75,12 @@ export class SimShopper {
     return await this.order()
   }
 
-  #anyAddition(): CartChange {
-    return { kind: 'add', sku: this.#anySku(), quantity: this.#options.random.below(3) + 1 }
+  #anyAddition(): CartEdit {
+    return { kind: 'add', variant: this.#anyVariant(), quantity: this.#options.random.below(3) + 1 }
   }
 
-  #anySku(): Sku {
-    return this.#options.random.pick(this.#options.shop.skus)
+  #anyVariant(): VariantId {
+    return this.#options.random.pick(this.#options.shop.variants)
   }
 
   #key(): string {
@@ -126,15 +128,15 @@ export class SimShopper {
   }
 
   /** Changes the cart, records the change in the model, and checks the cart in the response. */
-  async change(change: CartChange): Promise<void> {
+  async change(change: CartEdit): Promise<void> {
     const { client, cluster } = this.#options
     const user = this.user as UserId
     const key = this.#key()
-    const skus = change.kind === 'clear' ? 'all' : change.sku
-    const removal = change.kind === 'add' ? null : this.model.beginRemoval(skus)
+    const variants = change.kind === 'clear' ? 'all' : change.variant
+    const removal = change.kind === 'add' ? null : this.model.beginRemoval(variants)
     const adds = change.kind === 'add' || (change.kind === 'set' && change.quantity > 0)
-    const entry = adds && skus !== 'all' ? this.model.beginAddition(skus, change.quantity, key) : null
-    const what = `${this.name} ${key} ${change.kind} ${skus} ${'quantity' in change ? change.quantity : ''}`
+    const entry = adds && variants !== 'all' ? this.model.beginAddition(variants, change.quantity, key) : null
+    const what = `${this.name} ${key} ${change.kind} ${variants} ${'quantity' in change ? change.quantity : ''}`
     cluster.note(`${what} …`)
     const operation = await client.callHome(user, (api) => api.carts.change(user, change, key))
     const { outcome } = operation
@@ -147,7 +149,7 @@ export class SimShopper {
       return
     }
     if (outcome.kind === 'unknown') {
-      if (removal !== null) this.model.trackInFlight(skus, removal.ending, operation.ended)
+      if (removal !== null) this.model.trackInFlight(variants, removal.ending, operation.ended)
       return
     }
     const { acks, wanted, cart } = outcome.value
@@ -193,7 +195,7 @@ export class SimShopper {
     const { epoch } = cart
     const { node } = cart.home
     if (!cart.complete) client.count('incomplete carts')
-    const what = `${this.name} sees ${cart.items.map(({ sku, quantity }) => `${quantity} ${sku}`).join(', ')}`
+    const what = `${this.name} sees ${cart.items.map(({ variant, quantity }) => `${quantity} ${variant}`).join(', ')}`
     cluster.note(`${what} at ${node} epoch ${epoch}${cart.complete ? '' : ', incomplete'}`)
     this.#check(what, cart, { epoch, node, complete: cart.complete, requestedAtMs })
     return { cart, epoch, node }
@@ -202,15 +204,16 @@ export class SimShopper {
   /** Checks the prices (P7), and that each quantity is within the model's bounds (P5, P6). */
   #check(what: string, cart: CartView, view: CartRead): void {
     const { cluster, shop } = this.#options
-    const shown = new Map(cart.items.map(({ sku, quantity }) => [sku, quantity]))
-    for (const { sku, unitPrice } of cart.items) {
-      const isKnown = unitPrice === 0 || shop.prices.get(sku)?.has(unitPrice) === true
-      if (!isKnown) cluster.violation(`P7: ${what}: ${sku} costs ${unitPrice}, a price that was never set`)
+    const shown = new Map(cart.items.map(({ variant, quantity }) => [variant, quantity]))
+    for (const { variant, unitPrice } of cart.items) {
+      const isKnown = unitPrice === 0 || shop.prices.get(variant)?.has(unitPrice) === true
+      if (!isKnown)
+        cluster.violation(`P7: ${what}: ${variant} costs ${unitPrice}, a price that was never set`)
     }
-    for (const sku of new Set([...this.model.skus(), ...shown.keys()])) {
-      const quantity = shown.get(sku) ?? 0
-      const { least, most } = this.model.limits(sku, view)
-      const where = `${what}: at ${view.node} epoch ${view.epoch} ${quantity} of ${sku}`
+    for (const variant of new Set([...this.model.variants(), ...shown.keys()])) {
+      const quantity = shown.get(variant) ?? 0
+      const { least, most } = this.model.limits(variant, view)
+      const where = `${what}: at ${view.node} epoch ${view.epoch} ${quantity} of ${variant}`
       if (quantity < least) cluster.violation(`P5: ${where}, at least ${least} were acknowledged`)
       if (quantity > most) cluster.violation(`P6: ${where}, at most ${most} can be there`)
     }
@@ -218,12 +221,12 @@ export class SimShopper {
 
   /** Returns the violations of a cart read after convergence, when every acknowledged change must be visible. */
   findFinalViolations(cart: CartView): string[] {
-    const shown = new Map(cart.items.map(({ sku, quantity }) => [sku, quantity]))
-    const skus = new Set([...this.model.skus(), ...shown.keys()])
-    return [...skus].flatMap((sku) => {
-      const quantity = shown.get(sku) ?? 0
-      const { least, most } = this.model.limits(sku, null)
-      const where = `in the end ${this.name} has ${quantity} of ${sku}`
+    const shown = new Map(cart.items.map(({ variant, quantity }) => [variant, quantity]))
+    const variants = new Set([...this.model.variants(), ...shown.keys()])
+    return [...variants].flatMap((variant) => {
+      const quantity = shown.get(variant) ?? 0
+      const { least, most } = this.model.limits(variant, null)
+      const where = `in the end ${this.name} has ${quantity} of ${variant}`
       if (quantity < least) return [`P5: ${where}, at least ${least} were acknowledged`]
       return quantity > most ? [`P6: ${where}, at most ${most} can be there`] : []
     })

@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test } from 'vitest'
 import { CartDocument, newLineage } from '../../../crdt/cart.ts'
-import type { Sku, UserId } from '../../../node/util/ids.ts'
+import type { UserId, VariantId } from '../../../node/util/ids.ts'
 import { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import { findSoleReplicas } from './losses.ts'
@@ -15,7 +15,7 @@ afterEach(() => cluster.close())
 
 function put(host: Host): void {
   const document = CartDocument.create({ clientId: 1, lineage: newLineage(new Uint8Array(12)) })
-  document.edit({ kind: 'add', sku: 'SKU-1' as Sku, quantity: 2 }, 'abcdefghijkl')
+  document.edit({ kind: 'add', variant: 'SKU-1' as VariantId, quantity: 2 }, 'abcdefghijkl')
   const row = { user, sequence: 1, isUnfinished: false }
   host.incarnation?.stores.local.carts.put({ ...row, state: document.encode(), hash: document.contentHash() })
 }

@@ -17,9 +17,9 @@ import { findCartDivergence } from '../checkers/convergence.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate } from './mutations.ts'
 import {
-  otherSku,
+  otherVariant,
   powerCuts,
-  sku,
+  variant,
   stepLimitMs,
   type Mutant,
   type Scenario,
@@ -51,7 +51,7 @@ const clockJump: Scenario = {
     await simulation.addToCart()
     primary.setClock(1_000 * dayMs)
     // A log entry carries the cluster time to all voters.
-    await simulation.reprice(otherSku)
+    await simulation.reprice(otherVariant)
     await cluster.runFor(sweepMs)
     await checkCarts(cluster, [simulation.shopper], stepLimitMs)
   },
@@ -138,12 +138,14 @@ const replicaMissesCompaction: Scenario = {
     const set = home.parts.homes.serverSet(simulation.user)
     const replica = simulation.otherThan(home, ...cluster.hosts.filter(({ id }) => !set.includes(id)))
     replica.kill()
-    await simulation.finish(shopper.change({ kind: 'remove', sku }))
+    await simulation.finish(shopper.change({ kind: 'remove', variant }))
     const lineage = (): string | undefined => home.parts.carts.peek(simulation.user)?.lineage
     const uncompacted = lineage()
     for (let edit = 0; lineage() === uncompacted; edit += 1) {
       assert(edit < editsMax, 'the cart was not compacted')
-      await simulation.finish(shopper.change({ kind: 'set', sku: otherSku, quantity: 1 + (edit % 2) }))
+      await simulation.finish(
+        shopper.change({ kind: 'set', variant: otherVariant, quantity: 1 + (edit % 2) }),
+      )
     }
     replica.start()
     await simulation.settle()
@@ -201,8 +203,8 @@ const readAfterOrder: Scenario = {
   },
 }
 
-const lostAtTakeover = /P5: shopper sees .* epoch 2 1 of SKU-0, at least 2 were acknowledged/
-const lostInTheEnd = /P5: .* of SKU-0, at least \d were acknowledged/
+const lostAtTakeover = /P5: shopper sees .* epoch 2 1 of variant-0, at least 2 were acknowledged/
+const lostInTheEnd = /P5: .* of variant-0, at least \d were acknowledged/
 
 /** Mutants that lose an acknowledged change, bring back a removed entry, or prevent a takeover (P5, P6). */
 export const cartMutants: readonly Mutant[] = [
@@ -248,7 +250,7 @@ export const cartMutants: readonly Mutant[] = [
   {
     name: 'sold entries are not looked up',
     scenario: readAfterOrder,
-    violation: /P[46]: .* 1 of SKU-0, at most 0 can be there/,
+    violation: /P[46]: .* 1 of variant-0, at most 0 can be there/,
     apply: () => mutate(SoldEntries.prototype, 'mark', () => undefined),
   },
   {
@@ -266,7 +268,7 @@ export const cartMutants: readonly Mutant[] = [
   {
     name: 'compaction keeps only the live cart entries',
     scenario: replicaMissesCompaction,
-    violation: /P6: .* 1 of SKU-0, at most 0 can be there/,
+    violation: /P6: .* 1 of variant-0, at most 0 can be there/,
     apply: () =>
       mutate(compaction, 'createCompactedOperations', (compact, operations, options) => {
         const emptySummary = summaryOperation(options.lineage, {

@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import * as broadcast from '../../../node/shop/catalog/apply-broadcast.ts'
-import { canonicalProduct } from '../../../node/shop/catalog/canonical.ts'
+import { decodeProduct } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
 import { checkCatalogRows } from '../checkers/catalog-checks.ts'
 import type { Host } from '../machines/host.ts'
 import { mutate, withOverrides } from './mutations.ts'
-import { otherSku, sku, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
+import { otherVariant, variant, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
 
 /** Far longer than a broadcast takes on a healthy network. */
 const broadcastMs = 500
@@ -20,7 +20,7 @@ async function missVersion(simulation: ScriptedSimulation): Promise<Host> {
   const nonVoter = cluster.host('n4')
   await cluster.runFor(firstScrubMs)
   simulation.isolate(nonVoter)
-  await simulation.reprice(sku)
+  await simulation.reprice(variant)
   await cluster.runFor(broadcastMs)
   for (const { id } of cluster.hosts) cluster.network.unblock(id, nonVoter.id)
   return nonVoter
@@ -44,7 +44,7 @@ const gapInBroadcasts: Scenario = {
   cluster: { nodes: 4 },
   async run(simulation) {
     const nonVoter = await missVersion(simulation)
-    await simulation.reprice(otherSku)
+    await simulation.reprice(otherVariant)
     await healAndCheck(simulation, nonVoter)
   },
 }
@@ -98,7 +98,7 @@ export const catalogMutants: readonly Mutant[] = [
       mutate(broadcast, 'applyVersion', (_apply, tables, record) => {
         for (const { handle, product } of record.changes) {
           if (product === null) tables.products.delete(handle)
-          else tables.products.put(canonicalProduct(product))
+          else tables.products.put(decodeProduct(product))
         }
         tables.versions.setCurrent({ version: record.version, digest: record.digest })
         tables.versions.append(record)

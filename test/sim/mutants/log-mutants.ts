@@ -7,7 +7,7 @@ import { VoterReads } from '../../../node/core/log/reads.ts'
 import { LogRows } from '../../../node/core/log/rows.ts'
 import { LogStore } from '../../../node/core/log/store.ts'
 import { mutate } from './mutations.ts'
-import { powerCuts, sku, type Mutant, type Scenario } from './simulation.ts'
+import { powerCuts, variant, type Mutant, type Scenario } from './simulation.ts'
 
 /** A node wins an election, which takes its own vote, and then restarts. */
 const restartAfterElection: Scenario = {
@@ -24,7 +24,7 @@ const restartAfterElection: Scenario = {
 const powerCutAfterCommit: Scenario = {
   async run(simulation) {
     for (let cut = 0; cut < powerCuts; cut += 1) {
-      await simulation.reprice(sku)
+      await simulation.reprice(variant)
       await simulation.cutPowerAndRestart()
     }
   },
@@ -36,7 +36,7 @@ const logCompaction: Scenario = {
   async run(simulation) {
     const { log } = simulation.primary.stores
     const lastIndex = log.lastIndex()
-    for (let change = 0; change < 30; change += 1) await simulation.reprice(sku)
+    for (let change = 0; change < 30; change += 1) await simulation.reprice(variant)
     await simulation.until('the new entries are compacted', () => log.snapshotIndex() > lastIndex)
   },
 }

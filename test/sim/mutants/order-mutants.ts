@@ -11,7 +11,7 @@ import { checkOrderPrices } from '../checkers/catalog-checks.ts'
 import { checkOrders, findUndecidedIntent } from '../checkers/convergence.ts'
 import { healthyNetwork } from '../machines/network.ts'
 import { mutate, withOverrides } from './mutations.ts'
-import { sku, stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
+import { variant, stepLimitMs, type Mutant, type Scenario } from './simulation.ts'
 
 /** Several times the timeout of one attempt of the outbox. */
 const outageMs = 15_000
@@ -60,7 +60,7 @@ const priceChangeDuringCheckout: Scenario = {
     await simulation.createCart(simulation.primary)
     await simulation.addToCart()
     const place = await simulation.beginCheckout()
-    await simulation.reprice(sku)
+    await simulation.reprice(variant)
     await simulation.finish(place('key'))
     await simulation.settle()
     checkOrderPrices(simulation.cluster)
@@ -137,12 +137,12 @@ export const orderMutants: readonly Mutant[] = [
   {
     name: 'applying an order accepts a price that has changed',
     scenario: priceChangeDuringCheckout,
-    violation: /P7: order \S+ takes SKU-0 at/,
+    violation: /P7: order \S+ takes variant-0 at/,
     apply: () =>
-      mutateOrderTables(({ products }, intent) => ({
-        products: withOverrides(products, {
-          sku: (wanted) => {
-            const known = products.sku(wanted)
+      mutateOrderTables(({ variants }, intent) => ({
+        variants: withOverrides(variants, {
+          get: (wanted) => {
+            const known = variants.get(wanted)
             const price = intent.lines.find((line) => line.sku === wanted)?.unitPrice
             return known === null || price === undefined ? known : { ...known, price }
           },

@@ -1,7 +1,7 @@
 /** A scripted simulation, with the hosts, clients and checkers of the random one but no nemesis. */
 
 import assert from 'node:assert/strict'
-import type { Sku, UserId } from '../../../node/util/ids.ts'
+import type { VariantId, UserId } from '../../../node/util/ids.ts'
 import { InvariantChecker } from '../checkers/checkers.ts'
 import { findUndecidedIntent, findCartDivergence, findDivergence, voters } from '../checkers/convergence.ts'
 import { Client } from '../clients/client.ts'
@@ -33,9 +33,9 @@ export type Mutant = {
 export const stepLimitMs = 60_000
 /** How many times a scenario cuts the power, because a periodic write may happen to fsync just before any single cut. */
 export const powerCuts = 4
-/** Two SKUs of the simulated catalog, in different products. */
-export const sku = 'SKU-0' as Sku
-export const otherSku = 'SKU-1' as Sku
+/** Two variants of the simulated catalog, in different products. */
+export const variant = 'variant-0' as VariantId
+export const otherVariant = 'variant-1' as VariantId
 
 /** Interval between checks of a condition that reads databases. */
 const pollIntervalMs = 50
@@ -177,9 +177,9 @@ export class ScriptedSimulation {
     while (!home.parts.homes.isHome(this.user))
   }
 
-  /** Adds one unit of `sku` to the cart. */
+  /** Adds one unit of `variant` to the cart. */
   async addToCart(): Promise<void> {
-    await this.finish(this.shopper.change({ kind: 'add', sku, quantity: 1 }))
+    await this.finish(this.shopper.change({ kind: 'add', variant, quantity: 1 }))
     assert(this.shopper.model.entries.at(-1)?.stamp, 'the addition was not acknowledged')
   }
 
@@ -192,7 +192,7 @@ export class ScriptedSimulation {
   }
 
   /** Changes the price of a product, which commits one log entry and one catalog version. */
-  async reprice(changed: Sku): Promise<void> {
+  async reprice(changed: VariantId): Promise<void> {
     assert(await this.finish(this.shop.reprice(changed)), 'the price was not changed')
   }
 

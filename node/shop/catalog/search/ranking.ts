@@ -123,9 +123,9 @@ export class ProductRanking {
     const named = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', typed.toLowerCase())
     const end = skuPrefixPattern.test(typed) ? '\u{10ffff}' : ''
     const sql = `SELECT p.id FROM variants v JOIN products p ON p.handle = v.handle
-      WHERE v.sku BETWEEN ? AND ? ORDER BY v.sku LIMIT ${skusMax}`
+      WHERE (v.sku BETWEEN ? AND ? AND v.merchant_sku IS NULL) OR v.merchant_sku BETWEEN ? AND ? LIMIT ${skusMax}`
     for (const sku of new Set([typed, typed.toUpperCase(), typed.toLowerCase()]))
-      named.push(...this.#connection.numbers(sql, sku, sku + end))
+      named.push(...this.#connection.numbers(sql, sku, sku + end, sku, sku + end))
     return named
   }
 

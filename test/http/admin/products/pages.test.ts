@@ -93,6 +93,7 @@ test('fields, variants and options can be changed, added and removed', async () 
     'picture.0.alt': 'One',
     'picture.address': 'two.jpg',
     'sku.0': '',
+    'price.0': '',
     'option.1': 'Colour',
     'value.1.1': 'Red',
     'sku.2': 'SHIRT-L',
@@ -154,8 +155,8 @@ test('validation errors appear in the form, with the input preserved', async () 
     [{ title: ' ' }, 'title', 'Enter a title'],
     [{ 'price.0': '1,000' }, 'price.0', 'is not a price. Use a format such as 129.99'],
     [{ 'price.0': '' }, 'price.0', 'Enter a price'],
-    [{ 'sku.0': 'SHIRT-M' }, 'sku.0', 'belongs to product shirt'],
-    [{ 'sku.0': '' }, 'sku.0', 'Enter a SKU'],
+    [{ 'sku.0': 'x'.repeat(300) }, 'sku.0', 'not a valid SKU'],
+    [{ 'sku.0': '', 'price.0': '' }, 'sku.0', 'Enter a SKU'],
     [{ category: 'x'.repeat(300) }, 'category', 'exceeds the maximum'],
     [{ status: 'gone' }, 'status', 'Select a status'],
   ] as const) {

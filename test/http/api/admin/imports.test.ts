@@ -195,13 +195,13 @@ describe('reading', () => {
     )
   })
 
-  test('a product’s rows need not be adjacent, and a duplicate SKU goes to the first product', async () => {
+  test('a product’s rows need not be adjacent, even if another product has one of its SKUs', async () => {
     const { load, get } = await shop()
     const head = 'Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price\n'
     const rows = ['a,A,Size,S,A-S,1', 'b,B,Size,S,A-M,1', 'c,C,Size,S,C-S,1', 'a,,,M,A-M,2', 'c,,,M,C-M,2']
     expect((await load(`${head}${rows.join('\n')}`)).json).toMatchObject({
-      created: 2,
-      rejected: [{ line: 3, reason: 'SKU A-M belongs to product a' }],
+      created: 3,
+      rejected: [],
     })
     expect((await get('/api/admin/products/a')).json['variants']).toHaveLength(2)
   })

@@ -255,9 +255,10 @@ describe('product administration', () => {
     expect(
       (await put({ ...lamp, variants: [{ sku: 'A', price: { amount: 1, currency: 'EUR' } }] })).status,
     ).toBe(400)
-    expect((await put(lamp)).json).toMatchObject({
+    const { variants } = (await fetchFrom(app, '/api/products/lamp')).json
+    expect((await put({ ...lamp, variants })).json).toMatchObject({
       type: '/problems/conflict',
-      detail: 'SKU LAMP belongs to product lamp',
+      detail: `variant id ${variants?.[0]?.['id']} belongs to product lamp`,
     })
     expect((await put({ ...lamp, tags: ['a,b'] })).status).toBe(400)
   })

@@ -17,6 +17,8 @@ async function shop(options?: ShopOptions): Promise<TestShop & { n1: TestNode }>
   return { ...made, n1: made.app }
 }
 
+const variant = expect.stringMatching(/^var_/)
+
 describe('the cart', () => {
   test('add, set, remove, clear', async () => {
     const { n1 } = await shop()
@@ -76,7 +78,7 @@ describe('the cart', () => {
     expect([draft.status, draft.json['type'], draft.json['changes']]).toEqual([
       409,
       '/problems/not-for-sale',
-      [{ sku: 'SECRET', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
+      [{ variant, sku: 'SECRET', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
     ])
     await add('LAMP', { 'idempotency-key': 'k' })
     const again = await add('LAMP', { 'idempotency-key': 'k' })
@@ -156,7 +158,7 @@ describe('orders', () => {
     const gone = await order({ hash: '*' }, 'k2')
     expect([gone.json['type'], gone.json['changes']]).toEqual([
       '/problems/not-for-sale',
-      [{ sku: 'LAMP', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
+      [{ variant, sku: 'LAMP', old: { amount: 1, currency: 'USD', digits: 2 }, new: null }],
     ])
     await fetchFrom(n1, '/api/cart', { method: 'DELETE', token })
     expect((await order({ hash: '*' }, 'k3')).json['type']).toBe('/problems/empty-cart')
@@ -183,7 +185,7 @@ describe('orders', () => {
     expect([pending.status, pending.json['number'], pending.json['status']]).toEqual([202, null, 'pending'])
     const cart = await fetchFrom(n1, '/api/cart', { token })
     expect(cart.json['ordering']).toEqual([
-      { order: pending.json['id'], items: [{ sku: 'LAMP', quantity: 2 }] },
+      { order: pending.json['id'], items: [{ variant, sku: 'LAMP', title: 'Brass Lamp', quantity: 2 }] },
     ])
     const { items } = await n1.node.orders.list({ user: user as UserId, limit: 1 })
     const cancelled = { ...items[0], status: 'cancelled' } as OrderRecord

@@ -50,7 +50,9 @@ async function getSku(cluster: SimulatedCluster): Promise<Sku> {
   await cluster.run(catalog.change([change] as never, 'test', id))
   const sku = 'LAMP' as Sku
   await cluster.waitFor('everybody has it', () =>
-    cluster.incarnations().every(({ incarnation }) => incarnation.stores.shop.products.sku(sku) !== null),
+    cluster
+      .incarnations()
+      .every(({ incarnation }) => incarnation.stores.shop.variants.findBySku(sku, 1).length > 0),
   )
   return sku
 }

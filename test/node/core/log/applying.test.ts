@@ -31,7 +31,7 @@ function encodeEntry(id: string, body: CommandBody): string {
 }
 
 function catalogChange(name: string, tags: string[] = []): CommandBody {
-  return { kind: 'catalog.change', by: 'test', changes: [replace(name, fields(name, { tags }))] }
+  return { kind: 'catalog.update', by: 'test', changes: [replace(name, fields(name, { tags }))] }
 }
 
 /** Two distinct strings in JavaScript that SQLite stores identically, because UTF-8 has no lone surrogates. */

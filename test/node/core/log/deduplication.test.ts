@@ -16,7 +16,6 @@ import {
   merge,
   orderId,
   replace,
-  sku,
   withStubs,
   tag,
   temporaryDirectory,
@@ -24,6 +23,7 @@ import {
   variant,
   type TestStateMachine,
   type CommandBody,
+  variantId,
 } from '../../../fixtures/stores.ts'
 
 const hourMs = 3_600_000
@@ -31,12 +31,12 @@ const hourMs = 3_600_000
 const manyEntries = 210_000
 
 function getPrice(shop: TestStateMachine): number | undefined {
-  return shop.shop.products.sku(sku('lamp-sku'))?.price
+  return shop.shop.variants.get(variantId('lamp-sku'))?.price
 }
 
 function priced(amount: number): CommandBody {
   const changes = [merge('lamp', { variants: [variant('lamp-sku', amount)] })]
-  return { kind: 'catalog.change', by: 'test', changes }
+  return { kind: 'catalog.update', by: 'test', changes }
 }
 
 /** Advances the log index and cluster time. */
@@ -107,8 +107,8 @@ describe('a change with an idempotency key', () => {
 
 describe('a repeated command returns its first result', () => {
   const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
-  const change = (...changes: Extract<CommandBody, { kind: 'catalog.change' }>['changes']): CommandBody => ({
-    kind: 'catalog.change',
+  const change = (...changes: Extract<CommandBody, { kind: 'catalog.update' }>['changes']): CommandBody => ({
+    kind: 'catalog.update',
     by: 'test',
     changes,
   })

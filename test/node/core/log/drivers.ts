@@ -34,7 +34,7 @@ const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setRepl
 
 /** Returns a command that creates the product `id`. */
 export function toCommand(id: string): string {
-  const body = { kind: 'catalog.change', changes: [replace(id)], by: 'test' }
+  const body = { kind: 'catalog.update', changes: [replace(id)], by: 'test' }
   return JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, logTimeMs: 1, body })
 }
 

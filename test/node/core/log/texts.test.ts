@@ -3,13 +3,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { variantTitle } from '../../../../http/import-export/product-input.ts'
 import { proposeRpc } from '../../../../node/core/log/messages.ts'
 import { errorToWire, wireErrorSchema } from '../../../../node/core/network/frames.ts'
 import { raftMessageSchema } from '../../../../node/core/network/raft-messages.ts'
 import { accountRecordSchema } from '../../../../node/shop/accounts/account.ts'
 import { importJobsRpc } from '../../../../node/shop/catalog/messages.ts'
 import { productFieldsSchema } from '../../../../node/shop/catalog/product.ts'
+import { variantTitle } from '../../../../node/shop/catalog/variant.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import { orderIntentSchema } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
@@ -23,7 +23,7 @@ describe.each(noTexts)('%j is rejected', (bad) => {
   test('in commands', () => {
     const contact = { name: bad }
     const account = { id: user, email: `${bad}@b.org`, passwordHash: '', createdAt: '' }
-    const body = { kind: 'catalog.change', by: bad, changes: [replace('lamp')] }
+    const body = { kind: 'catalog.update', by: bad, changes: [replace('lamp')] }
     const command = { v: 1, id: 'x', atMs: 1, logTimeMs: 1, body }
     const optioned = { ...fields('Lamp').variants[0], options: { [bad]: 'x' } }
     for (const patch of [{ title: bad }, { description: bad }, { tags: [bad] }, { variants: [optioned] }])

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { clusterTimePersistIntervalMs } from '../../../../node/core/log/cluster-clock.ts'
-import type { UserId } from '../../../../node/util/ids.ts'
+import type { UserId, VariantId } from '../../../../node/util/ids.ts'
 import { fetchFrom, createTestNode, type TestResponse } from '../../../fixtures/shop.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -32,8 +32,8 @@ async function newGuest(cluster: SimulatedCluster, host: Host): Promise<Guest> {
 async function guestWithCart(cluster: SimulatedCluster, host: Host): Promise<Guest> {
   const guest = await newGuest(cluster, host)
   const { carts, catalog } = host.api
-  const product = JSON.parse([...catalog.allProducts()][0] ?? '') as { variants: [{ sku: never }] }
-  const change = { kind: 'add', sku: product.variants[0].sku, quantity: 1 } as const
+  const [product] = catalog.allProducts()
+  const change = { kind: 'add', variant: product?.variants[0]?.id as VariantId, quantity: 1 } as const
   await cluster.run(carts.change(guest.user, change))
   return guest
 }

@@ -22,6 +22,7 @@ import {
   user,
   type CommandBody,
   type ShopDatabase,
+  variantId,
 } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 import { computeOrdersDigest } from '../../shop/orders/digest.ts'
@@ -31,10 +32,13 @@ const price = fc.record({
   amount: fc.constantFrom(100, 200),
   currency: fc.constantFrom('USD', 'USD', 'USD', 'EUR'),
 })
-const variants = fc.array(fc.record({ sku: name.map(sku), price }, { requiredKeys: ['sku'] }), {
-  minLength: 1,
-  maxLength: 3,
-})
+const variants = fc.array(
+  fc.record({ id: name.map(variantId), sku: fc.option(name.map(sku)), price }, { requiredKeys: ['sku'] }),
+  {
+    minLength: 1,
+    maxLength: 3,
+  },
+)
 const patch = fc.record(
   {
     title: fc.constantFrom('Lamp', 'Tent', 'Été'),
@@ -61,7 +65,7 @@ const place: fc.Arbitrary<OrderIntent> = fc
     user: userArbitrary,
     lines: fc.array(
       fc.record({
-        sku: name.map(sku),
+        sku: name.map(variantId),
         quantity: fc.constantFrom(1, 3),
         unitPrice: fc.constantFrom(100, 200),
       }),
@@ -79,7 +83,7 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
     weight: 5,
     arbitrary: fc
       .array(change, { minLength: 1, maxLength: 4 })
-      .map((changes): CommandBody => ({ kind: 'catalog.change', changes, by: 'p' })),
+      .map((changes): CommandBody => ({ kind: 'catalog.update', changes, by: 'p' })),
   },
   { weight: 4, arbitrary: place.map((one): CommandBody => ({ kind: 'order.place', intent: one })) },
   {

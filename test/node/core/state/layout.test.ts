@@ -109,9 +109,12 @@ test.for<[string, (each: Declaration) => boolean, string]>([
      accounts_digest applied diverged feed log_time_ms orders_digest state_marks`,
   ],
 ])('the shop %s the same rows as release 0.6.0', ([, matches, names]) => {
-  // Later modules have migrations, and are free to choose.
-  const later = application.modules.filter(({ migrations }) => migrations !== undefined)
-  const isLater = (name: string): boolean => later.some(({ tables, meta }) => name in tables || name in meta)
+  // Later modules and tables come with migrations, and are free to choose.
+  const isLater = (name: string): boolean =>
+    application.modules.some(({ name: owner, tables, meta, migrations }) => {
+      if (migrations === undefined || !(name in tables || name in meta)) return false
+      return owner !== 'catalog' || JSON.stringify(migrations).includes(`CREATE TABLE ${name} `)
+    })
   const { tables, meta } = application.layout
   const found = [...select(tables, matches), ...select(meta, matches)].filter((name) => !isLater(name))
   expect(found.sort()).toEqual(names.split(/\s+/).sort())

@@ -34,7 +34,7 @@ function changeProduct(stores: OpenedStores, index: number): void {
   const body =
     index === 1
       ? { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
-      : { kind: 'catalog.change', changes: [replace(`lamp-${index}`)], by: 'test' }
+      : { kind: 'catalog.update', changes: [replace(`lamp-${index}`)], by: 'test' }
   const atMs = Date.UTC(2026, 0, 1) + index
   const data = JSON.stringify({ v: 1, id: `c${index}`, atMs, logTimeMs: atMs, body })
   const append = [{ index, term: 1, kind: 'command' as const, data }]

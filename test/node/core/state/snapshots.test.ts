@@ -200,7 +200,7 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
     await copySnapshot(from.stores.shop, to.shop, 'catalog')
     expect(to.shop.members.all()[0]?.capacity).toBe(7)
     expect(to.shop.members.version()).toBe(ahead.index)
-    expect(from.stores.shop.products.sku(variant('lamp-sku').sku)?.price).toBe(1_000)
+    expect(from.stores.shop.variants.get(variant('lamp-sku').id)?.price).toBe(1_000)
   })
 
   test('full: installs exactly its rows, not the newer members received by gossip', async () => {

@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import type { MemberRecord } from '../../../../node/core/cluster/member.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
+import { encodeProduct } from '../../../../node/shop/catalog/canonical.ts'
 import type { CatalogHistoryEntry } from '../../../../node/shop/catalog/product.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
@@ -14,15 +15,15 @@ import {
   otherUser,
   product,
   put,
-  sku,
   tag,
   user,
   variant,
   storageBackends,
+  variantId,
 } from '../../../fixtures/stores.ts'
 
 describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) => {
-  test('keeps products exactly, with variants by SKU', () => {
+  test('keeps products exactly, with variants by id', () => {
     const { shop } = createBackend().open()
     const one = product('lamp', 1, {
       title: 'Lamp',
@@ -30,23 +31,26 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
       variants: [variant('s1', 300), { ...variant('s2', 200), title: 'Red' }],
     })
     put(shop, one)
-    expect(shop.products.text(one.handle)).toBe(JSON.stringify(one))
+    expect(shop.products.text(one.handle)).toBe(JSON.stringify(encodeProduct(one)))
     expect(shop.products.get(one.handle)).toEqual(one)
     const expected = { handle: 'lamp', title: 'Lamp', variantTitle: 'Red', image: 'a.jpg', price: 200 }
-    expect(shop.products.sku(sku('s2'))).toEqual({ ...expected, sku: 's2', status: 'active' })
+    expect(shop.variants.get(variantId('s2'))).toEqual({ ...expected, id: 's2', sku: 's2', status: 'active' })
     put(shop, { ...one, variants: [variant('s1')], images: [], status: 'draft' })
-    expect(shop.products.sku(sku('s2'))).toBeNull()
-    expect(shop.products.sku(sku('s1'))).toMatchObject({ image: null, status: 'draft', price: 1_000 })
-    expect(shop.products.skuOwner(sku('s1'))).toBe('lamp')
+    expect(shop.variants.get(variantId('s2'))).toBeNull()
+    expect(shop.variants.get(variantId('s1'))).toMatchObject({ image: null, status: 'draft', price: 1_000 })
+    expect(shop.variants.findOwner(variantId('s1'))).toBe('lamp')
     shop.transaction((tables) => tables.products.delete(one.handle))
-    expect([shop.products.skuOwner(sku('s1')), shop.products.text(one.handle)]).toEqual([null, null])
+    expect([shop.variants.findOwner(variantId('s1')), shop.products.text(one.handle)]).toEqual([null, null])
   })
 
-  test('a SKU that moves within one version belongs to its new product', () => {
+  test('a variant that moves within one version belongs to its new product', () => {
     const { shop } = createBackend().open()
     put(shop, product('a', 1, { variants: [variant('s1')] }))
     put(shop, product('b', 2, { variants: [variant('s1')] }), product('a', 2, { variants: [variant('s2')] }))
-    expect([shop.products.skuOwner(sku('s1')), shop.products.skuOwner(sku('s2'))]).toEqual(['b', 'a'])
+    expect([shop.variants.findOwner(variantId('s1')), shop.variants.findOwner(variantId('s2'))]).toEqual([
+      'b',
+      'a',
+    ])
   })
 
   test('retains a bounded number of versions for lagging members', () => {

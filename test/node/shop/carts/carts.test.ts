@@ -207,11 +207,9 @@ describe('takeover', () => {
     ).toBe(true)
     expect(await cluster.findHome(user, node)).toBe(next)
     const view = await cluster.run(next.parts.carts.viewAtHome(user))
-    expect(view.merged).toEqual([{ sku: 'LAMP', quantity: 3 }])
+    expect(view.merged).toEqual([{ variant: 'LAMP', sku: 'LAMP', title: 'Lamp', quantity: 3 }])
     // That response was lost, so the client retries.
-    expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual([
-      { sku: 'LAMP', quantity: 3 },
-    ])
+    expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual(view.merged)
     await cluster.runFor(10_000)
     expect((await cluster.run(next.parts.carts.viewAtHome(user))).merged).toEqual([])
     expect(next.parts.metrics.value('cart_merges_total')).toBeGreaterThan(0)
@@ -241,7 +239,7 @@ describe('a changed price', () => {
         home.parts.carts.mutate(user, (document) => {
           const { lines, tags, dots } = document.checkout()
           const id = toOrderId(digit)
-          const priced = lines.map((line) => ({ ...line, unitPrice }))
+          const priced = lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice }))
           const rest = { bodyHash: 'b', cartHash: 'c', currency: 'USD', catalogVersion: 1 } as const
           document.addIntent({ id, user, ...rest, lines: priced, tags, dots, verdict: 'agreed', createdAtMs })
         }),

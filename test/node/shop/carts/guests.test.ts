@@ -127,7 +127,7 @@ test('a guest’s cart gets no mark while the merge is under-replicated or it ho
   const id = `o${'1'.repeat(32)}` as OrderId
   const addIntent = home.parts.carts.mutate(guest, (document) => {
     const { lines, tags, dots } = document.checkout()
-    const priced = lines.map((line) => ({ ...line, unitPrice: 1_000 }))
+    const priced = lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 1_000 }))
     const rest = { bodyHash: 'b', cartHash: 'c', currency: 'USD', catalogVersion: 1, createdAtMs: 1 } as const
     document.addIntent({ id, user: guest, ...rest, lines: priced, tags, dots, verdict: 'agreed' })
   })

@@ -9,7 +9,7 @@ import {
   type CartAck,
   type CartTransfer,
 } from '../../../../node/shop/carts/messages.ts'
-import type { Sku, UserId } from '../../../../node/util/ids.ts'
+import type { UserId, VariantId } from '../../../../node/util/ids.ts'
 import { decodeFrames, generator, mutate, sampleCart } from '../../../crdt/malformed.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { storedCart } from '../../../fixtures/stored-cart.ts'
@@ -119,12 +119,12 @@ test('a delta with a wrong claimed hash is not appended unchecked', async () => 
   const [node, peer] = cluster.hosts.filter((host) => host !== home) as [Host, Host]
   const copy = storedCart(node.stores.local, user) as CartDocument
   const before = copy.contentHash()
-  const { update } = copy.edit({ kind: 'add', sku: 'LAMP' as Sku, quantity: 3 }, 'abcdefghijkl')
+  const { update } = copy.edit({ kind: 'add', variant: 'LAMP' as VariantId, quantity: 3 }, 'abcdefghijkl')
   const send = async (hash: string) => {
     const items = [createItem(user, update as Uint8Array, hash, before)]
     return await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
   }
   // It is merged like any other update, so the claimed hash does not matter.
   expect((await send('0'.repeat(64))).acks).toMatchObject([{ needFull: false }])
-  expect(storedCart(node.stores.local, user)?.contents().lines).toEqual([{ sku: 'LAMP', quantity: 4 }])
+  expect(storedCart(node.stores.local, user)?.contents().lines).toEqual([{ variant: 'LAMP', quantity: 4 }])
 })

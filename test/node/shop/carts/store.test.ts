@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { CartContext } from '../../../../node/shop/carts/carts-table.ts'
 import { CartStore } from '../../../../node/shop/carts/store.ts'
-import type { Sku, UserId } from '../../../../node/util/ids.ts'
+import type { UserId, VariantId } from '../../../../node/util/ids.ts'
 import { slowDisk } from '../../../fixtures/slow-disk.ts'
 import { user } from '../../../fixtures/stores.ts'
 import { seededRandom } from '../../../sim/machines/random.ts'
@@ -12,7 +12,7 @@ function createSlowStore(isHome = (of: UserId) => of === user) {
   const context = { stores: { local }, homes, random: seededRandom(1), life } as unknown as CartContext
   const store = new CartStore(context)
   const add = (sku: string, users = [user]): Promise<unknown> => {
-    const edit = { kind: 'add', sku: sku as Sku, quantity: 1 } as const
+    const edit = { kind: 'add', variant: sku as VariantId, quantity: 1 } as const
     const added = users.map((each) =>
       store.update(each, ({ document, writer }) => document.edit(edit, writer)),
     )
@@ -24,7 +24,7 @@ function createSlowStore(isHome = (of: UserId) => of === user) {
 test('the stored sequence number does not pass a change that is still being written', async () => {
   const { scheduler, store, add } = createSlowStore()
   await add('A')
-  const edit = { kind: 'add', sku: 'B' as Sku, quantity: 1 } as const
+  const edit = { kind: 'add', variant: 'B' as VariantId, quantity: 1 } as const
   const writing = store.update(user, ({ document, writer }) => document.edit(edit, writer))
   await scheduler.runFor(50)
   expect(store.storedSequence()).toBe(1)
@@ -61,5 +61,5 @@ test('a home server evicts the least recently used documents without data loss',
   expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
   await add('A', manyUsers)
   for (const each of manyUsers)
-    expect(store.get(each)?.document.contents().lines).toEqual([{ sku: 'A', quantity: 2 }])
+    expect(store.get(each)?.document.contents().lines).toEqual([{ variant: 'A', quantity: 2 }])
 })

@@ -1,4 +1,4 @@
-/** Applying `catalog.change`: merges, preconditions, conflicts, digests and version records. */
+/** Applying `catalog.update`: merges, preconditions, conflicts, digests and version records. */
 
 import { describe, expect, test } from 'vitest'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
@@ -17,6 +17,7 @@ import {
   replace,
   sku,
   variant,
+  variantId,
 } from '../../../fixtures/stores.ts'
 
 function outcomes(outcome: ApplyOutcome): string[] {
@@ -25,6 +26,10 @@ function outcomes(outcome: ApplyOutcome): string[] {
   return list.map((one) =>
     one.code === undefined ? one.outcome : `${one.outcome} ${one.code}: ${one.reason}`,
   )
+}
+
+function readStored({ shop }: TestStateMachine, name: string): unknown {
+  return JSON.parse(shop.products.text(handle(name)) ?? '')
 }
 
 describe('a batch of changes', () => {
@@ -37,8 +42,8 @@ describe('a batch of changes', () => {
     expect(shop.shop.versions.current()).toEqual({ version: 1, digest })
     expect(outcome.version).toMatchObject({ version: 1, previousDigest: emptyDigest, digest })
     expect(outcome.version?.changes.map((change) => change.product)).toEqual([
-      shop.shop.products.get(handle('lamp')),
-      shop.shop.products.get(handle('chair')),
+      readStored(shop, 'lamp'),
+      readStored(shop, 'chair'),
     ])
     expect(shop.shop.products.get(handle('lamp'))).toMatchObject({
       catalogVersion: 1,
@@ -81,7 +86,7 @@ describe('a batch of changes', () => {
     )
     expect(outcomes(outcome)).toEqual(['unchanged', 'updated', 'updated', 'deleted'])
     expect(outcome.version?.changes).toEqual([
-      { handle: 'lamp', product: shop.shop.products.get(handle('lamp')) },
+      { handle: 'lamp', product: readStored(shop, 'lamp') },
       { handle: 'table', product: null },
     ])
     expect(shop.shop.products.get(handle('lamp'))).toMatchObject({
@@ -119,7 +124,8 @@ describe('merge', () => {
       merge('lamp', { title: 'Lamp', variants: [{ sku: sku('a'), price: { amount: 5, currency: 'USD' } }] }),
     )
     const created = shop.shop.products.get(handle('lamp'))
-    expect(created).toMatchObject({ ...fields('Lamp', { variants: [variant('a', 5)] }) })
+    const variants = [{ ...variant('a', 5), id: expect.stringMatching(/^var_/), title: 'Default Title' }]
+    expect(created).toMatchObject({ ...fields('Lamp', { variants }) })
     shop.change(merge('lamp', { tags: ['new', 'new', 'x'], status: 'draft' }))
     expect(shop.shop.products.get(handle('lamp'))).toEqual({
       ...created,
@@ -147,8 +153,11 @@ describe('merge', () => {
       ),
     ).toEqual(['updated'])
     const variants = shop.shop.products.get(handle('lamp'))?.variants
-    expect(variants).toEqual([{ ...variant('a', 9), title: 'A' }, variant('c', 9)])
-    expect(shop.shop.products.sku(sku('b'))).toBeNull()
+    expect(variants).toEqual([
+      { ...variant('a', 9), title: 'A' },
+      { ...variant('c', 9), id: expect.stringMatching(/^var_/), title: 'Default Title' },
+    ])
+    expect(shop.shop.variants.get(variantId('b'))).toBeNull()
   })
 
   test('extends the options to cover the variants unless options are given', () => {
@@ -173,16 +182,16 @@ describe('merge', () => {
     ['without variants', merge('new', { title: 'N' }), 'invalid-request: a new product needs variants'],
     [
       'a new variant without a price',
-      merge('lamp', { variants: [{ sku: sku('z') }] }),
+      merge('lamp', { variants: [{ sku: sku('lamp-sku') }, { sku: sku('z') }] }),
       'invalid-request: variant z is new and has no price',
     ],
     [
-      'a SKU twice',
+      'an id twice',
       merge('lamp', { variants: [variant('z'), variant('z')] }),
       'invalid-request: SKU z occurs twice in the product',
     ],
     [
-      'a SKU of another product',
+      'an id of another product',
       replace('new', { variants: [variant('chair-sku')] }),
       'conflict: SKU chair-sku belongs to product chair',
     ],
@@ -216,7 +225,7 @@ describe('merge', () => {
     expect([...shop.shop.products.texts()].filter((text) => !text.includes('fine'))).toEqual(before)
   })
 
-  test('a SKU can move to another product within one batch after its owner releases it', () => {
+  test('a variant can move to another product within one batch after its owner releases it', () => {
     const shop = createStateMachine()
     shop.change(replace('a', { variants: [variant('s')] }))
     const early = shop.change(
@@ -230,7 +239,7 @@ describe('merge', () => {
       replace('b', { variants: [variant('s')] }),
     )
     expect(outcomes(late)).toEqual(['updated', 'created'])
-    expect(shop.shop.products.skuOwner(sku('s'))).toBe('b')
+    expect(shop.shop.variants.findOwner(variantId('s'))).toBe('b')
   })
 })
 
@@ -283,7 +292,7 @@ test('a version stays small enough for the broadcast', () => {
 test('a duplicate command returns the original result and changes nothing', () => {
   const shop = createStateMachine()
   const body = {
-    kind: 'catalog.change',
+    kind: 'catalog.update',
     changes: [merge('lamp', { title: 'a', variants: [variant('s')] })],
     by: 'x',
   } as const

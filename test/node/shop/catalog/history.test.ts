@@ -31,7 +31,7 @@ describe('applying', () => {
   test('records the author, node, time and changed fields', () => {
     const shop = createStateMachine()
     const run = (changes: ProductChange[], by: string) =>
-      shop.run({ kind: 'catalog.change', changes, by, node: 'n2' as never })
+      shop.run({ kind: 'catalog.update', changes, by, node: 'n2' as never })
     run([merge('lamp', lampFields)], 'Ada')
     run([merge('lamp', { vendor: 'Lee', variants: [variant('LAMP', 120), variant('LAMP-2', 5)] })], 'Zoë')
     run([merge('lamp', { vendor: 'Lee' })], 'nobody: nothing changes')

@@ -72,7 +72,7 @@ describe('applyVersion', () => {
     expect(shop.versions.after(0, 1e6)).toEqual(primary.shop.versions.after(0, 1e6))
     for (const sort of ['title', 'newest'] as const)
       expect(shop.lists.page({ sort, limit: 9 })).toEqual(primary.shop.lists.page({ sort, limit: 9 }))
-    expect(shop.products.skuOwner(variant('s1').sku)).toBe('b')
+    expect(shop.variants.findOwner(variant('s1').id)).toBe('b')
   })
 
   test('rolls back a version that has a wrong digest or is out of sequence', () => {

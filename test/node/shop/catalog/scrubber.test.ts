@@ -1,7 +1,7 @@
 /** Detection and repair of corrupt or diverged catalogs. */
 
 import { describe, expect, test } from 'vitest'
-import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
 import { computeCatalogDigest } from '../../../fixtures/catalog-digest.ts'
@@ -29,7 +29,7 @@ async function settle(
 function corruptRow(host: Host): void {
   const { shop } = host.stores
   const [text] = shop.products.texts()
-  const product = JSON.parse(text as string) as Product
+  const product = parseProduct(text as string)
   shop.transaction((tables) => tables.products.put({ ...product, vendor: `${product.vendor}?` }))
 }
 

@@ -6,6 +6,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
+import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
@@ -93,7 +94,7 @@ function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): s
   const key = keys[query.sort]
   const sign = query.sort === '-price' || query.sort === 'newest' ? -1 : 1
   return [...shop.products.texts()]
-    .map((text) => JSON.parse(text) as Product)
+    .map(parseProduct)
     .filter((one) => query.q === undefined || one.title.toLowerCase().includes(query.q))
     .filter((one) => query.status === undefined || one.status === query.status)
     .filter((one) => query.category === undefined || one.category === query.category)

@@ -38,7 +38,7 @@ function changing(patch: (text: string) => ProductPatch | ProductFields): (text:
     const change = merge(`lamp-${made}`, { ...base, ...patch(text) })
     // Changes the title afterwards, so that the diff is computed too.
     const again = merge(`lamp-${made}`, { title: 'Another lamp' })
-    return { kind: 'catalog.change', changes: [change, again], by: 'test' }
+    return { kind: 'catalog.update', changes: [change, again], by: 'test' }
   })
 }
 

@@ -18,6 +18,7 @@ import {
   variant,
   type TestStateMachine,
   type CommandBody,
+  variantId,
 } from '../../../fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 
@@ -44,8 +45,8 @@ describe('placing', () => {
   test('makes an order with number, titles, total and history, and sells the tags', () => {
     const shop = lampShop()
     const lines = [
-      { sku: sku('lamp-sku'), quantity: 2, unitPrice: 1_000 },
-      { sku: sku('lamp-red'), quantity: 1, unitPrice: 1_500, title: 'old' },
+      { sku: variantId('lamp-sku'), quantity: 2, unitPrice: 1_000 },
+      { sku: variantId('lamp-red'), quantity: 1, unitPrice: 1_500, title: 'old' },
     ]
     const outcome = shop.place({
       lines,
@@ -104,14 +105,14 @@ describe('placing', () => {
     ['no tags', { tags: [] }, { reason: 'empty-cart' }],
     [
       'another price',
-      { lines: [{ sku: sku('lamp-sku'), quantity: 1, unitPrice: 999 }] },
-      { reason: 'price-changed', changes: [{ sku: 'lamp-sku', old: 999, new: 1_000 }], total: 999 },
+      { lines: [{ sku: variantId('lamp-sku'), quantity: 1, unitPrice: 999 }] },
+      { reason: 'price-changed', changes: [{ sku: sku('lamp-sku'), old: 999, new: 1_000 }], total: 999 },
     ],
     [
       'drafts and unknown SKUs',
       {
         lines: ['draft-sku', 'gone', 'lamp-sku'].map((name) => ({
-          sku: sku(name),
+          sku: variantId(name),
           quantity: 1,
           unitPrice: 1_000,
         })),
@@ -119,8 +120,8 @@ describe('placing', () => {
       {
         reason: 'not-for-sale',
         changes: [
-          { sku: 'draft-sku', old: 1_000, new: null },
-          { sku: 'gone', old: 1_000, new: null },
+          { sku: sku('draft-sku'), old: 1_000, new: null },
+          { sku: sku('gone'), old: 1_000, new: null },
         ],
       },
     ],
@@ -153,7 +154,7 @@ describe('placing', () => {
   test('refuses a total that is not a safe integer', () => {
     const shop = createStateMachine()
     shop.change(replace('gold', { variants: [variant('gold', 1_000_000_000)] }))
-    const line = { sku: sku('gold'), quantity: 1_000_000, unitPrice: 1_000_000_000 }
+    const line = { sku: variantId('gold'), quantity: 1_000_000, unitPrice: 1_000_000_000 }
     expect(toOrder(shop.place({ lines: Array.from({ length: 10 }, () => line) }))).toMatchObject({
       status: 'refused',
       reason: 'cart-changed',
@@ -268,7 +269,7 @@ describe('shipping', () => {
 
 test('the summary has hourly counts and best sellers, without cancelled orders', () => {
   const shop = lampShop()
-  const lines = [{ sku: sku('lamp-red'), quantity: 2, unitPrice: 1_500 }]
+  const lines = [{ sku: variantId('lamp-red'), quantity: 2, unitPrice: 1_500 }]
   shop.place({ lines, tags: [tag('a')] })
   shop.place({ id: orderId(2), tags: [tag('b')] })
   shop.place({ id: orderId(3), lines: [] })

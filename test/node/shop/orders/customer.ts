@@ -49,11 +49,11 @@ export class Customer {
     return await this.cluster.run(this.order(key, more, at))
   }
 
-  /** The quantities in the cart, by SKU. */
-  items(at = this.home): { [sku: string]: number } {
+  /** The quantities in the cart, by variant id. */
+  items(at = this.home): { [id: string]: number } {
     const cart = at.parts.carts.peek(this.user)
     if (cart === null) throw new Error(`${at.name} has no cart of this customer`)
-    return Object.fromEntries(cart.contents().lines.map(({ sku, quantity }) => [sku, quantity]))
+    return Object.fromEntries(cart.contents().lines.map(({ variant: id, quantity }) => [id, quantity]))
   }
 
   outbox(at = this.home): OrderId[] {

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { encodeCartToken } from '../../../../node/shop/carts/pricing.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { Sku } from '../../../../node/util/ids.ts'
+import type { Sku, VariantId } from '../../../../node/util/ids.ts'
 import { newCustomer } from './customer.ts'
 
 describe('placing', () => {
@@ -129,7 +129,7 @@ describe('refusals are committed to the log', () => {
   test('price changed on the home server too: the shown hash still carries the old prices', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
-    const hash = encodeCartToken([{ sku: 'LAMP', quantity: 1, unitPrice: 900 }], 'USD')
+    const hash = encodeCartToken([{ variant: 'LAMP', quantity: 1, unitPrice: 900 }], 'USD')
     const { order } = await customer.place('key-1', { hash })
     expect(order).toMatchObject({
       status: 'refused',
@@ -299,7 +299,7 @@ describe('errors mean that nothing was ordered', () => {
     const customer = await newCustomer()
     const fill = customer.home.parts.carts.mutate(customer.user, (document, writer) => {
       for (let number = 0; number <= 500; number += 1)
-        document.edit({ kind: 'add', sku: `SKU-${number}` as Sku, quantity: 1 }, writer)
+        document.edit({ kind: 'add', variant: `SKU-${number}` as VariantId, quantity: 1 }, writer)
     })
     await customer.add()
     await customer.cluster.run(fill)

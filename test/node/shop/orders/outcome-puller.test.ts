@@ -44,7 +44,7 @@ test.each(['voters', 'non-voters'])(
     const stored = customer.homes.map(
       ({ stores }) => storedCart(stores.local, customer.user)?.contents().lines,
     )
-    expect(stored).toEqual(customer.homes.map(() => [{ sku: 'SHADE', quantity: 1 }]))
+    expect(stored).toEqual(customer.homes.map(() => [{ variant: 'SHADE', quantity: 1 }]))
   },
 )
 

@@ -21,11 +21,11 @@ const price = fc.oneof(
 )
 const cart = fc.uniqueArray(
   fc.record({
-    sku: fc.string({ minLength: 1 }),
+    variant: fc.string({ minLength: 1 }),
     quantity: fc.integer({ min: 1, max: 999 }),
     unitPrice: price,
   }),
-  { selector: ({ sku }) => sku, minLength: 1, maxLength: 30 },
+  { selector: (line) => line.variant, minLength: 1, maxLength: 30 },
 )
 
 describe('the cart token', () => {
@@ -49,7 +49,7 @@ describe('the cart token', () => {
   test('is bounded, and omits the prices of a cart that is too large to order', () => {
     const lines = (count: number) =>
       Array.from({ length: count }, (_, index) => ({
-        sku: `s${index}`,
+        variant: `s${index}`,
         quantity: 1,
         unitPrice: priceAmountMax,
       }))
@@ -117,7 +117,7 @@ describe('a changed price', () => {
   test('forged prices in the token have no effect', async () => {
     const customer = await newCustomer()
     await customer.add('LAMP')
-    const cheap = encodeCartToken([{ sku: 'LAMP', quantity: 1, unitPrice: 1 }], 'USD')
+    const cheap = encodeCartToken([{ variant: 'LAMP', quantity: 1, unitPrice: 1 }], 'USD')
     expect((await customer.place('key-1', { hash: cheap })).order).toMatchObject({
       reason: 'price-changed',
       changes: [{ sku: 'LAMP', old: 1, new: 1_000 }],
@@ -185,16 +185,16 @@ describe('money is exact', () => {
   test('a total beyond the safe integers is too-large, and reserves nothing', async () => {
     const customer = await filled(priceAmountMax, 10)
     // Only a merge of many carts could reach this total, so fake impossible prices instead.
-    const { products } = customer.home.parts.stores.shop
-    const sku = products.sku.bind(products)
-    products.sku = (one) => {
-      const info = sku(one)
+    const { variants } = customer.home.parts.stores.shop
+    const get = variants.get.bind(variants)
+    variants.get = (one) => {
+      const info = get(one)
       return info === null ? null : { ...info, price: 2 ** 42 }
     }
     await expect(customer.place('key-1')).rejects.toMatchObject({ code: 'too-large' })
     expect(customer.outbox()).toEqual([])
     expect(customer.home.parts.carts.peek(customer.user)?.pendingIntents()).toEqual([])
-    expect(cartTotal([{ sku: 's', quantity: 999, unitPrice: 2 ** 50 }])).toBe(Number.MAX_SAFE_INTEGER)
+    expect(cartTotal([{ quantity: 999, unitPrice: 2 ** 50 }])).toBe(Number.MAX_SAFE_INTEGER)
   })
 
   test('the catalog and the log both reject a foreign currency', () => {

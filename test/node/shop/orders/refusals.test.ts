@@ -19,7 +19,7 @@ async function newCustomerWithLargeCart(): Promise<Customer> {
   await customer.cluster.run(
     Promise.all(
       skus.map((sku) =>
-        customer.home.api.carts.change(customer.user, { kind: 'add', sku: variant(sku).sku, quantity: 1 }),
+        customer.home.api.carts.change(customer.user, { kind: 'add', variant: variant(sku).id, quantity: 1 }),
       ),
     ),
   )
@@ -31,7 +31,7 @@ const causes: { readonly [reason: string]: (customer: Customer) => Promise<Order
   'cart-changed': async () => 'wrong',
   'price-changed': async () =>
     encodeCartToken(
-      skus.map((sku) => ({ sku, quantity: 1, unitPrice: 1 })),
+      skus.map((sku) => ({ variant: sku, quantity: 1, unitPrice: 1 })),
       'USD',
     ),
   'not-for-sale': async (customer) => {
@@ -94,10 +94,10 @@ test('a home server with an outdated catalog does not refuse an order that the l
   await customer.add('LAMP')
   await customer.add('SHADE')
   const hash = await customer.hash()
-  const { products } = customer.home.parts.stores.shop
-  const sku = products.sku.bind(products)
-  products.sku = (wanted) => {
-    const info = sku(wanted)
+  const { variants } = customer.home.parts.stores.shop
+  const get = variants.get.bind(variants)
+  variants.get = (wanted) => {
+    const info = get(wanted)
     return info !== null && wanted === 'LAMP' ? { ...info, price: 1 } : info
   }
   const { order } = await customer.place('key', { hash })

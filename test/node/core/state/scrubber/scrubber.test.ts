@@ -3,13 +3,12 @@
 import { expect, test } from 'vitest'
 import { scrubIntervalMs } from '../../../../../node/core/state/scrubber/scrubber.ts'
 import { createAccount } from '../../../../../node/shop/accounts/commands.ts'
-import type { Sku } from '../../../../../node/util/ids.ts'
 import {
   stockedCluster,
   type ClusterSpec,
   type SimulatedCluster,
 } from '../../../../fixtures/simulated-cluster.ts'
-import { merge, variant } from '../../../../fixtures/stores.ts'
+import { merge, variant, variantId } from '../../../../fixtures/stores.ts'
 import type { Host } from '../../../../sim/machines/host.ts'
 import { Customer } from '../../../shop/orders/customer.ts'
 
@@ -137,7 +136,7 @@ test('a non-voter with a wrong price installs a catalog snapshot', async () => {
   await cluster.waitFor('it is not ready', () => !victim.api.cluster.ready().ready)
   await cluster.waitFor('it is ready again', () => victim.api.cluster.ready().ready)
   expect(readRows(victim, 'variants')).toEqual(intact)
-  expect(victim.stores.shop.products.sku('LAMP' as Sku)?.price).toBe(1_000)
+  expect(victim.stores.shop.variants.get(variantId('LAMP'))?.price).toBe(1_000)
 })
 
 test('rows that keep changing back and forth cause no false positive', async () => {

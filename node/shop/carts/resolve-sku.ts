@@ -1,0 +1,80 @@
+/** Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server decides. */
+
+import type { CartDocument, CartEdit, RequestKey } from '../../../crdt/cart.ts'
+import { SoukError } from '../../util/errors.ts'
+import type { Sku, VariantId } from '../../util/ids.ts'
+import type { VariantTable } from '../catalog/variants-table.ts'
+import type { CartChange } from './cart.ts'
+
+/** Most variants with one SKU that are considered, and listed in an error. */
+const candidatesMax = 50
+
+type Scope = { readonly variants: VariantTable; readonly document: CartDocument }
+
+/** Returns the only candidate, or undefined if there is none. @throws `conflict` if there are several */
+function requireUnambiguous(sku: Sku, candidates: readonly VariantId[]): VariantId | undefined {
+  if (candidates.length <= 1) return candidates[0]
+  const message = `several variants have the SKU ${sku}; name one of them by its id`
+  throw new SoukError('conflict', message, { variants: candidates })
+}
+
+function findLines({ variants, document }: Scope, sku: Sku): VariantId[] {
+  const ids = document.contents().lines.map(({ variant }) => variant)
+  return ids.filter((id) => variants.getLabel(id).sku === sku)
+}
+
+/** Returns the variant for sale with this SKU, or else any with it. @throws `conflict`, `not-found` */
+function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
+  const found = variants.findBySku(sku, candidatesMax)
+  const forSale = found.filter(({ status }) => status === 'active').map(({ id }) => id)
+  const id = requireUnambiguous(sku, forSale) ?? found[0]?.id
+  if (id === undefined) throw new SoukError('not-found', `no variant has the SKU ${sku}`)
+  return id
+}
+
+/** Returns the variant that an id or a SKU names, preferring the cart's lines to the catalog. */
+function findItem(scope: Scope, sku: Sku, isRemoval: boolean): VariantId {
+  const { variants, document } = scope
+  const asId = sku as string as VariantId
+  if (document.contents().lines.some(({ variant }) => variant === asId)) return asId
+  const lines = findLines(scope, sku)
+  // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the dead line.
+  const preferred = lines.filter((id) => (variants.get(id)?.status === 'active') !== isRemoval)
+  const line = requireUnambiguous(sku, preferred.length > 0 ? preferred : lines)
+  if (line !== undefined) return line
+  if (variants.get(asId) !== null) return asId
+  if (!isRemoval) return findInCatalog(scope, sku)
+  // The cart shows no such line, but a pending order may have reserved one. A removal never fails for lack of a line.
+  const [only, other] = variants.findBySku(sku, 2)
+  return only !== undefined && other === undefined ? only.id : asId
+}
+
+/** Returns every variant that the SKU may have named when a request was first sent. */
+function listEarlierMeanings(scope: Scope, sku: Sku): VariantId[] {
+  const current = scope.variants.findBySku(sku, candidatesMax).map(({ id }) => id)
+  return [...findLines(scope, sku), ...current, ...scope.variants.findByFormerSku(sku, candidatesMax)]
+}
+
+/**
+ * Returns the edit for a change. `toKey` hashes an edit with the request's idempotency key, if it has one. A retry gets the
+ * edit of its first attempt, even if the SKU has since been changed, deleted or repeated.
+ * @throws `conflict` with the candidates in `variants` if the SKU is ambiguous, `not-found`
+ */
+export function resolveChange(
+  scope: Scope,
+  change: CartChange,
+  toKey: ((edit: CartEdit) => RequestKey) | null,
+): CartEdit {
+  if (!('sku' in change)) return change
+  const { sku, ...rest } = change
+  const toEdit = (variant: VariantId): CartEdit => ({ ...rest, variant })
+  const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
+  const literal = toEdit(sku as string as VariantId)
+  if (checkKey(literal) !== 'unused') {
+    const edits = listEarlierMeanings(scope, sku).map(toEdit)
+    // If no edit is the same, the cart rejects the key as reused.
+    return edits.find((edit) => checkKey(edit) === 'same-edit') ?? literal
+  }
+  if (rest.kind === 'add') return toEdit(findInCatalog(scope, sku))
+  return toEdit(findItem(scope, sku, rest.kind === 'remove' || rest.quantity === 0))
+}

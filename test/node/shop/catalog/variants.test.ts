@@ -1,0 +1,269 @@
+/** Variant ids: how a change finds its variants, and what is stored for them. */
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
+import {
+  catalogChangeSizeBytesMax,
+  catalogVersionSchema,
+  type CatalogChangeResult,
+  type ProductChange,
+} from '../../../../node/shop/catalog/product.ts'
+import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
+import { variantsMax, type Variant, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
+import { findReferences } from '../../../../node/shop/images/references.ts'
+import { orderText } from '../../../../node/shop/orders/digest.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { VariantId } from '../../../../node/util/ids.ts'
+import {
+  copySnapshot,
+  createStateMachine,
+  handle,
+  memoryStores,
+  merge,
+  remove,
+  replace,
+  sku,
+  variant,
+  variantId,
+  type TestOutcome,
+  type TestStateMachine,
+} from '../../../fixtures/stores.ts'
+import { cases } from '../../../harness/settings.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+
+/** Builds a variant without an id. An empty `code` is no SKU, and an empty `size` is no options. */
+function sized(code: string, size: string, amount = 100): VariantPatch {
+  return {
+    sku: code === '' ? null : sku(code),
+    options: size === '' ? {} : { Size: size },
+    price: usd(amount),
+  }
+}
+
+function withIds(patches: readonly VariantPatch[]): Variant[] {
+  return patches.map((patch, index) => ({ ...variant(`id${index}`), ...patch }) as Variant)
+}
+
+const clog = (...variants: VariantPatch[]): ProductChange => merge('clog', { title: 'Clog', variants })
+const keeping = (...variants: VariantPatch[]) =>
+  ({ ...clog(...variants), keepsOtherVariants: true }) as ProductChange
+const read = ({ shop }: TestStateMachine): Variant[] => shop.products.get(handle('clog'))?.variants ?? []
+const readIds = (shop: TestStateMachine): VariantId[] => read(shop).map(({ id }) => id)
+
+function toOutcome({ result }: TestOutcome): unknown {
+  return result.ok ? (result.value as CatalogChangeResult).outcomes[0] : result
+}
+
+describe('matching', () => {
+  const parse = (text: string) => text.split(' ').map((one) => sized(...(one.split('/') as [string, string])))
+  test.each([
+    ['a repeated SKU by options', 'A/S A/M', 'A/M A/L A/S', 'id1 new id0'],
+    ['no SKU by options', '/S /M', '/M /S', 'id1 id0'],
+    ['a changed SKU by options', 'A/S B/M', 'C/S B/M', 'id0 id1'],
+    ['renumbered SKUs by options', '1/S 2/M', '1/XS 2/S 3/M', 'new id0 id1'],
+    ['a renamed option value by SKU', 'A/Grey B/Red', 'A/Gray B/Red', 'id0 id1'],
+    ['no other size by a repeated SKU', 'A/S A/M', 'A/L', 'new'],
+    ['the only variant with another SKU', 'A/', 'B/', 'id0'],
+    ['a SKU before the lack of options', 'A/ B/M', 'B/', 'id1'],
+    ['equal variants in their order', 'A/ A/', 'A/ A/ A/', 'id0 id1 new'],
+  ])('%s', (_name, before, after, expected) => {
+    const variants = withIds(parse(before))
+    const matches = matchVariants(parse(after), variants)
+    expect(matches.map((match) => match?.id ?? 'new').join(' ')).toBe(expected)
+  })
+
+  const patches = fc.array(
+    fc
+      .tuple(fc.constantFrom('', 'A', 'B', 'C'), fc.constantFrom('', 'S', 'M', 'L'))
+      .map((pair) => sized(...pair)),
+    { maxLength: 6 },
+  )
+  const getSize = ({ options }: VariantPatch): string | undefined => options?.['Size']
+
+  test('uses each variant once, keeps a size that is unique, and recognizes an unchanged list', () => {
+    const property = fc.property(patches, patches, (before, after) => {
+      const variants = withIds(before)
+      expect(matchVariants(before, variants)).toEqual(variants)
+      const matches = matchVariants(after, variants)
+      const found = matches.filter((match) => match !== undefined)
+      expect(new Set(found).size).toBe(found.length)
+      for (const [index, patch] of after.entries()) {
+        const [match, size] = [matches[index], getSize(patch)]
+        const isSameSku = patch.sku !== null && match?.sku === patch.sku
+        expect(match === undefined || getSize(match) === size || isSameSku).toBe(true)
+        const same = variants.filter((one) => getSize(one) === size)
+        const isUnique = same.length === 1 && after.filter((one) => getSize(one) === size).length === 1
+        expect(size === undefined || !isUnique || match === same[0]).toBe(true)
+      }
+    })
+    fc.assert(property, { numRuns: cases(300) })
+  })
+
+  test('an id outranks everything, and an unknown one is new', () => {
+    const variants = withIds([sized('A', 'S'), sized('B', 'M')])
+    const after = [
+      sized('B', 'M'),
+      { ...sized('A', 'S'), id: variantId('id1') },
+      { ...sized('A', 'S'), id: variantId('x') },
+    ]
+    expect(matchVariants(after, variants)).toEqual([undefined, variants[1], undefined])
+  })
+})
+
+describe('ids', () => {
+  test('survive a merge, a replacement and another SKU, and are never given again', () => {
+    const shop = createStateMachine()
+    shop.change(clog(sized('A', 'S'), sized('A', 'M'), sized('', 'L')))
+    const ids = readIds(shop)
+    expect(new Set(ids).size).toBe(3)
+    shop.change(clog(sized('', 'L', 5), sized('B', 'M'), sized('A', 'S')))
+    expect(readIds(shop)).toEqual(ids.toReversed())
+    const fields = { title: 'Clog', variants: [sized('C', 'S')] }
+    expect(toOutcome(shop.change({ op: 'replace', handle: handle('clog'), fields }))).toMatchObject({
+      variantsDeleted: 2,
+    })
+    expect(readIds(shop)).toEqual([ids[0]])
+    shop.change(remove('clog'), clog(sized('C', 'S')))
+    expect(ids).not.toContain(readIds(shop)[0])
+  })
+
+  test('differ between shops, so that one can import the export of another', () => {
+    const [one, other] = [createStateMachine(), createStateMachine()]
+    other.extraTimeMs = 1
+    for (const shop of [one, other]) shop.change(clog(sized('A', 'S')))
+    expect(
+      toOutcome(
+        other.change(replace('copy', { variants: read(one), options: [{ name: 'Size', values: ['S'] }] })),
+      ),
+    ).toMatchObject({ outcome: 'created' })
+  })
+
+  test('the history names a variant as the merchant knows it', () => {
+    const shop = createStateMachine()
+    const list = (amount: number) =>
+      clog(sized('A', 'S', amount), sized('A', 'M'), sized('', 'L', amount), sized('B', 'XL', amount))
+    shop.change(list(1))
+    shop.change(list(2))
+    const fields = shop.shop.history.page({ limit: 1 }).items[0]?.fields.map(({ field }) => field)
+    expect(fields).toEqual(['variants.A (S).price', 'variants.L.price', 'variants.B.price'])
+  })
+})
+
+describe('a change that names some variants', () => {
+  function createClog(): TestStateMachine {
+    const shop = createStateMachine()
+    shop.change(clog({ ...sized('S', 'S', 10), barcode: '1' }, { ...sized('M', 'M', 14), barcode: '2' }))
+    return shop
+  }
+
+  test('keeps the others in their places if asked to', () => {
+    const shop = createClog()
+    const [small, medium] = read(shop)
+    const outcome = shop.change(keeping(sized('L', 'L', 19), { sku: sku('M'), price: usd(15) }))
+    expect(toOutcome(outcome)).toEqual({ handle: 'clog', outcome: 'updated', variantsKept: 1 })
+    expect(read(shop)).toMatchObject([small, { ...medium, price: usd(15) }, { sku: 'L', title: 'L' }])
+    expect(shop.shop.products.get(handle('clog'))?.options).toEqual([
+      { name: 'Size', values: ['S', 'M', 'L'] },
+    ])
+  })
+
+  test('otherwise deletes them, with their option values', () => {
+    const shop = createClog()
+    expect(toOutcome(shop.change(clog({ sku: sku('M') })))).toMatchObject({ variantsDeleted: 1 })
+    expect(shop.shop.products.get(handle('clog'))?.options).toEqual([{ name: 'Size', values: ['M'] }])
+  })
+
+  test.each([
+    [{ sku: sku('X'), price: usd(1) }, /does not identify one of the product's variants/],
+    [{ ...sized('X', ''), options: { Color: 'Red' } }, /has the options Color, but/],
+    [{ sku: sku('S'), compareAtPrice: { amount: 1, currency: 'EUR' } }, /is in EUR/],
+  ])('is rejected if %j does not fit', (patch, reason) => {
+    expect(toOutcome(createClog().change(keeping(patch)))).toMatchObject({
+      reason: expect.stringMatching(reason),
+    })
+  })
+})
+
+describe('storage', () => {
+  const attributes = {
+    compareAtPrice: usd(200),
+    image: `https://cdn.example.com/${'x'.repeat(150)}.jpg`,
+    barcode: '4006381333931',
+    weightGrams: 0,
+    taxable: false,
+    requiresShipping: false,
+  }
+
+  test('omits defaults, as earlier releases did', () => {
+    const shop = createStateMachine()
+    shop.change(replace('clog', { variants: [variant('A', 5)] }))
+    expect(shop.shop.products.text(handle('clog'))).toContain(
+      '"variants":[{"sku":"A","title":"","options":{},"price":{"amount":5,"currency":"USD"}}],"catalogVersion"',
+    )
+  })
+
+  test('the most variants fit a change and a broadcast, with all attributes', () => {
+    const shop = createStateMachine()
+    const patches = Array.from({ length: variantsMax }, (_, index) => ({
+      ...sized('CLOG', `${index}`),
+      ...attributes,
+    }))
+    const { version } = shop.change(merge('clog', { title: 'Clog', seoTitle: 'Clogs', variants: patches }))
+    expect(read(shop).at(-1)).toMatchObject(attributes)
+    expect(JSON.stringify(read(shop)).length).toBeLessThan(catalogChangeSizeBytesMax)
+    expect(shop.shop.variants.get(readIds(shop)[0] as VariantId)).toMatchObject({
+      sku: 'CLOG',
+      image: attributes.image,
+    })
+    const { shop: replica } = memoryStores()
+    replica.transaction((tables) => applyVersion(tables, catalogVersionSchema.parse(version)))
+    expect([...replica.products.texts()]).toEqual([...shop.shop.products.texts()])
+    expect(toOutcome(shop.change(keeping(sized('CLOG', 'one more'))))).toMatchObject({
+      reason: 'a product has at most 2048 variants',
+    })
+  })
+
+  test('a variant’s own image counts as referenced', async () => {
+    const shop = createStateMachine()
+    const name = 'a'.repeat(32)
+    shop.change(clog({ ...sized('A', 'S'), image: `/pictures/${name}/640x320.webp` }))
+    const references = await Array.fromAsync(
+      findReferences({ shop: shop.shop, clock: { monotonicMs: () => 0 } } as never),
+    )
+    expect(references).toMatchObject([{ name }])
+  })
+
+  test('an order line stores the id only if it is not the SKU, and the digest covers it', () => {
+    const shop = createStateMachine()
+    shop.change(clog({ ...variant('A'), sku: null }, variant('B')))
+    const lines = readIds(shop).map((id) => ({ sku: id, quantity: 1, unitPrice: 1_000 }))
+    const order = shop.place({ lines }).order as OrderRecord
+    const line = { title: 'Clog', quantity: 1, unitPrice: 1_000 }
+    expect(order.lines).toStrictEqual([
+      { sku: null, variant: 'A', ...line },
+      { sku: 'B', ...line },
+    ])
+    expect(orderText(order)).toContain('[[null,"Clog",1,1000,"A"],["B","Clog",1,1000]]')
+  })
+
+  test('a deleted variant keeps its label, whether a node has it from the log, a broadcast or a snapshot', async () => {
+    const shop = createStateMachine()
+    const created = shop.change(clog({ ...sized('A', 'S'), title: 'Small' }, sized('', 'M')))
+    const ids = readIds(shop)
+    const deleted = shop.change(remove('clog'))
+    const [replica, copy] = [memoryStores().shop, memoryStores().shop]
+    for (const { version } of [created, deleted])
+      replica.transaction((tables) => applyVersion(tables, catalogVersionSchema.parse(version)))
+    await copySnapshot(shop.shop, copy, 'catalog')
+    for (const { variants } of [shop.shop, replica, copy])
+      expect(ids.map((id) => variants.getLabel(id))).toEqual([
+        { sku: 'A', title: 'Clog – Small' },
+        { sku: null, title: 'Clog – M' },
+      ])
+    const { variants } = memoryStores().shop
+    expect(variants.getLabel(ids[0] as VariantId)).toEqual({ sku: null, title: '' })
+    expect(variants.getLabel(variantId('OLD-1'))).toEqual({ sku: 'OLD-1', title: 'OLD-1' })
+  })
+})

@@ -8,7 +8,9 @@ import { serializeEvent } from '../http/api/admin/event-serializer.ts'
 import { createHttp, type HttpApp } from '../http/app.ts'
 import type { Brand } from '../http/brand/brand.ts'
 import { readTheme } from '../http/brand/theme.ts'
+import { imageUploadSizeBytesMax } from '../http/common/limits.ts'
 import { currentTrace } from '../http/common/trace.ts'
+import { resizeImage } from '../http/images/resize.ts'
 import { PasswordLinks } from '../http/security/password-links.ts'
 import { isSessionToken } from '../http/security/tokens.ts'
 import type { HttpServer } from '../http/server.ts'
@@ -21,6 +23,7 @@ import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
 import { BackupDirectory } from './process/backup-directory.ts'
 import { UsageError } from './process/command-line.ts'
+import { createDownloader } from './process/downloader.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
@@ -187,6 +190,8 @@ class NodeProcess {
       diskSpace: () => readDiskSpace(flags.dataDirectory),
       post: createHttpPoster({ toPrivate }),
       checkUrl: createUrlCheck({ toPrivate }),
+      download: createDownloader({ toPrivate, sizeBytesMax: imageUploadSizeBytesMax }),
+      resizeImage,
       serializeEvent: (event, mayHaveLinks) =>
         serializeEvent(event, this.#node.api.catalog.currency(), mayHaveLinks ? this.#passwordLinks : null),
       isSignedBy,

@@ -4,6 +4,7 @@ import { adminContentPages } from './content-pages.ts'
 import { dashboardPages } from './dashboard/page.ts'
 import { erasurePages } from './erasures.ts'
 import { imageUploadPages } from './images/pages.ts'
+import { remoteImagePages } from './images/remote.ts'
 import { importPages } from './imports/pages.ts'
 import { loginPages } from './login.ts'
 import { memberPages } from './member-pages.ts'
@@ -29,6 +30,7 @@ export const adminPages = [
   ...previewPages,
   ...productPages,
   ...imageUploadPages,
+  ...remoteImagePages,
   ...bulkPages,
   ...historyPages,
   ...importPages,

@@ -11,6 +11,7 @@ import { imageUploadRoutes } from './admin/images.ts'
 import { importRoutes } from './admin/imports.ts'
 import { adminOrderRoutes } from './admin/orders.ts'
 import { productRoutes } from './admin/products.ts'
+import { remoteImageRoutes } from './admin/remote-images.ts'
 import { synonymRoutes } from './admin/synonyms.ts'
 import { webhookRoutes } from './admin/webhooks.ts'
 import { clusterRoutes } from './cluster/routes.ts'
@@ -37,6 +38,7 @@ export const endpoints = {
     ...importRoutes,
     ...synonymRoutes,
     ...imageUploadRoutes,
+    ...remoteImageRoutes,
     ...adminOrderRoutes,
     ...accountExportRoutes,
     ...erasureRoutes,

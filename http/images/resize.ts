@@ -1,6 +1,7 @@
 import type { OutputInfo } from 'sharp'
 import { imageWidths, type ImageSize } from '../../node/shop/images/image.ts'
 import { SoukError } from '../../node/util/errors.ts'
+import { Semaphore } from '../../node/util/semaphore.ts'
 import { imagePixelsMax } from '../common/limits.ts'
 
 const sideMax = Math.max(...imageWidths)
@@ -8,6 +9,9 @@ const sideMax = Math.max(...imageWidths)
 const quality = 80
 /** The allowlist of libvips loaders. SVG is excluded because it can contain scripts and reference files and URLs. */
 const loaders = ['Jpeg', 'Png', 'Webp', 'Heif', 'Nsgif'].map((format) => `VipsForeignLoad${format}`)
+
+/** Lets a process resize only one image at a time, which bounds memory and leaves the other CPU cores to shoppers. */
+const resizing = new Semaphore(1)
 
 type Sharp = (typeof import('sharp'))['default']
 let loading: Promise<Sharp> | null = null
@@ -54,6 +58,10 @@ async function decode(sharp: Sharp, bytes: Uint8Array): Promise<{ data: Buffer; 
  * @throws `invalid-request`, `too-large`, `overloaded` if sharp cannot be loaded
  */
 export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
+  return await resizing.run(() => encodeSizes(bytes))
+}
+
+async function encodeSizes(bytes: Uint8Array): Promise<ImageSize[]> {
   const sharp = await getSharp()
   const { data, info } = await decode(sharp, bytes)
   const { width, height, channels } = info

@@ -1,7 +1,6 @@
 import type { NodeApi } from '../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../node/shop/images/image.ts'
 import { SoukError } from '../../node/util/errors.ts'
-import { Semaphore } from '../../node/util/semaphore.ts'
 import { uploadsMax } from '../common/limits.ts'
 import { resizeImage } from './resize.ts'
 
@@ -18,8 +17,6 @@ export type UploadedImage = {
 export class ImageUploader {
   readonly #images: NodeApi['images']
   #count = 0
-  /** Lets only one image be resized at a time, which leaves the other CPU cores for shoppers' requests. */
-  readonly #resizing = new Semaphore(1)
 
   constructor(images: NodeApi['images']) {
     this.#images = images
@@ -35,7 +32,7 @@ export class ImageUploader {
     this.#count += 1
     try {
       const bytes = await read()
-      const sizes = await this.#resizing.run(() => resizeImage(bytes))
+      const sizes = await resizeImage(bytes)
       const { name, acks, wanted } = await this.#images.add(sizes)
       const { width, height } = sizes.at(-1) as ImageSize
       return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }

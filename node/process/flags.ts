@@ -91,7 +91,7 @@ export const nodeFlags = {
     help: 'for load tests only: disable the rate limits on server time, orders and cart changes',
   },
   'webhooks-to-private-addresses': {
-    help: 'allow webhooks to loopback and private networks, also without https; disables SSRF protection',
+    help: 'allow webhooks and image copies to reach loopback and private networks, also without https; disables SSRF protection',
   },
   'cors-origin': {
     value: 'URL[,…]',

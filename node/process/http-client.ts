@@ -1,4 +1,4 @@
-/** The HTTP client for webhooks, with SSRF protection: private addresses are blocked unless the operator allows them. */
+/** The client for outgoing HTTP, with SSRF protection: private addresses are blocked unless the operator allows them. */
 
 import { lookup as systemLookup, Resolver } from 'node:dns/promises'
 import {
@@ -11,7 +11,7 @@ import { Agent as HttpsAgent, request as httpsRequest } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import ipaddr from 'ipaddr.js'
-import type { CheckUrl, OutgoingPost, Post, PostResponse } from '../shop/webhooks/port.ts'
+import type { CheckUrl, OutgoingPost, Post } from '../shop/webhooks/port.ts'
 
 /** Timeout of one webhook request. The Standard Webhooks specification recommends 15 to 30 seconds. */
 const timeoutMs = 15_000
@@ -34,7 +34,8 @@ export function isPrivate(text: string): boolean {
 }
 
 type Address = { readonly address: string; readonly family: number }
-type ResolveHost = (host: string) => Promise<readonly Address[]>
+/** Resolves a host name to its IP addresses. */
+export type ResolveHost = (host: string) => Promise<readonly Address[]>
 
 /**
  * Returns a host name resolver that queries DNS directly. It uses `dns.lookup`, which also knows local names, only as a
@@ -50,7 +51,7 @@ function createSystemResolver(): ResolveHost {
   }
 }
 
-/** Caches successful lookups. The cache's size is bounded by the number of webhooks. */
+/** Caches successful lookups. Entries expire, so the rate of requests bounds the cache's size. */
 function withDnsCache(findHost: ResolveHost): ResolveHost {
   const cache = new Map<string, ReturnType<ResolveHost>>()
   return (host) =>
@@ -67,7 +68,7 @@ async function findAddresses(url: URL, findHost: ResolveHost): ReturnType<Resolv
   return isIP(host) === 0 ? await findHost(host) : [{ address: host, family: isIP(host) }]
 }
 
-/** Returns why posting to `url` at these IP addresses is forbidden, or null if it is allowed. */
+/** Returns why a request to `url` at these IP addresses is forbidden, or null if it is allowed. */
 function findPolicyViolation(url: URL, addresses: readonly Address[], toPrivate: boolean): string | null {
   const isPublic = addresses.some(({ address }) => !isPrivate(address))
   if (!toPrivate && !isPublic && addresses.length > 0)
@@ -94,47 +95,71 @@ export function createUrlCheck(
   }
 }
 
-/** Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses. */
-export function createHttpPoster(
-  { toPrivate }: { toPrivate: boolean },
-  findHost = createSystemResolver(),
-): Post {
+/** Thrown instead of connecting to an address that the policy forbids. */
+export class ForbiddenAddressError extends Error {
+  override readonly name = 'ForbiddenAddressError'
+}
+
+type RequestOptions = Pick<OutgoingPost, 'headers'> & {
+  readonly method: 'GET' | 'POST'
+  readonly signal: AbortSignal
+  readonly body?: string
+}
+/** Sends one request, and resolves with the head of the response. It follows no redirect. @throws ForbiddenAddressError */
+export type Send = (target: URL, options: RequestOptions) => Promise<IncomingMessage>
+
+/** Returns a function that sends requests under the address policy. `toPrivate` allows private addresses. */
+export function createSender(toPrivate: boolean, findHost = createSystemResolver()): Send {
   const find = withDnsCache(findHost)
   const agents = { http: new HttpAgent(agentOptions), https: new HttpsAgent(agentOptions) }
-
-  async function send({ url, headers, body }: OutgoingPost, signal: AbortSignal): Promise<PostResponse> {
-    const target = new URL(url)
+  return async (target, { body = '', ...options }) => {
     const found = await findAddresses(target, find)
     const violation = findPolicyViolation(target, found, toPrivate)
-    if (violation !== null) throw new Error(violation)
+    if (violation !== null) throw new ForbiddenAddressError(violation)
     // Connect only to the checked addresses, without a second lookup, to prevent DNS rebinding.
     const addresses = found.filter(({ address }) => toPrivate || !isPrivate(address))
-    signal.throwIfAborted()
+    options.signal.throwIfAborted()
     const lookup = ((_host, { all }, callback) => {
       const [first] = addresses
       if (first === undefined) callback(new Error('the host name does not resolve'), '')
       else if (all === true) callback(null, [...addresses])
       else callback(null, first.address, first.family)
     }) as LookupFunction
-    const isSecure = target.protocol === 'https:'
-    const options = { method: 'POST', headers, lookup, signal }
     const begin = (): ClientRequest =>
-      isSecure
-        ? httpsRequest(target, { ...options, agent: agents.https })
-        : httpRequest(target, { ...options, agent: agents.http })
-    const response = await sendRequest(begin, body)
-    return { status: response.statusCode ?? null, text: await readBodyPrefix(response) }
+      target.protocol === 'https:'
+        ? httpsRequest(target, { ...options, lookup, agent: agents.https })
+        : httpRequest(target, { ...options, lookup, agent: agents.http })
+    return await sendRequest(begin, body)
   }
+}
 
-  return async (post) => {
-    const signal = AbortSignal.timeout(timeoutMs)
-    const late = new Promise<never>((_resolve, reject) => {
-      signal.addEventListener('abort', () =>
-        reject(new Error(`no response within ${timeoutMs / 1_000} seconds`)),
-      )
-    })
+/** Runs `work`, and aborts it with an error after `limitMs`, even if it does not observe the signal. */
+export async function withDeadline<T>(
+  limitMs: number,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const controller = new AbortController()
+  const late = Promise.withResolvers<never>()
+  const timer = setTimeout(() => {
+    late.reject(new Error(`no response within ${limitMs / 1_000} seconds`))
+    controller.abort()
+  }, limitMs).unref()
+  try {
+    return await Promise.race([late.promise, work(controller.signal)])
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
+/** Returns a function that sends a POST request. Failures resolve with `status: null`. `toPrivate` allows private addresses. */
+export function createHttpPoster({ toPrivate }: { toPrivate: boolean }, findHost?: ResolveHost): Post {
+  const send = createSender(toPrivate, findHost)
+  return async ({ url, headers, body }) => {
     try {
-      return await Promise.race([late, send(post, signal)])
+      return await withDeadline(timeoutMs, async (signal) => {
+        const response = await send(new URL(url), { method: 'POST', headers, body, signal })
+        return { status: response.statusCode ?? null, text: await readBodyPrefix(response) }
+      })
     } catch (error) {
       return { status: null, text: describeError(error) }
     }
@@ -171,7 +196,7 @@ async function readBodyPrefix(response: IncomingMessage): Promise<string> {
 }
 
 /** Returns the error's message. If connecting failed at several addresses, returns the first failure's message. */
-function describeError(error: unknown): string {
+export function describeError(error: unknown): string {
   const first: unknown = error instanceof AggregateError ? error.errors[0] : error
   return first instanceof Error ? first.message : String(first)
 }

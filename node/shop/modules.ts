@@ -10,6 +10,7 @@ import { eventsModule } from './events/module.ts'
 import { imagesModule } from './images/module.ts'
 import { monitoringModule } from './monitoring/module.ts'
 import { ordersModule } from './orders/module.ts'
+import { remoteImagesModule } from './remote-images/module.ts'
 import { localMigrations } from './schema/local.ts'
 import { shopMigrations } from './schema/shop.ts'
 import { settingsModule } from './settings/module.ts'
@@ -22,6 +23,7 @@ export const application = defineApplication({
     settingsModule,
     catalogModule,
     imagesModule,
+    remoteImagesModule,
     cartsModule,
     accountsModule,
     ordersModule,

@@ -38,6 +38,7 @@ const adminPaths = [
   '/admin/history',
   '/admin/search?q=lamp',
   '/admin/synonyms',
+  '/admin/images',
   '/admin/shop',
   '/admin/pages',
   '/admin/pages/imprint',

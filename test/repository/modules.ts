@@ -80,7 +80,7 @@ const values = nodeFiles(
   'shop/catalog/(product|queries|synonyms|variant)',
   'shop/monitoring/(event|stats|status)',
   'shop/(carts/cart|orders/order(-number)?|erasure/erasure|events/event|webhooks/webhook)',
-  'shop/(images/image|accounts/account|settings/setting)',
+  'shop/(images/image|remote-images/status|accounts/account|settings/setting)',
 )
 /** The files outside http/ that it may import, besides `values`. */
 const knownToHttp = /^(node\/(api|util\/.+|shop\/catalog\/(canonical|merge))|crdt\/order-details)\.ts$/
@@ -139,6 +139,7 @@ export const pureFiles = [
   'shop/catalog/apply-broadcast',
   'shop/catalog/canonical',
   'shop/catalog/diff',
+  'shop/catalog/image-urls',
   'shop/catalog/legacy-change',
   'shop/catalog/merge',
   'shop/catalog/validation',

@@ -24,8 +24,10 @@ const smallTables =
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
-  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|decided_index|account)( DESC)? LIMIT (\?|1)/,
+  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|decided_index|account|id)( DESC)? LIMIT (\?|1)/,
   /(max|min)\((number|"index"|starts|id)\)/,
+  // Reads the start of a partial index in which every row matches.
+  /remote_image_uses (ON image = id )?WHERE (state = 'stored'|is_stale = 1) ORDER BY [\w, ]+ LIMIT \?$/,
   // The scrubber's first range of a table, which stops at its limit.
   /FROM "\w+" WHERE true AND .* LIMIT \?$/,
   // Runs only in the snapshot worker thread.

@@ -46,6 +46,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/catalog/normalize.ts',
       'node/shop/orders/order-search.ts',
     ],
+    'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the names of nodes and flags are ASCII': [
       'node/shop/monitoring/health.ts',
       'node/shop/monitoring/stats-history.ts',

@@ -56,7 +56,7 @@ export function applyVersion(tables: CatalogRows, record: CatalogVersionRecord):
       tables.products.delete(change.handle)
       continue
     }
-    const text = JSON.stringify(encodeProduct(product))
+    const text = JSON.stringify(encodeProduct(product, change.product?.imageCopies))
     digest.add(text)
     tables.products.put(product, text, before)
   }

@@ -2,16 +2,19 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, failed, succeeded } from '../../core/module.ts'
 import { RunningDigest } from '../../util/digest.ts'
 import type { CatalogVersion, Handle, NodeName, VariantId } from '../../util/ids.ts'
-import { decodeProduct, encodeProduct, haveSameContent, parseProduct } from './canonical.ts'
+import { decodeProduct, encodeProduct, haveSameContent } from './canonical.ts'
 import { diffProducts } from './diff.ts'
+import { applyImageCopies, hasRemoteImages } from './image-urls.ts'
 import { keepsOtherVariants, mergeFields } from './merge.ts'
 import type {
   CatalogChangeResult,
   CatalogHistoryEntry,
   CatalogVersionRecord,
+  ImageCopy,
   Product,
   ProductChange,
   ProductOutcome,
+  StoredProduct,
 } from './product.ts'
 import type { CatalogRows } from './rows.ts'
 import { validateFields, type Rejection } from './validation.ts'
@@ -26,6 +29,10 @@ type CatalogChange = {
   readonly node?: NodeName | undefined
   /** True for `catalog.change`, which must write exactly the rows that release 0.9 writes. */
   readonly isLegacy?: boolean
+  /** If set, requests copies of the remote images of the products that the changes name. */
+  readonly copiesImages?: true | undefined
+  /** New image copies, by the product that uses them. */
+  readonly imageCopies?: ReadonlyMap<Handle, readonly ImageCopy[]>
 }
 
 /** Reports the catalog version that a command created, with its diff for each product. */
@@ -34,8 +41,8 @@ export const versionCreated = effect<{
   history: readonly CatalogHistoryEntry[]
 }>()
 
-/** A product and its canonical JSON. */
-type Row = { readonly product: Product; readonly text: string }
+/** A product, its stored form and its canonical JSON. */
+type Row = { readonly product: Product; readonly stored: StoredProduct; readonly text: string }
 
 /** The state of a `catalog.update` command being applied. Later changes see the results of earlier changes. */
 type Batch = {
@@ -44,13 +51,15 @@ type Batch = {
   readonly version: CatalogVersion
   readonly atMs: number
   readonly updatedAt: string
-  readonly isLegacy: boolean
+  readonly body: CatalogChange
   readonly digest: RunningDigest
   /** Each changed product before the batch and now, in the order in which the products were first changed. */
   readonly touched: Map<
     Handle,
-    { readonly before: Product | null; readonly after: Product | null; readonly sizeBytes: number }
+    { readonly before: Product | null; readonly after: Row | null; readonly sizeBytes: number }
   >
+  /** The products whose remote images are to be copied. */
+  readonly toCopy: Set<Handle>
   sizeBytes: number
   /** The number of variant ids generated so far. */
   idsCount: number
@@ -80,7 +89,7 @@ function recordChange(batch: Batch, handle: Handle, before: Row | null, after: R
   if (before !== null) batch.digest.remove(before.text)
   if (after !== null) batch.digest.add(after.text)
   const first = earlier === undefined ? (before?.product ?? null) : earlier.before
-  batch.touched.set(handle, { before: first, after: after?.product ?? null, sizeBytes })
+  batch.touched.set(handle, { before: first, after, sizeBytes })
   return true
 }
 
@@ -112,19 +121,20 @@ function put(
 ): ProductOutcome {
   const { handle } = change
   const { products, variants } = batch.tables
-  const context = { createId: () => createVariantId(batch), isLegacy: batch.isLegacy }
+  const context = { createId: () => createVariantId(batch), isLegacy: batch.body.isLegacy === true }
   const merged = mergeFields(change, before?.product ?? null, context)
   if ('reason' in merged) return rejected(handle, merged)
-  const { fields, othersCount } = merged
+  const { othersCount } = merged
+  const added = batch.body.imageCopies?.get(handle)
+  const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)
   const rejection = validateFields(handle, fields, batch.currency, (id) => variants.findOwner(id))
   if (rejection !== null) return rejected(handle, rejection)
-  const stored = encodeProduct({
-    ...fields,
-    handle,
-    catalogVersion: batch.version,
-    updatedAt: batch.updatedAt,
-  })
-  const after = { product: decodeProduct(stored), text: JSON.stringify(stored) }
+  if (batch.body.copiesImages === true && hasRemoteImages(fields)) batch.toCopy.add(handle)
+  const stored = encodeProduct(
+    { ...fields, handle, catalogVersion: batch.version, updatedAt: batch.updatedAt },
+    copies,
+  )
+  const after = { product: decodeProduct(stored), stored, text: JSON.stringify(stored) }
   const counts =
     othersCount === 0
       ? {}
@@ -136,21 +146,27 @@ function put(
   return { handle, outcome: before === null ? 'created' : 'updated', ...counts }
 }
 
+function parseRow(text: string): Row {
+  const stored = JSON.parse(text) as StoredProduct
+  return { product: decodeProduct(stored), stored, text }
+}
+
 function applyChange(batch: Batch, change: ProductChange): ProductOutcome {
   const text = batch.tables.products.text(change.handle)
-  const before = text === null ? null : { product: parseProduct(text), text }
+  const before = text === null ? null : parseRow(text)
   const unmet = checkIfMatch(change, before?.product ?? null)
   if (unmet !== null) return rejected(change.handle, unmet)
   return change.op === 'delete' ? remove(batch, change.handle, before) : put(batch, change, before)
 }
 
 /** Builds the history entries, in the order in which the products were first changed. */
-function buildHistory(batch: Batch, body: CatalogChange): CatalogHistoryEntry[] {
+function buildHistory(batch: Batch): CatalogHistoryEntry[] {
+  const { body } = batch
   const stamps = { version: batch.version, at: batch.updatedAt, by: body.by, node: body.node ?? null }
   return [...batch.touched].flatMap(([handle, { before, after }]): CatalogHistoryEntry[] => {
     if (after === null) return before === null ? [] : [{ ...stamps, handle, change: 'deleted', fields: [] }]
     if (before === null) return [{ ...stamps, handle, change: 'created', fields: [] }]
-    return [{ ...stamps, handle, change: 'updated', fields: diffProducts(before, after) }]
+    return [{ ...stamps, handle, change: 'updated', fields: diffProducts(before, after.product) }]
   })
 }
 
@@ -172,25 +188,28 @@ export function applyCatalogChange(
     version: own.version + 1,
     atMs,
     updatedAt: formatInstant(atMs),
-    isLegacy: body.isLegacy === true,
+    body,
     digest: new RunningDigest(own.digest),
     touched: new Map(),
+    toCopy: new Set(),
     sizeBytes: 0,
     idsCount: 0,
   }
   const outcomes = body.changes.map((change) => applyChange(batch, change))
+  if (batch.toCopy.size > 0) tables.copyRequests.append([...batch.toCopy], tables.logTimeMs())
   const changes = [...batch.touched]
     .filter(([, { before, after }]) => before !== null || after !== null)
-    .map(([handle, { after }]) => ({ handle, product: after === null ? null : encodeProduct(after) }))
+    .map(([handle, { after }]) => ({ handle, product: after?.stored ?? null }))
   if (changes.length === 0) return succeeded({ version: own.version, outcomes })
   const digest = batch.digest.toDigest()
   const record = { version: batch.version, previousDigest: own.digest, digest, changes }
-  const history = buildHistory(batch, body)
+  const history = buildHistory(batch)
   tables.versions.setCurrent({ version: record.version, digest })
   tables.versions.append(record)
   tables.history.append(history)
   // A voter that is rolled back to release 0.9 scrubs every table that it finds, so these rows must not exist before then.
-  if (!batch.isLegacy)
-    for (const { before, after } of batch.touched.values()) tables.variants.recordFormer(before, after)
+  if (body.isLegacy !== true)
+    for (const { before, after } of batch.touched.values())
+      tables.variants.recordFormer(before, after?.product ?? null)
   return succeeded({ version: record.version, outcomes }, versionCreated({ record, history }))
 }

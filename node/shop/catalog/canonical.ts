@@ -1,5 +1,5 @@
 import type { Money } from '../../util/money.ts'
-import type { Product, StoredProduct } from './product.ts'
+import type { ImageCopy, Product, StoredProduct } from './product.ts'
 import { isIdSku, type Variant, getVariantId } from './variant.ts'
 
 type StoredVariant = StoredProduct['variants'][number]
@@ -46,7 +46,7 @@ function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>)
  * SEO texts and variant attributes that have their defaults, and an id that equals the SKU. A product of an earlier release
  * is therefore canonical as it is, and an upgrade changes no digest.
  */
-export function encodeProduct(product: Product): StoredProduct {
+export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[] = []): StoredProduct {
   const positions = new Map(product.options.map(({ name }, position) => [name, position]))
   const { seoTitle, seoDescription } = product
   return {
@@ -62,6 +62,7 @@ export function encodeProduct(product: Product): StoredProduct {
     variants: product.variants.map((variant) => encodeVariant(variant, positions)),
     ...(seoTitle === '' ? {} : { seoTitle }),
     ...(seoDescription === '' ? {} : { seoDescription }),
+    ...(imageCopies.length === 0 ? {} : { imageCopies: [...imageCopies] }),
     catalogVersion: product.catalogVersion,
     updatedAt: product.updatedAt,
   }
@@ -83,9 +84,16 @@ function decodeVariant(stored: StoredVariant): Variant {
   }
 }
 
-/** Returns a stored product with the fields that `encodeProduct` omits. */
+/** Returns a stored product with the fields that `encodeProduct` omits, and without its image copies. */
 export function decodeProduct(stored: StoredProduct): Product {
-  const { seoTitle = '', seoDescription = '', catalogVersion, updatedAt, ...fields } = stored
+  const {
+    seoTitle = '',
+    seoDescription = '',
+    imageCopies: _copies,
+    catalogVersion,
+    updatedAt,
+    ...fields
+  } = stored
   const variants = stored.variants.map(decodeVariant)
   return { ...fields, variants, seoTitle, seoDescription, catalogVersion, updatedAt }
 }

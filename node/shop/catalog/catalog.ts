@@ -205,25 +205,41 @@ export class CatalogService {
 
   /**
    * Commits the changes as one catalog version, then waits briefly for the local replica to apply it (or `ownVersion`, if
-   * given). A retry with the same `id` returns the original result.
+   * given). A retry with the same `id` returns the original result. `copiesImages` requests copies of the products' remote
+   * images, unless a member runs release 0.9.
    */
   async change(
     changes: readonly ProductChange[],
     by: string,
     id?: CommandId,
-    options: { readonly ownVersion?: number } = {},
+    options: { readonly ownVersion?: number; readonly copiesImages?: boolean } = {},
   ): Promise<CatalogChangeResult> {
-    const value = await this.#propose(changes, by, id ?? this.#options.log.freshCommandId())
+    const value = await this.#propose(
+      changes,
+      by,
+      id ?? this.#options.log.freshCommandId(),
+      options.copiesImages === true,
+    )
     await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
     return value
   }
 
-  async #propose(changes: readonly ProductChange[], by: string, id: CommandId): Promise<CatalogChangeResult> {
+  async #propose(
+    changes: readonly ProductChange[],
+    by: string,
+    id: CommandId,
+    copiesImages: boolean,
+  ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#options
     const [origin, options] = [{ by, node: nodeConfig.node }, { timeoutMs: changeTimeoutMs }]
     const legacy = this.#downgrade(changes)
     if (legacy === null)
-      return await log.propose(updateCatalog, id, { changes: [...changes], ...origin }, options)
+      return await log.propose(
+        updateCatalog,
+        id,
+        { changes: [...changes], ...(copiesImages ? { copiesImages } : {}), ...origin },
+        options,
+      )
     return await log.propose(legacyChangeCatalog, id, { changes: legacy, ...origin }, options)
   }
 

@@ -53,7 +53,11 @@ function restore(
 /** Applies product changes as one catalog version. */
 export const updateCatalog = command('catalog.update', {
   level: 10,
-  body: z.object({ changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax), ...origin }),
+  body: z.object({
+    changes: z.array(productChangeSchema).min(1).max(catalogChangeItemsMax),
+    copiesImages: z.literal(true).optional(),
+    ...origin,
+  }),
   isRepeatableForDay: true,
   apply: (rows: CatalogRows, body, { atMs }) => applyCatalogChange(rows, body, atMs),
   shrink,

@@ -3,6 +3,7 @@ import { currencyModule } from '../currency/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
 import { legacyChangeCatalog, updateCatalog } from './commands.ts'
+import { CopyRequestTable } from './copy-requests-table.ts'
 import { HistoryTable } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
 import {
@@ -35,6 +36,7 @@ export const catalogModule = defineModule({
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
     product_search: { scope: 'every-node', catalog: 'derived' },
     catalog_history: 'voters',
+    image_copy_requests: 'voters',
   },
   meta: {},
   migrations: {
@@ -43,6 +45,7 @@ export const catalogModule = defineModule({
         additive: `
           ALTER TABLE variants ADD COLUMN merchant_sku TEXT;
           CREATE INDEX variants_by_merchant_sku ON variants (merchant_sku, status) WHERE merchant_sku IS NOT NULL;
+          CREATE TABLE image_copy_requests (id INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL, handles TEXT NOT NULL);
           CREATE TABLE former_variants (
             id INTEGER PRIMARY KEY,
             variant TEXT NOT NULL UNIQUE,
@@ -60,7 +63,15 @@ export const catalogModule = defineModule({
     const ranking = new ProductRanking(connection, columns)
     const lists = new ProductLists(columns, ranking)
     const facets = new ProductFacetCounts(columns, ranking)
-    return { products, variants, history: new HistoryTable(connection), ranking, lists, facets }
+    return {
+      products,
+      variants,
+      history: new HistoryTable(connection),
+      copyRequests: new CopyRequestTable(connection),
+      ranking,
+      lists,
+      facets,
+    }
   },
   digest: null,
   counters: {

@@ -8,6 +8,10 @@ import { variantPatchSchema, variantSchema, variantsMax, singleVariantTitle } fr
 export const catalogChangeSizeBytesMax = 2 * 1024 * 1024
 /** Maximum products in one catalog change. Applying that many blocks the event loop for about 20 ms. */
 export const catalogChangeItemsMax = 200
+/** Maximum length of a product's description. */
+export const descriptionLengthMax = 100_000
+/** Maximum image copies that one product remembers. It exceeds the images that fit in a product. */
+export const imageCopiesMax = 5_000
 
 /** The publication status of a product. Only active products are visible to shoppers. */
 export const productStatusSchema = z.enum(['active', 'draft', 'archived'])
@@ -17,7 +21,7 @@ export type ProductStatus = z.infer<typeof productStatusSchema>
 /** The product fields that an administrator sets. The state machine adds `catalogVersion` and `updatedAt`. */
 export const productFieldsSchema = z.object({
   title: text().trim().min(1).max(500),
-  description: text().max(100_000),
+  description: text().max(descriptionLengthMax),
   vendor: text().max(255),
   category: text().max(255),
   tags: z.array(text().trim().min(1).max(255)).max(250),
@@ -43,11 +47,17 @@ export type Product = ProductFields & {
   updatedAt: string
 }
 
+const imageCopySchema = z.tuple([text().max(16), text().max(100)])
+/** The hashed URL of an image at another host, and the URL of its copy in the cluster. */
+export type ImageCopy = z.infer<typeof imageCopySchema>
+
 const storedVariantSchema = variantPatchSchema
   .required({ sku: true, title: true, options: true, price: true })
   .refine(({ id, sku }) => id !== undefined || sku !== null, 'a variant has an id or a SKU')
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
+  /** Every change is translated by these, so that importing a file again does not bring its remote URLs back. */
+  imageCopies: z.array(imageCopySchema).max(imageCopiesMax).optional(),
   handle: handleSchema,
   catalogVersion: z.int().min(1),
   updatedAt: text().max(40),

@@ -106,6 +106,12 @@ export class ProductTable {
     return this.#connection.all(sql, after, limit)
   }
 
+  /** Returns the handles that follow `after`, in order. */
+  handles(after: string, limit: number): Handle[] {
+    const sql = 'SELECT handle FROM products WHERE handle > ? ORDER BY handle LIMIT ?'
+    return this.#connection.all<{ handle: Handle }>(sql, after, limit).map(({ handle }) => handle)
+  }
+
   /** Iterates over the stored JSON of all products in handle order. Reads in pages, because an open cursor would block writes. */
   *texts(): Iterable<string> {
     for (let after = ''; ;) {

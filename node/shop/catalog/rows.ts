@@ -1,5 +1,6 @@
 import type { CurrencyRows } from '../currency/currency-table.ts'
 import type { SettingRows } from '../settings/settings-table.ts'
+import type { CopyRequestTable } from './copy-requests-table.ts'
 import type { HistoryTable } from './history-table.ts'
 import type { ProductTable } from './products-table.ts'
 import type { VariantTable } from './variants-table.ts'
@@ -10,4 +11,5 @@ export type CatalogRows = SettingRows &
     readonly products: ProductTable
     readonly variants: VariantTable
     readonly history: HistoryTable
+    readonly copyRequests: CopyRequestTable
   }

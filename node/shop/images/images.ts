@@ -14,7 +14,7 @@ const operationTimeoutMs = 15_000
  * An upload is copied to at least this many nodes, even with `--cart-acks 1`. A member that is removed does not push its
  * images to others, so a single copy could be lost.
  */
-const replicasMin = 2
+export const replicasMin = 2
 /**
  * Maximum concurrent fetches from peers for images that visitors request. Each takes about 10 MB of memory, and anyone can
  * trigger one by requesting an unknown name.

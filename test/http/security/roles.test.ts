@@ -44,6 +44,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     oc-- PUT /api/admin/synonyms
     oc-- POST /api/admin/images
     oc-- POST /api/admin/pictures
+    ocor GET /api/admin/remote-images
+    oc-- POST /api/admin/remote-images/copy
+    oc-- POST /api/admin/remote-images/retry
     o-or GET /api/admin/orders
     o-or GET /api/admin/orders/export
     o-or GET /api/admin/orders/{id}
@@ -111,6 +114,10 @@ test('admin pages have the same permissions as the API', () => {
     oc-- POST /admin/products/:handle/delete
     oc-- POST /admin/products/:handle/back
     oc-- POST /admin/pictures
+    ocor GET /admin/images
+    ocor GET /admin/images/progress
+    oc-- POST /admin/images/copy
+    oc-- POST /admin/images/retry
     oc-- POST /admin/bulk
     ocor GET /admin/history
     ocor GET /admin/import

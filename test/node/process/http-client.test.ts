@@ -1,19 +1,8 @@
 /** Webhook posts reach their receivers, and SSRF attempts are blocked. */
 
-import { createServer, type RequestListener } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { createUrlCheck, isPrivate, createHttpPoster } from '../../../node/process/http-client.ts'
-
-async function receiver(listener: RequestListener): Promise<number> {
-  const server = createServer(listener)
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onTestFinished(() => {
-    server.closeAllConnections()
-    server.close()
-  })
-  return (server.address() as AddressInfo).port
-}
+import { startServer } from '../../fixtures/local-server.ts'
 
 const message = { headers: { 'webhook-id': '1' }, body: '{}' }
 
@@ -41,7 +30,7 @@ test.each([
 
 test('a post reaches a private address only when the operator allows it', async () => {
   let requests = 0
-  const port = await receiver((_request, response) => {
+  const port = await startServer((_request, response) => {
     requests += 1
     response.end('thanks')
   })
@@ -63,14 +52,14 @@ test('public receivers require https', async () => {
   const post = createHttpPoster({ toPrivate: false }, async () => [{ address: '8.8.8.8', family: 4 }])
   expect((await post({ url: 'http://public.example/', ...message })).text).toContain('https')
   // Also when private addresses are allowed. The first address is loopback, so a failure leaks nothing.
-  const port = await receiver((_request, response) => response.end('thanks'))
+  const port = await startServer((_request, response) => response.end('thanks'))
   const addresses = ['127.0.0.1', '8.8.8.8'].map((address) => ({ address, family: 4 }))
   const toBoth = createHttpPoster({ toPrivate: true }, async () => addresses)
   expect((await toBoth({ url: `http://public.example:${port}/`, ...message })).text).toContain('https')
 })
 
 test('redirects are not followed, and a long response is truncated', async () => {
-  const port = await receiver(({ url }, response) => {
+  const port = await startServer(({ url }, response) => {
     if (url === '/moved') response.writeHead(302, { location: '/other' }).end('elsewhere')
     else response.end('x'.repeat(10_000_000))
   })

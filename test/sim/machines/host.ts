@@ -232,6 +232,8 @@ export class Host {
       diskSpace: () => ({ freeBytes: disk.isFull ? 0 : diskSizeBytes / 2, sizeBytes: diskSizeBytes }),
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
+      download: (url) => network.imageHosts.download(url, clock),
+      resizeImage: (bytes) => network.imageHosts.resize(bytes),
       serializeEvent: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,

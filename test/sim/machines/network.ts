@@ -9,6 +9,7 @@ import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/por
 import type { Logger } from '../../../node/util/clock.ts'
 import { Emitter } from '../../../node/util/emitter.ts'
 import type { MemberId } from '../../../node/util/ids.ts'
+import { ImageHosts } from './image-hosts.ts'
 import type { SeededRandom } from './random.ts'
 import type { Scheduler, SimClock } from './scheduler.ts'
 import { SimTransport } from './transport.ts'
@@ -92,6 +93,7 @@ export class SimNetwork {
   readonly receivers = new Map<string, (request: OutgoingPost) => PostResponse>()
   /** Maps each URL that webhook validation rejects to the reason. */
   readonly refusedUrls = new Map<string, string>()
+  readonly imageHosts = new ImageHosts()
   readonly #outside: SeededRandom
   /** Simulated DNS: maps an address with a host name to the addresses that it resolves to. */
   readonly names = new Map<string, readonly string[]>()

@@ -68,6 +68,7 @@ async function upload(file) {
   row.remove()
   insert(request.responseText, index)
   renumber()
+  section.dispatchEvent(new CustomEvent('image-added', { bubbles: true, detail: index }))
   uploaded += 1
 }
 

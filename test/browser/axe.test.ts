@@ -3,17 +3,13 @@
  * test.
  */
 
-import { readFileSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-import type { Page } from 'playwright-core'
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock, type TestNode } from '../fixtures/shop.ts'
 import { ada } from '../fixtures/shopper.ts'
 import { needs } from '../harness/requirements.ts'
+import { findings } from './axe.ts'
 import { chromium, fillIn } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'
-
-const axe = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 
 const shopPages = [
   '/',
@@ -51,19 +47,6 @@ const adminPaths = [
   '/problems',
   '/problems/conflict',
 ]
-
-type Found = { readonly id: string; readonly nodes: readonly { readonly html: string }[] }
-
-/** Returns each axe violation as `rule: element`. */
-async function findings(page: Page): Promise<string[]> {
-  await page.evaluate(axe)
-  const { violations } = await page.evaluate<{ violations: Found[] }>(
-    'axe.run(document, { resultTypes: ["violations"] })',
-  )
-  return violations.flatMap(({ id, nodes }) =>
-    nodes.slice(0, 3).map(({ html }) => `${id}: ${html.slice(0, 160)}`),
-  )
-}
 
 describe('axe and the browser console', needs(chromium), () => {
   const fill = async (app: TestNode): Promise<void> => {

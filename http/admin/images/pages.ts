@@ -11,13 +11,18 @@ import {
 } from '../../common/limits.ts'
 import type { AppContext } from '../../context.ts'
 import { imageTypes } from '../../images/types.ts'
+import type { FormValues } from '../../ui/fields.ts'
 import { readForm, readMultipart } from '../../ui/pages.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
-import { withImages, type Image } from './fields.ts'
+import type { Image } from './fields.ts'
 import { imageRow } from './section.ts'
 
 /** A submitted product form. If `remark` is set, the form is shown again with that message instead of being saved. */
-type ProductForm = { readonly draft: { readonly [name: string]: string }; readonly remark: string | null }
+type ProductForm = {
+  readonly form: FormValues
+  readonly uploaded: readonly Image[]
+  readonly remark: string | null
+}
 
 /** Uploads the valid files and reports the others in `remark`. */
 async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Image[]; remark: string }> {
@@ -46,7 +51,7 @@ export async function readProductForm({ shop, context }: AdminVisit): Promise<Pr
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
     const hasUnsentFiles = (fields['files'] ?? '') !== ''
     const remark = hasUnsentFiles ? 'Not saved yet. Select the images again and click “Upload” first.' : null
-    return { draft: withImages(fields), remark }
+    return { form: fields, uploaded: [], remark }
   }
   const form = await readMultipart(context, imageFormSizeBytesMax)
   const files = form.getAll('files').filter((value) => value instanceof File)
@@ -56,7 +61,7 @@ export async function readProductForm({ shop, context }: AdminVisit): Promise<Pr
   // An empty file input submits one nameless, empty file.
   const chosen = files.filter(({ size, name }) => size > 0 || name !== '')
   const { images, remark } = await uploadAll(shop, chosen)
-  return { draft: withImages(Object.fromEntries(fields), images), remark }
+  return { form: Object.fromEntries(fields), uploaded: images, remark }
 }
 
 /** Stores one uploaded image and responds with its form row as an HTML fragment. */

@@ -4,7 +4,7 @@ import { html } from 'hono/html'
 import { imageTypes } from '../../images/types.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'
-import { parseImages, type Image } from './fields.ts'
+import type { Image } from './fields.ts'
 
 /** Renders the inputs of one image. `remark` is an optional warning. */
 export function imageRow({ src, alt }: Image, index: number, remark = ''): Html {
@@ -38,14 +38,13 @@ export function imageRow({ src, alt }: Image, index: number, remark = ''): Html 
   </li>`
 }
 
-/** Renders the image section. `images` is the draft's `images` field, and `error` its validation message. */
-export function imageSection(images = '', error = ''): Html {
-  const known = parseImages(images)
-  return html`<section class="box images" data-next="${known.length}">
+/** Renders the image section. `error` is the validation message of the images. */
+export function imageSection(images: readonly Image[], error = ''): Html {
+  return html`<section class="box images" data-next="${images.length}">
     <h2>Images</h2>
     ${error === '' ? '' : html`<small class="error">${error}</small>`}
     <ol>
-      ${known.map((image, index) => imageRow(image, index))}
+      ${images.map((image, index) => imageRow(image, index))}
     </ol>
     <div class="drop">
       <label

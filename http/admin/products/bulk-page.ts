@@ -28,6 +28,8 @@ const actions = [
   ['price-percent', 'Adjust prices by percent'],
   ['price-add', 'Adjust prices by amount'],
   ['price-set', 'Set prices to'],
+  ['sale-start', 'Start a sale by percent'],
+  ['sale-end', 'End the sale'],
 ] as const
 
 /** Renders the toolbar that changes the selected products, or all products that match the filter. */
@@ -63,6 +65,11 @@ function parseChange(shop: AppContext, action: string, value: string): unknown {
     case 'price-percent':
       if (!/^[-+]?\d+(\.\d+)?$/.test(value)) throw invalidRequest('enter a percentage such as -10 or 7.5')
       return { kind: action, percent: Number(value) }
+    case 'sale-start':
+      if (!/^-?\d+(\.\d+)?$/.test(value)) throw invalidRequest('enter a discount in percent, such as 20')
+      return { kind: action, percent: Math.abs(Number(value)) }
+    case 'sale-end':
+      return { kind: action }
     case 'price-add':
     case 'price-set':
       return { kind: action, amount: parseSignedAmount(shop, value) }
@@ -100,7 +107,7 @@ function parseBulkForm(shop: AppContext, form: FormValues) {
   const label = actions.find(([name]) => name === action)?.[1] ?? action
   return {
     body: check(bulkBody, { ...selection, change: parseChange(shop, action, value), ...seen }, 'form'),
-    label: action === 'price-percent' ? `${label.replace(' by percent', '')} by ${value}%` : label,
+    label: label.replace('by percent', () => `by ${value}%`),
     scope,
     filter,
     // The first submission has no catalog version and only previews. The confirmation form adds the version.

@@ -3,6 +3,7 @@
 import { html } from 'hono/html'
 import sanitizeHtml from 'sanitize-html'
 import type { CatalogHistoryEntry, FieldChange } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle } from '../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { tryParseJson } from '../../../node/util/json.ts'
 import type { I18n } from '../../i18n/messages.ts'
@@ -18,7 +19,7 @@ const variantLabels: { readonly [field: string]: string } = {
   compareAtPrice: 'Compare-at price',
   image: 'Image',
   barcode: 'Barcode',
-  weightGrams: 'Weight in grams',
+  weightGrams: 'Weight',
   taxable: 'Taxable',
   requiresShipping: 'Requires shipping',
 }
@@ -34,22 +35,27 @@ function formatMoney(i18n: I18n, text: string): string {
   return amount === undefined || currency === undefined ? text : i18n.money(Number(amount), currency)
 }
 
+/** Returns the strings of a JSON text, which the history may have truncated. */
+function listStrings(text: string): string[] {
+  return [...text.matchAll(/"((?:[^"\\]|\\.)*)(?:"(:)?|\\?…?$)/g)]
+    .filter(([, , colon]) => colon === undefined)
+    .map(([, string = '']) => (tryParseJson(`"${string}"`) as string | undefined) ?? string)
+}
+
 function formatOptions(text: string): string {
-  const options = tryParseJson(text)
-  if (typeof options !== 'object' || options === null) return text
-  return Object.values(options).join(' / ') || none
+  return listStrings(text).join(' / ')
 }
 
 /** Formats a variant that was added or removed. */
 function formatVariant(i18n: I18n, text: string): string {
   const variant = tryParseJson(text) as { title?: string; options?: string; price?: string } | undefined
-  if (variant?.price === undefined) return text
-  return [variant.title, formatMoney(i18n, variant.price)].filter(Boolean).join(', ')
+  if (variant?.price === undefined) return listStrings(text)[0] ?? text
+  const title = variant.title === singleVariantTitle ? '' : variant.title
+  return [title, formatMoney(i18n, variant.price)].filter(Boolean).join(', ')
 }
 
 function formatList(text: string): string {
-  const list = tryParseJson(text)
-  return Array.isArray(list) ? list.join(', ') : text
+  return listStrings(text).join(', ')
 }
 
 /** Display formatters by product field. They must accept invalid JSON, because the history truncates long values. */
@@ -65,11 +71,24 @@ const formatters: { readonly [field: string]: (text: string) => string } = {
   },
   options: (text) => {
     const options = tryParseJson(text)
-    if (!Array.isArray(options)) return text
+    if (!Array.isArray(options)) return formatList(text)
     return (options as { name: string; values: string[] }[])
       .map(({ name, values }) => `${name}: ${values.join(', ')}`)
       .join('; ')
   },
+}
+
+function formatFlag(text: string): string {
+  return text === 'true' ? 'yes' : 'no'
+}
+
+const variantFormatters: { readonly [field: string]: (text: string, i18n: I18n) => string } = {
+  options: formatOptions,
+  price: (text, i18n) => formatMoney(i18n, text),
+  compareAtPrice: (text, i18n) => formatMoney(i18n, text),
+  weightGrams: (text) => `${Number(text).toLocaleString('en')} g`,
+  taxable: formatFlag,
+  requiresShipping: formatFlag,
 }
 
 type FieldFormat = { readonly label: string; readonly format: (text: string) => string }
@@ -79,11 +98,30 @@ function getFieldFormat(i18n: I18n, field: string): FieldFormat {
   if (field === 'variants') return { label: 'Variant order', format: formatList }
   if (name === undefined)
     return { label: productLabels[field] ?? capitalize(field), format: formatters[field] ?? String }
-  if (part === undefined) return { label: `Variant ${name}`, format: (text) => formatVariant(i18n, text) }
-  const label = `${variantLabels[part]} of ${name}`
-  if (part === 'price' || part === 'compareAtPrice')
-    return { label, format: (text) => formatMoney(i18n, text) }
-  return { label, format: part === 'options' ? formatOptions : String }
+  const isOnly = name === singleVariantTitle
+  if (part === undefined)
+    return { label: isOnly ? 'Variant' : `Variant ${name}`, format: (text) => formatVariant(i18n, text) }
+  const label = `${variantLabels[part]}${isOnly ? '' : ` of ${name}`}`
+  return { label, format: (text) => variantFormatters[part]?.(text, i18n) ?? text }
+}
+
+/** Returns whether a change is only that of a variant's name along with its option values. */
+function followsOptions({ field, after }: FieldChange, fields: readonly FieldChange[]): boolean {
+  if (!field.endsWith('.title')) return false
+  const options = fields.find((other) => other.field === field.replace(/title$/, 'options'))
+  return options !== undefined && formatOptions(options.after ?? '') === after
+}
+
+/** Returns the label, old value and new value of each changed field. The mark of a truncated list has only a label. */
+export function describeChanges(i18n: I18n, fields: readonly FieldChange[]): [string, string, string][] {
+  return fields
+    .filter((change) => !followsOptions(change, fields))
+    .map(({ field, before, after }) => {
+      if (before === null && after === null) return ['and more', '', '']
+      const { label, format } = getFieldFormat(i18n, field)
+      const text = (value: string | null): string => (value === null ? none : format(value) || none)
+      return [label, text(before), text(after)]
+    })
 }
 
 /** Renders a product change as a list of `field: before → after`. */
@@ -93,12 +131,9 @@ export function changeHtml(
   fields: readonly FieldChange[],
 ): Html {
   if (fields.length === 0) return html`${change}`
-  const items = fields.map(({ field, before, after }) => {
-    if (before === null && after === null) return html`<li>and more</li>`
-    const { label, format } = getFieldFormat(i18n, field)
-    const text = (value: string | null): string => (value === null ? none : format(value) || none)
-    return html`<li><strong>${label}</strong>: ${text(before)} → ${text(after)}</li>`
-  })
+  const items = describeChanges(i18n, fields).map(([label, before, after]) =>
+    before === '' ? html`<li>${label}</li>` : html`<li><strong>${label}</strong>: ${before} → ${after}</li>`,
+  )
   return html`<ul class="field-changes">
     ${items}
   </ul>`

@@ -1,144 +1,117 @@
-import { html, raw } from 'hono/html'
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
-import { variantsMax } from '../../../node/shop/catalog/variant.ts'
-import { optionColumnsMax } from '../../import-export/csv/columns.ts'
-import { hidden, select, table } from '../../ui/components.ts'
-import type { Errors } from '../../ui/fields.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../context.ts'
+import { hidden } from '../../ui/components.ts'
+import { plainText } from '../../ui/description/plain-text.ts'
+import type { Errors, FormValues } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
+import { capitalize } from '../components.ts'
 import { imageSection } from '../images/section.ts'
-import { readOptionColumns, findVariantRows, range, type Draft } from './draft.ts'
+import { slugify, type Draft, type ProductTexts } from './draft.ts'
+import type { Source } from './editing.ts'
+import { productHref } from './history.ts'
+import { areaField, selectField, textField } from './inputs.ts'
+import { optionsSection } from './options-section.ts'
+import { selectPage } from './paging.ts'
+import { encodeState } from './submission.ts'
+import { variantsSection } from './variants-section.ts'
 
-/** The number of empty rows for new variants. */
-const spareLines = 1
-const optionsMin = 2
+/** The path of the form for a new product. */
+export const newPath = '/admin/new'
 
-type Fields = { readonly draft: Draft; readonly errors: Errors }
-type FormOptions = Fields & {
-  readonly action: string
-  readonly key: string
-  readonly currency: string
-  /** The URL that previews the unsaved form as a storefront page. */
-  readonly preview: string
-  readonly categories: readonly string[]
+/** The content of a product form. */
+export type FormContent = {
+  readonly source: Source
+  readonly draft: Draft
+  readonly errors?: Errors
+  /** What the last step changed among the variants. */
+  readonly summary?: string
+  /** The submitted inputs, if the step failed. */
+  readonly unapplied?: FormValues
+  readonly canWrite?: boolean
 }
 
-/** Returns an input's error and help text, and the ARIA attributes that link the input to them. */
-function fieldNotes({ errors }: Fields, name: string, help = ''): { attributes: Html; notes: Html } {
-  const error = errors[name]
-  const idSuffix = name.replaceAll('.', '-')
-  const ids = [error === undefined ? '' : `error-${idSuffix}`, help === '' ? '' : `help-${idSuffix}`].filter(
-    (id) => id !== '',
-  )
-  const described = ids.length === 0 ? '' : `aria-describedby="${ids.join(' ')}"`
-  return {
-    attributes: html`${raw(`${error === undefined ? '' : 'aria-invalid="true"'} ${described}`)}`,
-    notes: html`${error === undefined ? '' : html`<small class="error" id="error-${idSuffix}">${error}</small>`}
-    ${help === '' ? '' : html`<small id="help-${idSuffix}">${help}</small>`}`,
-  }
+type Texts = { readonly texts: ProductTexts; readonly errors: Errors }
+
+function text({ texts, errors }: Texts, name: keyof ProductTexts, label: string, more = '', hint = ''): Html {
+  return textField(errors, { name, label, value: texts[name], more, hint })
 }
 
-function input(fields: Fields, name: string, label: string, more = ''): Html {
-  const { attributes, notes } = fieldNotes(fields, name)
-  const value = fields.draft[name] ?? ''
-  return html`<label for="${name}">${label}</label>
-    <input id="${name}" name="${name}" value="${value}" ${raw(more)} ${attributes} />${notes}`
+/** Renders the SEO inputs below the search result that they produce. The script keeps the result current. */
+function seoSection(shop: AppContext, handle: Handle | null, fields: Texts): Html {
+  const { title, description, seoTitle, seoDescription } = fields.texts
+  const slug = handle ?? (fields.texts.handle || slugify(title))
+  return html`<section class="box" id="seo">
+    <h2>Search engine listing</h2>
+    <div class="search-result">
+      <small>${shop.publicUrl ?? ''}/products/<span data-shows="handle">${slug}</span></small>
+      <strong data-shows="title">${seoTitle || title}</strong>
+      <span data-shows="description">${seoDescription || plainText(description)}</span>
+    </div>
+    ${text(fields, 'seoTitle', 'SEO title', '', 'About 60 characters are shown. If empty, the title is used.')}
+    ${areaField(fields.errors, {
+      name: 'seoDescription',
+      label: 'SEO description',
+      value: seoDescription,
+      more: 'rows="3"',
+      hint: 'About 160 characters are shown. If empty, the description is used.',
+    })}
+    ${handle === null ? text(fields, 'handle', 'URL handle', 'placeholder="Generated from the title"') : ''}
+  </section>`
 }
 
-/**
- * Renders a textarea field. The value gets a leading newline, because HTML parsers drop the first newline in a
- * `<textarea>`.
- */
-function area(fields: Fields, name: string, label: string, more: string, help: string): Html {
-  const { attributes, notes } = fieldNotes(fields, name, help)
-  const value = `\n${fields.draft[name] ?? ''}`
-  return html`<div class="field">
-    <label for="${name}">${label}</label>
-    <textarea id="${name}" name="${name}" ${raw(more)} ${attributes}>${value}</textarea>${notes}
-  </div>`
+function organizationSection(shop: AppContext, fields: Texts): Html {
+  const statuses = productStatusSchema.options.map((name) => [name, capitalize(name)] as const)
+  const categories = shop.node.catalog.categories().map(({ name }) => html`<option value="${name}"></option>`)
+  return html`<section class="box">
+    ${selectField(fields.errors, { name: 'status', label: 'Status', value: fields.texts.status }, statuses)}
+    ${text(fields, 'category', 'Category', 'maxlength="255" list="categories" autocomplete="off"')}
+    <datalist id="categories">${categories}</datalist>
+    ${text(fields, 'vendor', 'Vendor', 'maxlength="255"')}
+    ${text(fields, 'tags', 'Tags, separated by commas')}
+  </section>`
 }
 
-function cell(fields: Fields, name: string, label: string, more = ''): Html {
-  const { attributes, notes } = fieldNotes(fields, name)
-  const value = fields.draft[name] ?? ''
-  return html`<input
-      name="${name}"
-      value="${value}"
-      aria-label="${label}"
-      placeholder="${label}"
-      ${raw(more)}
-      ${attributes}
-    />${notes}`
-}
-
-function optionsHtml(fields: Fields): Html {
-  const used = readOptionColumns(fields.draft).at(-1)?.column ?? -1
-  const columns = range(Math.min(optionColumnsMax, Math.max(optionsMin, used + 2)))
-  const rows = columns.map((column) => [
-    cell(fields, `option.${column}`, column === 0 ? 'Option name, e.g. Size' : 'Option name'),
-    cell(fields, `values.${column}`, column === 0 ? 'Values, e.g. S, M, L' : 'Values'),
-  ])
-  return html`${table('options-edit', [], rows)}
-    <button class="secondary" name="step" value="variants" formnovalidate>Generate variants</button>`
-}
-
-function variantsHtml(fields: Fields, currency: string): Html {
-  const { draft } = fields
-  const options = readOptionColumns(draft)
-  const count = Math.max(1, (findVariantRows(draft).at(-1) ?? -1) + 1 + spareLines)
-  const rows = range(Math.min(variantsMax + 1, count)).map((line) => [
-    ...options.map(({ name, column }) => cell(fields, `value.${line}.${column}`, name)),
-    cell(fields, `price.${line}`, 'Price', 'inputmode="decimal" class="amount"'),
-    html`${hidden({ [`id.${line}`]: draft[`id.${line}`] })}${cell(fields, `sku.${line}`, 'SKU')}`,
-    cell(fields, `name.${line}`, 'Custom name', 'maxlength="500"'),
-  ])
-  const heads = [...options.map(({ name }) => name), `Price in ${currency}`, 'SKU', 'Name']
-  return html`${table('variants-edit', heads, rows)}
-    <small
-      >Clear the price and the SKU to remove a variant. Variants without a custom name are named after their
-      option values.</small
-    >`
-}
-
-/** Renders the product form with its values and errors. A new product (no `version`) also gets a handle input. */
-export function productForm(options: FormOptions): Html {
-  const { draft, action, key, currency, preview, categories } = options
-  const { version, status } = draft
-  const statuses = productStatusSchema.options.map((name) => [name, name] as const)
-  const help =
+/** Renders the form of the product `handle`, or of a new product. */
+export function productForm(shop: AppContext, handle: Handle | null, content: FormContent): Html {
+  const { source, errors = {}, summary = '', unapplied = {}, canWrite = true } = content
+  const page = selectPage(content.draft)
+  const draft = { ...content.draft, page: page.page }
+  const fields = { texts: draft.texts, errors }
+  const action = handle === null ? newPath : productHref(handle)
+  const currency = shop.node.catalog.currency()
+  const section = { ...page, draft, errors, action, currency, summary, unapplied, canWrite }
+  // A node of release 0.9 would delete the variants that are not on the page. It refuses a form without `version`.
+  const versionInput = page.rows.length < draft.variants.length ? 'pagedVersion' : 'version'
+  const state = encodeState(draft, source.stored)
+  const isUnsaved = canWrite && content.draft !== source.stored
+  const hint =
     'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
-  return html`<form method="post" action="${action}" class="product-edit">
-    ${hidden({ key, version })}
+  const description = { name: 'description', label: 'Description', value: draft.texts.description, hint }
+  return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}">
+    ${hidden({ key: randomUUID(), [versionInput]: source.version?.toString(), from: source.copyOf ?? '', state })}
     <div class="actions">
       <button>Save</button>
-      <button class="secondary outline" formaction="${preview}" formtarget="_blank" formnovalidate>
+      <button
+        class="secondary outline"
+        formaction="${productHref(handle ?? '-')}/preview"
+        formtarget="_blank"
+        formnovalidate
+      >
         Preview
       </button>
     </div>
     <div class="columns">
       <div>
         <section class="box">
-          ${input(options, 'title', 'Title', 'required maxlength="500"')}
-          ${area(options, 'description', 'Description', 'rows="8" class="rich"', help)}
+          ${text(fields, 'title', 'Title', 'required maxlength="500"')}
+          ${areaField(errors, { ...description, more: 'rows="8" class="rich"' })}
         </section>
-        <section class="box">
-          <h2>Options and variants</h2>
-          ${optionsHtml(options)} ${variantsHtml(options, currency)}
-        </section>
+        ${optionsSection(section)} ${variantsSection(section)} ${seoSection(shop, handle, fields)}
       </div>
-      <div>
-        <section class="box">
-          <label>Status ${select('status', 'Status', statuses, status)}</label>
-          ${fieldNotes(options, 'status').notes}
-          ${input(options, 'category', 'Category', 'maxlength="255" list="categories" autocomplete="off"')}
-          <datalist id="categories">
-            ${categories.map((name) => html`<option value="${name}"></option>`)}
-          </datalist>
-          ${input(options, 'vendor', 'Vendor', 'maxlength="255"')}
-          ${input(options, 'tags', 'Tags, separated by commas')}
-          ${version === undefined ? input(options, 'handle', 'URL handle', 'placeholder="Generated from the title"') : ''}
-        </section>
-        ${imageSection(draft['images'], options.errors['images'])}
-      </div>
+      <div>${organizationSection(shop, fields)} ${imageSection(draft.images, errors['images'])}</div>
     </div>
   </form>`
 }

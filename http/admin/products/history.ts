@@ -1,6 +1,7 @@
 /** The product change history: its admin pages, and the buttons that restore a version. */
 
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { CatalogHistoryEntry, Product } from '../../../node/shop/catalog/product.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -63,11 +64,16 @@ export async function productHistory(
 ): Promise<Html> {
   try {
     const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
-    const rows = items.map((entry) => [
-      authorHtml(shop, entry),
-      changeHtml(shop.i18n, entry.change, entry.fields),
-      entry.version === current ? html`<small>Current version</small>` : restoreForm(shop, entry, current),
-    ])
+    const rows = []
+    for (const entry of items) {
+      // Each restore button reads a version of up to 2 MB.
+      await setImmediate()
+      rows.push([
+        authorHtml(shop, entry),
+        changeHtml(shop.i18n, entry.change, entry.fields),
+        entry.version === current ? html`<small>Current version</small>` : restoreForm(shop, entry, current),
+      ])
+    }
     return html`<section id="history">
       <h2>History</h2>
       ${rows.length === 0 ? html`<p class="empty-state">No changes recorded.</p>` : table('list history', [], rows)}

@@ -28,13 +28,15 @@ function priceRange({ i18n }: AppContext, { variants }: Product): string {
 export function productRow(shop: AppContext, product: Product): Html[] {
   const { handle, title, status, category, variants, images, updatedAt } = product
   const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
+  const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
+  const isOnSale = variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > price.amount)
   return [
-    html`<span class="thumb">${productImage(images[0]?.src, '')}</span>`,
+    html`<span class="thumb">${productImage(image, '')}</span>`,
     html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
     html`<span class="badge ${status}">${status}</span>`,
     html`${category}`,
     relativeTime(shop, updatedAt),
-    html`${priceRange(shop, product)}`,
+    html`${priceRange(shop, product)}${isOnSale ? html`<small>On sale</small>` : ''}`,
   ]
 }
 

@@ -1,56 +1,44 @@
 /** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
 
 import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
+import { diffProducts } from '../../../node/shop/catalog/diff.ts'
 import type { Product, ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
 import { handleSchema } from '../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { commitProductChange } from '../../api/admin/products.ts'
-import { computeCommandId, invalidRequest, pathHandle } from '../../common/input.ts'
+import { computeCommandId, pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
-import { toProductFields } from '../../import-export/product-input.ts'
+import { hasPermission } from '../../security/roles.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
-import type { Errors } from '../../ui/fields.ts'
+import type { Errors, FormValues } from '../../ui/fields.ts'
+import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
 import { notice, breadcrumb, describeError, relativeTime } from '../components.ts'
-import { readProductForm } from '../images/pages.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
+import { describeChanges } from './changes.ts'
+import { slugify } from './draft.ts'
 import {
-  toDraft,
-  mapRejectionToInput,
-  slugify,
-  normalizeNewlines,
-  readDraft,
-  generateVariants,
-  type Draft,
-} from './draft.ts'
-import { productForm } from './form.ts'
+  parseVersion,
+  readEditing,
+  requireProduct,
+  toNewSource,
+  toSource,
+  validateEditing,
+  type Editing,
+} from './editing.ts'
+import { newPath, productForm, type FormContent } from './form.ts'
 import { productHistory, productHref, findProductVersion } from './history.ts'
+import { showErrors } from './paging.ts'
+import { applyPatch } from './patch.ts'
 
-const newPath = '/admin/new'
 const backToList = breadcrumb('/admin/products', 'Products')
-
-/** Returns the product with this handle. @throws `not-found` */
-function requireProduct(shop: AppContext, handle: Handle): Product {
-  const product = shop.node.catalog.product(handle)
-  if (product === null) throw new SoukError('not-found', 'there is no such product')
-  return product
-}
-
-/** Lists the fields in which the form differs from the stored product. */
-function differences(draft: Draft, saved: Draft): Html {
-  const names = new Set([...Object.keys(saved), ...Object.keys(draft)])
-  for (const name of ['version', 'key', 'handle']) names.delete(name)
-  const different = [...names].filter(
-    (name) => normalizeNewlines(draft[name]) !== normalizeNewlines(saved[name]),
-  )
-  if (different.length === 0) return html`<p>The saved product matches this form.</p>`
-  const rows = different.map((name) => [name, saved[name] ?? '', draft[name] ?? ''])
-  return table('striped', ['Field', 'Saved version', 'Your version'], rows)
-}
+const scripts = ['product-form.js']
 
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
   return html`<details class="import">
@@ -63,34 +51,22 @@ function deleteForm({ handle, title, catalogVersion }: Product): Html {
   </details>`
 }
 
-/** The form's values, and the errors and HTTP status of a submission that was not saved. */
-type FormState = {
-  readonly draft: Draft
-  readonly errors?: Errors
-  readonly message?: Html | string
-  readonly status?: number
-}
+/** A form, and the message and HTTP status of a submission that was not saved. */
+type FormState = FormContent & { readonly message?: Html | string | null; readonly status?: number }
 
-function formHtml(shop: AppContext, handle: Handle | null, { draft, errors = {}, message }: FormState): Html {
-  const { catalog } = shop.node
-  const action = handle === null ? newPath : productHref(handle)
-  const categories = catalog.categories().map(({ name }) => name)
-  const currency = catalog.currency().code
-  // A new product has no handle yet, so its preview URL uses the placeholder `-`.
-  const preview = `${productHref(handle ?? '-')}/preview`
-  const form = productForm({ draft, errors, action, key: randomUUID(), currency, preview, categories })
-  return html`${alert(message ?? null)} ${form}`
+function toStoredState(shop: AppContext, product: Product): FormState {
+  const source = toSource(shop, product)
+  return { source, draft: source.stored }
 }
 
 function savedHref(handle: Handle): string {
   return `${productHref(handle)}?saved=true`
 }
 
-/** Renders a product's edit page. The form shows `state.draft` (unsaved input) if given, otherwise the stored product. */
-async function editView(shop: AppContext, product: Product, state: Partial<FormState>, isSaved = false) {
+async function editView(shop: AppContext, product: Product, state: FormState, isSaved = false) {
   const { handle, title, status, catalogVersion, updatedAt } = product
-  const { draft = toDraft(product, shop.node.catalog.currency()) } = state
   const link = html`<a href="/products/${encodeURIComponent(handle)}">View in shop</a>`
+  const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
   const body = html`${backToList}
     <header class="page-head">
       <h1>${title} <span class="badge ${status}">${status}</span></h1>
@@ -98,19 +74,20 @@ async function editView(shop: AppContext, product: Product, state: Partial<FormS
         <span
           >${status === 'active' ? link : ''} <small>updated ${relativeTime(shop, updatedAt)}</small></span
         >
+        <a role="button" class="needs-write secondary outline" href="${duplicateHref}">Duplicate</a>
         ${deleteForm(product)}
       </div>
     </header>
-    ${isSaved ? notice('Saved.') : ''} ${formHtml(shop, handle, { ...state, draft })}
+    ${isSaved ? notice('Saved.') : ''} ${alert(state.message ?? null)} ${productForm(shop, handle, state)}
     ${await productHistory(shop, handle, catalogVersion)}`
-  return { title, body, scripts: ['images.js'], status: state.status ?? 200 }
+  return { title, body, scripts, status: state.status ?? 200 }
 }
 
 function newView(shop: AppContext, state: FormState): View {
   const body = html`${backToList}
     <header class="page-head"><h1>New product</h1></header>
-    ${formHtml(shop, null, state)}`
-  return { title: 'New product', body, scripts: ['images.js'], status: state.status ?? 200 }
+    ${alert(state.message ?? null)} ${productForm(shop, null, state)}`
+  return { title: 'New product', body, scripts, status: state.status ?? 200 }
 }
 
 /** Renders the page of a missing or deleted product, with the history from which staff can restore the product. */
@@ -121,84 +98,113 @@ async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
   return { title: handle, body, status: 404 }
 }
 
-/** Returns the catalog version that the form was loaded from. */
-function seenVersion({ version = '' }: Draft): number {
-  if (!/^\d{1,15}$/.test(version)) throw invalidRequest('form: version: not a catalog version')
-  return Number(version)
+/** Commits a product change. The command id derives from the form and its idempotency key, so a resubmission applies once. */
+async function save({ shop, staff }: AdminVisit, form: FormValues, change: ProductChange): Promise<void> {
+  const id = computeCommandId('office', [change.op, change.handle, form])
+  // Validation, the commit and the page that follows a failure each get their own turn of the event loop.
+  await setImmediate()
+  await commitProductChange(shop, change, staff.name, id).finally(setImmediate)
 }
 
-/** Commits a product change. The command id derives from the form's idempotency key, so a double submission applies once. */
-async function save({ shop, staff }: AdminVisit, { key = '' }: Draft, change: ProductChange): Promise<void> {
-  await commitProductChange(shop, change, staff.name, computeCommandId('office', [key, change]))
+function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {
+  const message = `Not saved. Correct ${formatCount(Object.keys(errors).length, 'error')} below.`
+  return { source, draft: showErrors(draft, errors), errors, message, status: 400 }
 }
 
-function toInvalidState(draft: Draft, errors: Errors): FormState {
-  return { draft, errors, message: 'Not saved. Correct the errors below.', status: 400 }
+/** Returns the form after a step or an upload, or null if it was submitted for saving. */
+function toReviewState(editing: Editing): FormState | null {
+  const { source, draft, form, errors, summary, remark, needsReview } = editing
+  if (Object.keys(errors).length > 0) return { ...toInvalidState(editing, errors), unapplied: form }
+  return needsReview || remark !== null ? { source, draft, summary, message: remark } : null
 }
 
-function toFailedState(draft: Draft, error: SoukError): FormState {
-  const errors = mapRejectionToInput(draft, error.message)
-  const { status } = problemKinds[error.code]
-  return { draft, errors, message: `Not saved. ${describeError(error)}`, status }
+/** Returns the form with the catalog's rejection, which is also shown at the SKU that it names. */
+function toFailedState({ source, draft }: Editing, error: SoukError): FormState {
+  const index = draft.variants.findLastIndex(
+    ({ sku }) => sku !== '' && error.message.startsWith(`SKU ${sku} `),
+  )
+  const errors = index === -1 ? {} : { [`sku.${index}`]: describeError(error) }
+  const message = `Not saved. ${describeError(error)}`
+  return {
+    source,
+    draft: showErrors(draft, errors),
+    errors,
+    message,
+    status: problemKinds[error.code].status,
+  }
 }
 
-/** Adds the generated variant rows to the form without saving. */
-function expandVariants(draft: Draft): FormState {
-  const after = generateVariants(draft)
-  if (after === null)
-    return { draft, message: 'The form generates at most 500 variants. Use fewer options or values.' }
-  return { draft: after, message: 'Variants generated. Review the prices and SKUs, then save.' }
+/** Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again overwrites that. */
+function toConflictState(
+  shop: AppContext,
+  { draft }: Editing,
+  saved: Product,
+  own: ProductFields,
+): FormState {
+  const rows = describeChanges(shop.i18n, diffProducts(saved, own))
+  const differences =
+    rows.length === 0
+      ? html`<p>The saved product matches this form.</p>`
+      : table('striped', ['Field', 'Saved version', 'Your version'], rows)
+  const message = html`Not saved. Someone else changed this product while you were editing; see the history
+    below. ${differences} Save again to overwrite their changes, or
+    <a href="${productHref(saved.handle)}">discard yours</a>.`
+  return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 
 async function saveProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
-  const { draft, remark } = await readProductForm(visit)
-  const before = requireProduct(shop, handle)
-  if (remark !== null) return await editView(shop, before, { draft, message: remark })
-  if (draft['step'] === 'variants') return await editView(shop, before, expandVariants(draft))
-  const currency = shop.node.catalog.currency()
-  const read = readDraft(draft, before, currency)
-  if ('errors' in read) return await editView(shop, before, toInvalidState(draft, read.errors))
+  const editing = await readEditing(visit, handle)
+  const show = async (state: FormState) => {
+    await setImmediate()
+    return await editView(shop, requireProduct(shop, handle), state)
+  }
+  const review = toReviewState(editing)
+  if (review !== null) return await show(review)
+  const read = validateEditing(shop, editing)
+  if ('errors' in read) return await show(toInvalidState(editing, read.errors))
+  const { base, version } = editing.source
   try {
-    const fields = toProductFields(read.body, currency)
-    // A merge keeps the fields that the form does not show.
-    await save(visit, draft, { op: 'merge', handle, fields, ifMatch: seenVersion(draft) })
+    await save(visit, editing.form, { op: 'merge', handle, fields: read.fields, ifMatch: version ?? 0 })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (!isSoukError(error)) throw error
-    const saved = requireProduct(shop, handle)
-    if (error.code !== 'precondition-failed') return await editView(shop, saved, toFailedState(draft, error))
-    const message = html`Not saved. Someone else changed this product while you were editing; see the history
-      below. ${differences(draft, toDraft(saved, currency))} Save again to overwrite their changes, or
-      <a href="${productHref(handle)}">discard yours</a>.`
-    const version = String(saved.catalogVersion)
-    return await editView(shop, saved, { draft: { ...draft, version }, message, status: 412 })
+    if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
+    const own = applyPatch(handle, read.fields, base)
+    return await show(toConflictState(shop, editing, requireProduct(shop, handle), own))
   }
 }
 
 async function createProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop } = visit
-  const { draft, remark } = await readProductForm(visit)
-  if (remark !== null) return newView(shop, { draft, message: remark })
-  if (draft['step'] === 'variants') return newView(shop, expandVariants(draft))
-  const entered = (draft['handle'] ?? '').trim()
-  const handle = handleSchema.safeParse(entered || slugify(draft['title'] ?? '')).data ?? null
-  const currency = shop.node.catalog.currency()
-  const read = readDraft(draft, null, currency)
+  const editing = await readEditing(visit, null)
+  const review = toReviewState(editing)
+  if (review !== null) return newView(shop, review)
+  const { texts } = editing.draft
+  const handle = handleSchema.safeParse(texts.handle || slugify(texts.title)).data ?? null
+  const read = validateEditing(shop, editing)
   if ('errors' in read || handle === null) {
     const errors = handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : {}
-    return newView(shop, toInvalidState(draft, 'errors' in read ? { ...errors, ...read.errors } : errors))
+    return newView(shop, toInvalidState(editing, 'errors' in read ? { ...errors, ...read.errors } : errors))
   }
   try {
-    const fields = toProductFields(read.body, currency)
-    await save(visit, draft, { op: 'replace', handle, fields, ifMatch: 'none' })
+    const product = applyPatch(handle, read.fields, editing.source.base)
+    // The catalog assigns the ids, so a duplicate shares none with its original.
+    const variants = product.variants.map(({ id: _id, ...variant }) => variant)
+    await save(visit, editing.form, {
+      op: 'replace',
+      handle,
+      fields: { ...product, variants },
+      ifMatch: 'none',
+    })
     return seeOther(shop, savedHref(handle))
   } catch (error) {
     if (!isSoukError(error)) throw error
-    if (error.code !== 'precondition-failed') return newView(shop, toFailedState(draft, error))
+    if (error.code !== 'precondition-failed') return newView(shop, toFailedState(editing, error))
     const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
-    return newView(shop, toInvalidState({ ...draft, handle }, errors))
+    const draft = { ...editing.draft, texts: { ...texts, handle } }
+    return newView(shop, toInvalidState({ ...editing, draft }, errors))
   }
 }
 
@@ -206,15 +212,16 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
 async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
   const conflict = 'Someone else changed this product. Review their changes first.'
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
-  return await editView(shop, product, { message, status: problemKinds[error.code].status })
+  const { status } = problemKinds[error.code]
+  return await editView(shop, product, { ...toStoredState(shop, product), message, status })
 }
 
 async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
-  const draft = await readForm(context)
+  const form = await readForm(context)
   try {
-    await save(visit, draft, { op: 'delete', handle, ifMatch: seenVersion(draft) })
+    await save(visit, form, { op: 'delete', handle, ifMatch: parseVersion(form['version']) })
     return seeOther(shop, '/admin/products')
   } catch (error) {
     if (!isSoukError(error)) throw error
@@ -227,10 +234,10 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   const { shop, context } = visit
   const handle = pathHandle(context)
   const form = await readForm(context)
-  const earlier = findProductVersion(shop, handle, seenVersion({ version: form['to'] ?? '' }))
+  const earlier = findProductVersion(shop, handle, parseVersion(form['to']))
   if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer available')
   const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
-  const ifMatch = form['version'] === undefined ? 'none' : seenVersion(form)
+  const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
   try {
     await save(visit, form, { op: 'replace', handle, fields: fields satisfies ProductFields, ifMatch })
     return seeOther(shop, productHref(handle))
@@ -241,16 +248,25 @@ async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
   }
 }
 
-/** The admin pages that create, edit, delete and restore a product. */
+async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> {
+  const handle = pathHandle(context)
+  const product = shop.node.catalog.product(handle)
+  if (product === null) return await deletedView(shop, handle)
+  const { source, draft } = toStoredState(shop, product)
+  const page = context.req.query('page')
+  const shown = page === undefined ? draft : { ...draft, page: Number(page) }
+  const state = { source, draft: shown, canWrite: hasPermission(staff, 'catalog:write') }
+  return await editView(shop, product, state, context.req.query('saved') === 'true')
+}
+
+/** The admin pages that create, duplicate, edit, delete and restore a product. */
 export const productPages = [
-  adminPage('catalog:write').get(newPath, ({ shop }) => newView(shop, { draft: { status: 'draft' } })),
-  adminPage('catalog:write').post(newPath, createProduct),
-  adminPage('catalog:read').get('/admin/products/:handle', ({ shop, context }) => {
-    const handle = pathHandle(context)
-    const product = shop.node.catalog.product(handle)
-    const isSaved = context.req.query('saved') === 'true'
-    return product === null ? deletedView(shop, handle) : editView(shop, product, {}, isSaved)
+  adminPage('catalog:write').get(newPath, ({ shop, context }) => {
+    const source = toNewSource(shop, context.req.query('from'))
+    return newView(shop, { source, draft: source.stored })
   }),
+  adminPage('catalog:write').post(newPath, createProduct),
+  adminPage('catalog:read').get('/admin/products/:handle', showProduct),
   adminPage('catalog:write').post('/admin/products/:handle', saveProduct),
   adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
   adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),

@@ -4,7 +4,7 @@ import { createHash, randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
-import { describeVariant } from '../../../node/shop/catalog/variant.ts'
+import { describeVariant, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
@@ -56,6 +56,15 @@ export const bulkBody = z
       }),
       z.strictObject({ kind: z.literal('price-add'), amount: signedAmount.describe('Minor units') }),
       z.strictObject({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
+      z.strictObject({
+        kind: z.literal('sale-start'),
+        percent: percent
+          .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
+          .describe('The discount on the regular price, which becomes the compare-at price'),
+      }),
+      z
+        .strictObject({ kind: z.literal('sale-end') })
+        .describe('Restores the regular price, and clears the compare-at price'),
     ]),
     catalogVersion: z
       .int()
@@ -71,7 +80,8 @@ export const bulkBody = z
   )
   .openapi('BulkChange')
 type BulkBody = z.output<typeof bulkBody>
-type PriceChange = Exclude<BulkBody['change'], { kind: 'status' }>
+type VariantChange = Exclude<BulkBody['change'], { kind: 'status' }>
+type PriceChange = Exclude<VariantChange, { kind: `sale-${string}` }>
 
 /** How many products a bulk change processes before it yields to the event loop. */
 const productsPerTick = 50
@@ -90,6 +100,18 @@ function computeAmount(amount: number, change: PriceChange): number {
   return Math.floor((scaled + 5_000) / 10_000)
 }
 
+/** Returns a variant's new prices, or null if they are out of range. A second sale replaces the first one's discount. */
+function changePrices({ price, compareAtPrice }: Variant, change: VariantChange) {
+  const regular = compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : price
+  if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
+  if (change.kind === 'sale-start') {
+    const amount = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
+    return { price: { ...price, amount }, compareAtPrice: regular }
+  }
+  const amount = applyPriceChange(price.amount, change)
+  return amount === null ? null : { price: { ...price, amount } }
+}
+
 /** Returns the change for one product, or the reason for skipping it. */
 function toProductChange(
   product: Product | null,
@@ -102,10 +124,9 @@ function toProductChange(
   if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
   const variants = []
   for (const variant of product.variants) {
-    const { id, sku, price } = variant
-    const amount = applyPriceChange(price.amount, change)
-    if (amount === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
-    variants.push({ id, sku, price: { amount, currency: price.currency } })
+    const prices = changePrices(variant, change)
+    if (prices === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
+    variants.push({ id: variant.id, sku: variant.sku, ...prices })
   }
   return { op: 'merge', handle, fields: { variants }, ifMatch }
 }

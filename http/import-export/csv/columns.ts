@@ -3,7 +3,7 @@
 import { singleVariantTitle } from '../../../node/shop/catalog/variant.ts'
 
 /** The most options that a file may have columns for. Shopify itself allows three. */
-export const optionColumnsMax = 10
+const optionColumnsMax = 10
 /** The fewest options that an export has columns for, matching Shopify's exports. */
 export const optionColumnsMin = 3
 

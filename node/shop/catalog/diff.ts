@@ -73,6 +73,7 @@ function* variantChanges(before: ProductFields, after: ProductFields): Generator
       yield fieldChange(`variants.${getName(id)}`, null, formatVariant(variant))
       continue
     }
+    if (JSON.stringify(earlier) === JSON.stringify(variant)) continue
     const earlierTexts = formatFields(earlier)
     for (const [name, text] of formatFields(variant)) {
       const was = earlierTexts.get(name) ?? null

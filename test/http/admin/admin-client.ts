@@ -65,8 +65,13 @@ export function readFormFields(text: string, name: string): { [name: string]: st
   const areas = /<textarea[^>]*\sname="([^"]*)"[^>]*>\n?([\s\S]*?)<\/textarea/g
   for (const [, area = '', value = ''] of form.matchAll(areas))
     fields[area] = plain(value).replace(/\r?\n/g, '\r\n')
-  const status = /<option\s+value="(\w+)"\s+selected/.exec(form)?.[1]
-  return status === undefined ? fields : { ...fields, status }
+  for (const [, select = '', options = ''] of form.matchAll(
+    /<select[^>]*\sname="([^"]*)"[^>]*>([\s\S]*?)<\/select/g,
+  )) {
+    const chosen = /<option\s+value="([^"]*)"\s*selected/.exec(options) ?? /value="([^"]*)"/.exec(options)
+    fields[select] = plain(chosen?.[1] ?? '')
+  }
+  return fields
 }
 
 /** Places an order as a new guest, and returns its id and the guest's token. */

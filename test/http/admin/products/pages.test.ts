@@ -92,8 +92,7 @@ test('fields, variants and options can be changed, added and removed', async () 
     'picture.0.src': 'https://x.example/1.jpg',
     'picture.0.alt': 'One',
     'picture.address': 'two.jpg',
-    'sku.0': '',
-    'price.0': '',
+    'remove.0': 'yes',
     'option.1': 'Colour',
     'value.1.1': 'Red',
     'sku.2': 'SHIRT-L',
@@ -156,7 +155,14 @@ test('validation errors appear in the form, with the input preserved', async () 
     [{ 'price.0': '1,000' }, 'price.0', 'is not a price. Use a format such as 129.99'],
     [{ 'price.0': '' }, 'price.0', 'Enter a price'],
     [{ 'sku.0': 'x'.repeat(300) }, 'sku.0', 'not a valid SKU'],
-    [{ 'sku.0': '', 'price.0': '' }, 'sku.0', 'Enter a SKU'],
+    [{ 'sku.0': '', 'price.0': '' }, 'price.0', 'Enter a price'],
+    [{ 'remove.0': 'yes' }, 'variants', 'at least one variant'],
+    [{ 'compareAtPrice.0': '99999999999' }, 'compareAtPrice.0', 'exceeds the maximum'],
+    [{ 'weightGrams.0': '1.5' }, 'weightGrams.0', 'whole number of grams'],
+    [{ 'barcode.0': '1'.repeat(256) }, 'barcode.0', 'exceeds the maximum'],
+    [{ seoTitle: 'x'.repeat(501) }, 'seoTitle', 'exceeds the maximum'],
+    [{ 'values.0': 'S, M' }, 'option.0', 'Enter a name'],
+    [{ 'option.0': 'Size' }, 'values.0', 'at least one value'],
     [{ category: 'x'.repeat(300) }, 'category', 'exceeds the maximum'],
     [{ status: 'gone' }, 'status', 'Select a status'],
   ] as const) {
@@ -165,7 +171,8 @@ test('validation errors appear in the form, with the input preserved', async () 
     expect(response.text).toContain('Not saved')
     expect(response.text).toContain(reason)
     expect(response.text).toContain(`id="error-${input.replace('.', '-')}"`)
-    expect(response.text).toContain('Typed Vendor')
+    const typed = 'status' in wrong || 'title' in wrong ? {} : wrong
+    expect(readFormFields(response.text)).toMatchObject({ vendor: 'Typed Vendor', ...typed })
   }
   expect((await post('/admin/products/lamp', { ...fields, version: 'x' })).status).toBe(400)
   expect(app.node.catalog.version()).toBe(3)
@@ -216,37 +223,37 @@ test('the Souk-Admin header must be a valid name', async () => {
 test('generating variants keeps existing rows, proposes the rest, and saves nothing', async () => {
   const { app, get, post, product } = await setUp()
   const fields = readFormFields((await get('/admin/products/shirt')).text)
-  expect(fields).toMatchObject({ 'option.0': 'Size', 'values.0': 'S, M' })
-  const typed = { ...fields, step: 'variants', title: 'Typed', 'option.1': 'Colour', 'values.1': 'Red, Blue' }
+  expect(fields).toMatchObject({ 'option.0': 'Size', 'choice.0.0': 'S', 'choice.0.1': 'M' })
+  const typed = { ...fields, step: 'update', title: 'Typed', 'option.1': 'Colour', 'values.1': 'Red, Blue' }
   const made = readFormFields((await post('/admin/products/shirt', typed)).text)
   expect(made).toMatchObject({
     title: 'Typed',
     'sku.0': 'SHIRT-S',
     'value.0.1': 'Red',
-    'sku.1': 'SHIRT-S-BLUE',
+    'sku.1': '',
     'price.1': '49.00',
     'sku.2': 'SHIRT-M',
-    'sku.3': 'SHIRT-M-BLUE',
+    'sku.3': '',
     'price.3': '52.00',
   })
   expect(app.node.catalog.version()).toBe(3)
   expect((await post('/admin/products/shirt', made)).status).toBe(303)
   expect((await product('shirt'))['variants']).toMatchObject([
     { sku: 'SHIRT-S', title: 'S / Red' },
-    { sku: 'SHIRT-S-BLUE', title: 'S / Blue', price: { amount: 4_900 } },
+    { sku: null, title: 'S / Blue', price: { amount: 4_900 } },
     {},
     {},
   ])
-  const many = Array.from({ length: 30 }, (_, index) => index).join()
+  const many = Array.from({ length: 50 }, (_, index) => index).join()
   const tooMany = await post('/admin/products/shirt', { ...typed, 'values.0': many, 'values.1': many })
-  expect(tooMany.text).toContain('at most 500 variants')
+  expect(tooMany.text).toContain('at most 2,048 variants')
 })
 
 test('a new product gets its handle from the title, and can generate variants from options', async () => {
   const { post, product } = await setUp()
   const typed = { title: 'Élan Mug', status: 'draft', 'option.0': 'Size', 'values.0': 'S, L', 'price.0': '5' }
-  const made = readFormFields((await post('/admin/new', { ...typed, step: 'variants' })).text)
-  expect(made).toMatchObject({ 'sku.0': 'ELAN-MUG-S', 'price.0': '5', 'sku.1': 'ELAN-MUG-L', 'price.1': '5' })
+  const made = readFormFields((await post('/admin/new', { ...typed, step: 'update' })).text)
+  expect(made).toMatchObject({ 'sku.0': '', 'price.0': '5', 'sku.1': '', 'price.1': '5' })
   expect((await post('/admin/new', { ...made, status: 'draft' })).headers.get('location')).toBe(
     '/admin/products/elan-mug?saved=true',
   )

@@ -1,0 +1,89 @@
+/** Progressive enhancement for the product form: live previews, the Enter key, and a warning about unsaved changes. */
+const form = document.querySelector('.product-edit')
+const imageInputs = 'select[name^="image."]'
+const placeholderUrl = '/drawings/placeholder.svg'
+
+/** Shows the chosen image beside a variant's name. */
+function showImage(select) {
+  const preview = select.closest('.variant-row')?.querySelector('img')
+  if (preview === undefined) return
+  preview.dataset.own ??= preview.src
+  const chosen = form.elements[`picture.${select.value}.src`]?.closest('li').querySelector('img').src
+  preview.removeAttribute('srcset')
+  preview.src = chosen ?? (select.value === '' ? placeholderUrl : preview.dataset.own)
+}
+
+/** Adds a row of the product's images to a variant's details, to choose from by sight. The select stays the input. */
+function showImagePicker(details) {
+  const select = details.querySelector(imageInputs)
+  if (select === null) return
+  details.querySelector('.image-picker')?.remove()
+  const picker = document.createElement('div')
+  picker.className = 'image-picker'
+  for (const { value, text } of select.options) {
+    const image = form.elements[`picture.${value}.src`]?.closest('li').querySelector('img')
+    if (image === undefined) continue
+    const button = document.createElement('button')
+    button.type = 'button'
+    button.value = value
+    button.setAttribute('aria-label', `Use ${text}`)
+    button.setAttribute('aria-pressed', String(value === select.value))
+    button.append(image.cloneNode())
+    button.addEventListener('click', () => {
+      select.value = value
+      select.dispatchEvent(new Event('input', { bubbles: true }))
+    })
+    picker.append(button)
+  }
+  details.querySelector('.variant-fields').after(picker)
+}
+
+form.addEventListener('toggle', ({ target }) => target.open && showImagePicker(target), true)
+
+form.addEventListener('image-added', ({ detail: index }) => {
+  isEdited = true
+  for (const select of form.querySelectorAll(`${imageInputs}, [name="all.image"]`))
+    select.add(new Option(`Image ${index + 1}`, index))
+  for (const details of form.querySelectorAll('details[open]')) showImagePicker(details)
+})
+
+function showSearchResult() {
+  const { title, description, seoTitle, seoDescription, handle } = form.elements
+  const show = (name, text) => (form.querySelector(`[data-shows=${name}]`).textContent = text)
+  const spaced = description.value.slice(0, 2000).replace(/<\/(p|li|h\d|t[dh]|div)>|<br/gi, ' $&')
+  // Without their attributes, inline styles cause no report from the Content Security Policy.
+  const bare = spaced.replace(/<style[^]*?(<\/style>|$)/gi, '').replace(/<(\w+)\s[^>]*>/g, '<$1>')
+  const { body } = new DOMParser().parseFromString(bare, 'text/html')
+  show('title', seoTitle.value.trim() || title.value)
+  show('description', seoDescription.value.trim() || body.textContent)
+  const slug = title.value
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/\p{M}/gu, '')
+    .match(/[\p{L}\p{N}]+/gu)
+  if (handle !== undefined) show('handle', handle.value.trim() || (slug ?? []).join('-'))
+}
+
+let isEdited = form.dataset.unsaved === 'true'
+
+form.addEventListener('input', ({ target }) => {
+  isEdited = true
+  if (target.closest('#options, #variants') === null) showSearchResult()
+  if (!target.matches(imageInputs)) return
+  showImage(target)
+  for (const button of target.closest('details')?.querySelectorAll('.image-picker button') ?? [])
+    button.setAttribute('aria-pressed', String(button.value === target.value))
+})
+
+// Enter would press "Save". In these inputs it means the button next to them.
+form.addEventListener('keydown', (event) => {
+  const group = event.target.closest('#options, .variant-tools')
+  if (event.key !== 'Enter' || event.isComposing || event.target.tagName !== 'INPUT' || group === null) return
+  event.preventDefault()
+  group.querySelector('[value=update]').click()
+})
+
+form.addEventListener('submit', ({ defaultPrevented, submitter }) => {
+  if (!defaultPrevented && submitter?.formTarget !== '_blank') isEdited = false
+})
+addEventListener('beforeunload', (event) => isEdited && event.preventDefault())

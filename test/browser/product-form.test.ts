@@ -1,0 +1,78 @@
+/** The product form in a real browser. SOUK_SHOTS=DIR saves screenshots. */
+
+import { join } from 'node:path'
+import type { Locator, Page } from 'playwright-core'
+import { describe, expect, test } from 'vitest'
+import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
+import { needs } from '../harness/requirements.ts'
+import { findings } from './axe.ts'
+import { chromium } from './browser.ts'
+import { logInToAdmin, visitedShop } from './visited-shop.ts'
+
+const shots = process.env['SOUK_SHOTS']
+const url = '/api/admin/products/scarf'
+const images = ['hand-blocked-scarf', 'tasselled-scarf'].map((name) => ({
+  src: `/drawings/${name}.svg`,
+  alt: '',
+}))
+const scarf = {
+  title: 'Scarf',
+  description: `<p>Soft.</p><img src="${images[0]?.src}" alt="Folded"><table><tbody><tr><td>2 m</td></tr></tbody></table>`,
+  images,
+  variants: ['orange-1', 'Blue'].flatMap((Color) =>
+    ['Short', 'Long'].map((Size) => ({
+      sku: Color,
+      options: { Color, Size },
+      price: { amount: 2_500, currency: 'USD' },
+    })),
+  ),
+}
+
+/** Chooses an image by sight, and checks the live previews, accessibility and the page's width. */
+async function pickImageAndCheckPage(page: Page, row: Locator, width: number): Promise<void> {
+  await row.getByRole('button', { name: 'Use Image 2' }).click()
+  expect(await row.locator('.variant-name img').getAttribute('src')).toContain(images[1]?.src)
+  expect(await page.locator('.search-result').innerText()).toMatch(/Soft scarves\s+Soft\. 2 m/)
+  expect(await findings(page)).toEqual([])
+  expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width)
+}
+
+describe('the product form in a browser', needs(chromium), () => {
+  const shop = visitedShop(stock)
+
+  test.each([
+    ['desk', true, 1_280],
+    ['phone', true, 360],
+    ['plain', false, 1_280],
+  ])('edits options, variants and SEO texts: %s', async (name, javaScriptEnabled, width) => {
+    const { json: before } = await fetchFrom(shop.app, url, { method: 'PUT', headers: asAdmin, json: scarf })
+    const { page, errors } = await shop.visit({ javaScriptEnabled, viewport: { width, height: 900 } })
+    await logInToAdmin(page)
+    await page.goto('/admin/products/scarf')
+    await page.getByLabel('Color value 1').fill('Orange')
+    await page.getByRole('group', { name: 'Option 2' }).getByLabel('Add values').fill('Wide')
+    await page.keyboard.press('Enter')
+    await page.getByText('2 variants added').waitFor()
+    await page.waitForLoadState()
+    const row = page.getByRole('group', { name: 'Orange / Short' })
+    await row.getByLabel('Compare-at price').fill('30')
+    await row.getByText('More').click()
+    await row.getByLabel('Charge tax').uncheck()
+    await page.getByLabel('SEO title').fill('Soft scarves')
+    if (javaScriptEnabled) await pickImageAndCheckPage(page, row, width)
+    else await row.getByLabel('Image', { exact: true }).selectOption('1')
+    if (shots !== undefined) await page.screenshot({ path: join(shots, `form-${name}.png`), fullPage: true })
+    await page.getByRole('button', { name: 'Save' }).click()
+    await page.getByText('Saved.', { exact: true }).waitFor()
+    const { json: after } = await fetchFrom(shop.app, url, { headers: asAdmin })
+    expect(after).toMatchObject({ seoTitle: 'Soft scarves', description: scarf.description })
+    expect(after['variants']?.[0]).toMatchObject({
+      id: before['variants']?.[0]?.['id'],
+      title: 'Orange / Short',
+      compareAtPrice: { amount: 3_000 },
+      image: images[1]?.src,
+      taxable: false,
+    })
+    expect(errors).toEqual([])
+  })
+})

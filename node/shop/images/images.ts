@@ -90,7 +90,8 @@ export class ImageService {
     // No peer would ever fetch that copy.
     if (acks === 1 && (members.isRemoved(selfId) || failed.some((member) => failureDetector.alive(member))))
       throw noPrimary('no other member accepted the image; upload it again')
-    if (acks < wanted) logger.warn({ image: name, acks, wanted }, 'a new image is under-replicated')
+    if (acks < Math.min(wanted, members.list().length))
+      logger.warn({ image: name, acks, wanted }, 'a new image is under-replicated')
     return { acks, wanted }
   }
 

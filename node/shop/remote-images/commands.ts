@@ -13,10 +13,10 @@ import { parseImageUrl } from '../images/image.ts'
 import { reasonLengthMax } from './status.ts'
 import type { RemoteImage, RemoteImageRows } from './table.ts'
 
-/** One command reads no further product after this much JSON, which takes about 20 ms. */
+/** One command reads no further product after this much JSON. */
 const productsLengthMax = 256 * 1024
-/** Maximum images that one command retries or gives up. */
-const imagesPerCommandMax = 500
+/** Maximum images that one command handles, except that it finishes a product. */
+const imagesPerCommandMax = 400
 /** Maximum results in one command. */
 export const resultsMax = 100
 /** The author of the rewrites in the catalog history. */
@@ -62,14 +62,21 @@ function retry({ remoteImages }: RemoteImageRows, image: RemoteImage): void {
   })
 }
 
-function scanProducts(rows: RemoteImageRows, handles: readonly Handle[]): ProductText[] {
-  const read = readProducts(rows, handles)
-  for (const { handle, json } of read)
-    for (const url of findUrls(json)) {
+/** Records the remote images of as many of the products as one command may handle, and returns those products. */
+function scanProducts(rows: RemoteImageRows, handles: readonly Handle[]): Handle[] {
+  const scanned: Handle[] = []
+  let imagesCount = 0
+  for (const { handle, json } of readProducts(rows, handles)) {
+    const urls = findUrls(json)
+    for (const url of urls) {
       const image = rows.remoteImages.addUse(handle, url)
       if (image.failure !== null) retry(rows, image)
     }
-  return read
+    scanned.push(handle)
+    imagesCount += urls.size
+    if (imagesCount >= imagesPerCommandMax) break
+  }
+  return scanned
 }
 
 /** Requests copies for the whole catalog, or new attempts for the images that failed. */
@@ -99,8 +106,8 @@ export const scanRequests = command('remote-images.scan', {
     if (pending + stored === 0 && hasRequests(rows)) remoteImages.setProgress({ copied: 0 })
     if (request !== null) copyRequests.advance(request, scanProducts(rows, request.handles).length)
     else if (scanAfter !== null) {
-      const read = scanProducts(rows, products.handles(scanAfter, catalogChangeItemsMax))
-      remoteImages.setProgress({ scanAfter: read.at(-1)?.handle ?? null })
+      const scanned = scanProducts(rows, products.handles(scanAfter, catalogChangeItemsMax))
+      remoteImages.setProgress({ scanAfter: scanned.at(-1) ?? null })
     } else if (isRetrying) {
       const images = remoteImages.listFailures(0, imagesPerCommandMax)
       for (const image of images) retry(rows, image)

@@ -12,6 +12,7 @@ const shownWidths = {
   thumbnail: '6rem',
   card: '(max-width: 768px) 50vw, 18rem',
   page: '(max-width: 768px) 100vw, 50vw',
+  slide: '(max-width: 768px) 100vw, 50vw',
 } as const
 type ImageUse = keyof typeof shownWidths
 
@@ -34,6 +35,16 @@ export function findImageUrl(src: string): string | null {
 /** Returns the URL to display for an image, or the placeholder if `src` is missing or unsupported. */
 export function imageUrl(src: string | null | undefined): string {
   return findImageUrl(src ?? '') ?? placeholderUrl
+}
+
+/** Like `imageUrl`, but returns the largest size of an uploaded image. */
+export function fullImageUrl(src: string | undefined): string {
+  return src !== undefined && parseImageUrl(src) !== null ? src : imageUrl(src)
+}
+
+/** Returns the dimensions of an image, or null if it is at another host. */
+export function findImageSize(src: string): { readonly width: number; readonly height: number } | null {
+  return parseImageUrl(src) ?? (imageUrl(src).startsWith('/') ? defaultSize : null)
 }
 
 /** Returns the `srcset` of an uploaded image. */

@@ -2,13 +2,14 @@
 
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import { productPath, toQueryString } from '../../ui/format.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]
 type Fields = { readonly [name: string]: string | undefined }
 type OptionValue = { readonly value: string; readonly isChosen: boolean; readonly isAvailable: boolean }
 /** A product option as a form control: its name, its form field and its values. */
-export type OptionChoice = {
+type OptionChoice = {
   readonly name: string
   readonly field: string
   readonly values: readonly OptionValue[]
@@ -51,7 +52,8 @@ function choose({ options, variants }: Product, wanted: SelectedValues): Variant
         ? requested
         : values.find((value) => available.has(value))
     if (requested !== undefined && requested !== chosen) isExact = false
-    const shown = values.filter((value) => variants.some((variant) => variant.options[name] === value))
+    const used = new Set(variants.map((variant) => variant.options[name]))
+    const shown = values.filter((value) => used.has(value))
     remaining = remaining.filter((variant) => variant.options[name] === chosen)
     return {
       name,
@@ -87,17 +89,7 @@ export function formatSelection(product: Product, fields: Fields): string {
   return values.filter((value) => value !== undefined).join(' / ')
 }
 
-/** Returns the first image whose alt text mentions the most option values of the variant. */
-export function findVariantImage(
-  { images }: Product,
-  { options }: Variant,
-): Product['images'][number] | undefined {
-  const values = Object.values(options).map((value) => value.toLowerCase())
-  const countMatches = ({ alt }: { alt: string }): number => {
-    const words = alt.toLowerCase().split(/[^\p{L}\p{N}]+/u)
-    return values.filter((value) => value.split(/[^\p{L}\p{N}]+/u).every((word) => words.includes(word)))
-      .length
-  }
-  const counts = images.map(countMatches)
-  return images[counts.indexOf(Math.max(...counts))]
+/** Returns the path of the product's page with this variant selected. */
+export function variantPath({ handle, variants }: Product, { id }: Variant): string {
+  return productPath(handle) + (variants.length === 1 ? '' : toQueryString({ variant: id }))
 }

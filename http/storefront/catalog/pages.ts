@@ -7,7 +7,6 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { toProductQuery } from '../../api/store/catalog.ts'
 import { checkQuery } from '../../common/input.ts'
 import { listLimitDefault, listLimitMax } from '../../common/limits.ts'
-import { findLowestPrice } from '../../common/price.ts'
 import { productsQuery } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
@@ -17,8 +16,9 @@ import { productImage } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { visitors, type Visit } from '../../ui/pages.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from './filters.ts'
+import { cardPrice } from './price.ts'
 import { productPage } from './product-page.ts'
-import { describeCorrection, formatListPrice, suggestionsList } from './suggestions.ts'
+import { describeCorrection, suggestionsList } from './suggestions.ts'
 
 const suggestedCategoriesMax = 12
 
@@ -28,7 +28,7 @@ function card(i18n: I18n, product: Product): Html {
     ${productImage(image?.src, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
-      <span class="card-price">${formatListPrice(i18n, findLowestPrice(product))}</span>
+      <span class="card-price">${cardPrice(i18n, product)}</span>
     </span>
   </a>`
 }

@@ -10,44 +10,54 @@ import { activeProduct } from '../../api/store/catalog.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { alert, hidden } from '../../ui/components.ts'
+import { plainText } from '../../ui/description/plain-text.ts'
 import { safeDescription } from '../../ui/description/sanitize.ts'
 import { productPath, toQueryString } from '../../ui/format.ts'
-import { productImage } from '../../ui/image.ts'
+import { fullImageUrl } from '../../ui/image.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
 import { variantFormFields } from '../cart/items.ts'
-import {
-  selectVariant,
-  findVariantImage,
-  formatSelection,
-  type VariantSelection,
-  type OptionChoice,
-} from './options.ts'
+import { gallery, listPhotos, zoomDialog } from './gallery.ts'
+import { selectVariant, formatSelection, variantPath, type VariantSelection } from './options.ts'
+import { variantPrice } from './price.ts'
+import { toStructuredData } from './structured-data.ts'
 
 type Fields = { [name: string]: string }
 
-function radio(
-  name: string,
-  value: string,
-  label: Html | string,
-  isChosen: boolean,
-  isDisabled = false,
-): Html {
-  const state = raw(`${isChosen ? 'checked' : ''} ${isDisabled ? 'disabled' : ''}`)
-  return html`<label>
-    <input type="radio" name="${name}" value="${value}" ${state} required />
-    <span>${label}</span>
-  </label>`
-}
+type Choice = { readonly value: string; readonly label?: string; readonly isChosen: boolean; readonly isAvailable: boolean }
 
-function optionChoice(i18n: I18n, { name, field, values }: OptionChoice): Html {
+/** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
+const buttonsMax = 16
+
+function buttons(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
   const missing = html` <small>${i18n.t('product.missing')}</small>`
+  const button = ({ value, label = value, isChosen, isAvailable }: Choice): Html => {
+    const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
+    return html`<label>
+      <input type="radio" name="${field}" value="${value}" ${state} required />
+      <span>${label}${isAvailable ? '' : missing}</span>
+    </label>`
+  }
   return html`<fieldset class="option">
     <legend>${name}</legend>
-    ${values.map(({ value, isChosen, isAvailable }) =>
-      radio(field, value, isAvailable ? value : html`${value}${missing}`, isChosen, !isAvailable),
-    )}
+    ${choices.map(button)}
   </fieldset>`
+}
+
+function menu(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
+  const missing = ` (${i18n.t('product.missing')})`
+  const item = ({ value, label = value, isChosen, isAvailable }: Choice): Html => {
+    const state = isChosen ? 'selected' : isAvailable ? '' : 'disabled'
+    return html`<option value="${value}" ${state}>${isAvailable ? label : label + missing}</option>`
+  }
+  return html`<div class="option-menu">
+    <label for="${field}">${name}</label>
+    <select id="${field}" name="${field}">${choices.map(item)}</select>
+  </div>`
+}
+
+function chooser(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
+  return (choices.length > buttonsMax ? menu : buttons)(i18n, name, field, choices)
 }
 
 /** Returns the name that shoppers see, which is never the variant's id. */
@@ -59,21 +69,27 @@ function nameVariant(product: Product, { title, options, sku }: Variant): string
 function variantChoice(i18n: I18n, product: Product, { variant, options }: VariantSelection): Html {
   if (product.variants.length === 1) return html`${hidden(variantFormFields(variant))}`
   if (options !== null)
-    return html`${hidden({ product: product.handle })} ${options.map((option) => optionChoice(i18n, option))}`
-  return html`<fieldset class="option">
-    <legend>${i18n.t('product.choose')}</legend>
-    ${product.variants.map((one) => radio('variant', one.id, nameVariant(product, one), one === variant))}
-  </fieldset>`
+    return html`${hidden({ product: product.handle })}
+    ${options.map(({ name, field, values }) => chooser(i18n, name, field, values))}`
+  const choices = product.variants.map((one) => ({
+    value: one.id,
+    label: nameVariant(product, one),
+    isChosen: one === variant,
+    isAvailable: true,
+  }))
+  return chooser(i18n, i18n.t('product.choose'), 'variant', choices)
 }
 
 /**
- * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, the
- * server resolves the variant on submit.
+ * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
+ * button does, and the server resolves the variant on submit.
  */
 function buyForm(i18n: I18n, product: Product, chosen: VariantSelection, quantity = '1'): Html {
   const path = productPath(product.handle)
-  const { price } = chosen.variant
-  return html`<p class="price" aria-live="polite">${i18n.money(price.amount, price.currency)}</p>
+  const showChoice = html`<noscript>
+    <button class="link" formmethod="get" formaction="${path}">${i18n.t('product.showChoice')}</button>
+  </noscript>`
+  return html`<p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
     <form class="add" method="post" action="/cart/items" autocomplete="off">
       <div
         class="options"
@@ -101,6 +117,7 @@ function buyForm(i18n: I18n, product: Product, chosen: VariantSelection, quantit
         />
         <button id="add">${i18n.t('product.add')}</button>
       </div>
+      ${product.variants.length === 1 ? '' : showChoice}
     </form>`
 }
 
@@ -125,8 +142,8 @@ export function productPage({ shop, context }: Visit): View {
   const { handle, title, category, tags, vendor } = product
   const query = context.req.query()
   const chosen = selectVariant(product, query)
-  const image = findVariantImage(product, chosen.variant)
-  const others = product.images.filter((one) => one !== image)
+  const { variant } = chosen
+  const photos = listPhotos(product, variant)
   const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
       <ul>
         <li><a href="/">${i18n.t('catalog.home')}</a></li>
@@ -134,10 +151,7 @@ export function productPage({ shop, context }: Visit): View {
       </ul>
     </nav>
     <article class="product" id="product">
-      <div class="product-images">
-        ${productImage(image?.src, image?.alt || title, 'page')}
-        ${others.map(({ src, alt }) => productImage(src, alt))}
-      </div>
+      ${gallery(i18n, product, photos)}
       <div>
         <hgroup>
           <h1>${title}</h1>
@@ -145,6 +159,7 @@ export function productPage({ shop, context }: Visit): View {
         </hgroup>
         ${alert(substitutionMessage(i18n, product, chosen, query))}
         ${buyForm(i18n, product, chosen, query['quantity'])}
+        ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
         <div class="description">${safeDescription(product.description)}</div>
         ${
           tags.length === 0
@@ -154,11 +169,24 @@ export function productPage({ shop, context }: Visit): View {
               </nav>`
         }
       </div>
-    </article>`
+    </article>
+    ${zoomDialog(i18n)}`
   // Put the variant in the URL, so that a shared link opens the same variant.
-  const variantUrl = `${productPath(handle)}${product.variants.length === 1 ? '' : toQueryString({ variant: chosen.variant.id })}`
-  const headers = context.req.header('hx-request') === 'true' ? { 'HX-Replace-Url': variantUrl } : {}
-  return { title, canonical: productPath(handle), product, body, headers }
+  const isUpdate = context.req.header('hx-request') === 'true'
+  return {
+    title,
+    body,
+    headers: isUpdate ? { 'HX-Replace-Url': variantPath(product, variant) } : {},
+    canonical: productPath(handle),
+    seoTitle: product.seoTitle.trim(),
+    description: product.seoDescription.trim() || plainText(product.description),
+    product: {
+      image: fullImageUrl(photos[0]?.src),
+      structuredData: isUpdate ? [] : toStructuredData(shop, product, variant),
+    },
+    scripts: ['gallery.js'],
+    styles: ['gallery.css'],
+  }
 }
 
 /**

@@ -3,7 +3,8 @@
 import { expect, test } from 'vitest'
 import { parseSynonyms, formatSynonyms } from '../../../http/admin/synonyms.ts'
 import { parseFilterParams } from '../../../http/storefront/catalog/filters.ts'
-import { selectVariant, findVariantImage } from '../../../http/storefront/catalog/options.ts'
+import { listPhotos } from '../../../http/storefront/catalog/gallery.ts'
+import { selectVariant } from '../../../http/storefront/catalog/options.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import {
@@ -52,8 +53,8 @@ test('each selection resolves to a variant, and unavailable values are disabled'
   expect(blue.options?.[0]?.values.map(({ isAvailable }) => isAvailable)).toEqual([true, true])
   expect(blue.options?.[1]?.values.map(({ isAvailable }) => isAvailable)).toEqual([false, true])
   expect(selectVariant(shirt, { sku: 'White-M' }).variant.sku).toBe('White-M')
-  expect(findVariantImage(shirt, blue.variant)?.src).toBe('b.jpg')
-  expect(findVariantImage(shirt, white.variant)?.src).toBe('a.jpg')
+  expect(listPhotos(shirt, blue.variant)[0]?.src).toBe('b.jpg')
+  expect(listPhotos(shirt, white.variant)[0]?.src).toBe('a.jpg')
 })
 
 test('variants without unique options are selected by title', () => {

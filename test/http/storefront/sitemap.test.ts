@@ -40,13 +40,13 @@ test('a product page has structured data for price, availability, breadcrumbs an
   const blocks = [...text.matchAll(/<script type="application\/ld\+json">([\s\S]+?)<\/script>/g)]
   const [product, way] = blocks.map(([, json]) => JSON.parse(json ?? '') as Record<string, unknown>)
   expect(product).toMatchObject({
-    '@type': 'Product',
+    '@type': 'ProductGroup',
     name: 'Linen Shirt',
     description: 'Cool in summer.',
     brand: { name: 'Loom Street' },
-    offers: [
-      { price: '49.00', priceCurrency: 'USD', availability: 'https://schema.org/InStock' },
-      { price: '52.00' },
+    hasVariant: [
+      { offers: { price: '49.00', priceCurrency: 'USD', availability: 'https://schema.org/InStock' } },
+      { offers: { price: '52.00' } },
     ],
   })
   expect(way).toMatchObject({

@@ -45,17 +45,17 @@ async function get(path: string, encodings = 'gzip, deflate, br, zstd'): Promise
 const decode = ({ headers, bytes }: Got): string =>
   (headers['content-encoding'] === 'br' ? brotliDecompressSync(bytes) : bytes).toString()
 
-test('the first visit transfers less than 60 kB without images, and the second only the page', async () => {
-  const page = await get('/')
+test.each(['/', '/products/speckled-serving-bowl'])('the first visit of %s transfers less than 60 kB without images, and the second only the page', async (pagePath) => {
+  const page = await get(pagePath)
   const text = decode(page)
-  expect(text).toContain('href="/products/')
+  expect(text).toContain('="/products/')
   const files = [...text.matchAll(/<(?:link|script)[^>]* (?:href|src)="(\/assets\/[^"]+)"/g)].map(
     ([, path = '']) => path,
   )
   expect(files.length).toBeGreaterThan(3)
   const got = await Promise.all([...new Set(files)].map(async (path) => [path, await get(path)] as const))
   const sizes = Object.fromEntries(
-    [['/', page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
+    [[pagePath, page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
   )
   const total = Object.values(sizes).reduce((sum, size) => sum + size)
   expect([total < sizeBytesMax, sizes]).toEqual([true, sizes])

@@ -1,0 +1,138 @@
+/**
+ * Progressive enhancement for a product's photos: thumbnails that follow the row, arrow keys, and the zoom dialog. The browser
+ * does the swiping (scroll snap), the pinching, and Escape.
+ */
+const dialog = document.querySelector('.zoom')
+const zoomRow = dialog.querySelector('.zoom-photos')
+const { previous, next, magnify, close } = Object.fromEntries(
+  Array.from(dialog.querySelectorAll('button'), (button) => [button.name, button]),
+)
+// The gallery is looked up each time, because htmx may replace it when the variant changes.
+const findRow = () => document.querySelector('.product-images')
+const findPhotos = () => [...document.querySelectorAll('.product-images a')]
+const findThumbnails = () => [...document.querySelectorAll('.thumbnails a')]
+
+const readIndex = (row) => Math.round(Math.abs(row.scrollLeft) / row.clientWidth) || 0
+
+/** Scrolls a row to a photo, and returns its index. The row wraps around at both ends. */
+function scrollRow(row, wanted) {
+  const index = (wanted + row.children.length) % row.children.length
+  row.scrollLeft += row.children[index].getBoundingClientRect().left - row.getBoundingClientRect().left
+  return index
+}
+
+/** Marks the current photo and its thumbnail. Only they are tab stops, so sixty photos take two presses of Tab. */
+function markCurrent() {
+  const current = readIndex(findRow())
+  const thumbnails = findThumbnails()
+  for (const links of [findPhotos(), thumbnails])
+    for (const [index, link] of links.entries()) link.tabIndex = index === current ? 0 : -1
+  for (const [index, link] of thumbnails.entries()) link.ariaCurrent = index === current ? 'true' : null
+  if (thumbnails.length === 0) return
+  const { parentElement: strip, offsetLeft, offsetWidth } = thumbnails[current]
+  strip.scrollLeft = offsetLeft - (strip.clientWidth - offsetWidth) / 2
+}
+
+function show(wanted) {
+  const index = scrollRow(findRow(), wanted)
+  markCurrent()
+  return index
+}
+
+const isMagnified = () => magnify.ariaPressed === 'true'
+
+/** Magnifies the dialog's photo around a point, given as fractions of its frame, or shows it whole again. */
+function setMagnified(isOn, x = 0.5, y = 0.5) {
+  magnify.ariaPressed = String(isOn)
+  const current = zoomRow.children[readIndex(zoomRow)]
+  for (const frame of zoomRow.children) frame.classList.toggle('magnified', isOn && frame === current)
+  if (isOn) current.scrollTo(x * (current.scrollWidth - current.clientWidth), y * (current.scrollHeight - current.clientHeight))
+}
+
+function showPosition() {
+  const position = `${readIndex(zoomRow) + 1} / ${zoomRow.children.length}`
+  const output = dialog.querySelector('output')
+  if (output.value === position) return
+  output.value = position
+  setMagnified(false)
+}
+
+function stepZoom(step) {
+  scrollRow(zoomRow, readIndex(zoomRow) + step)
+  showPosition()
+}
+
+function openZoom(index) {
+  const frames = findPhotos().map((link) => {
+    const { alt, dataset } = link.querySelector('img')
+    const image = Object.assign(new Image(), { loading: 'lazy', alt })
+    // Without `data-placeholder`, the page's image has failed, and shows the placeholder.
+    image.src = dataset.placeholder === undefined ? link.querySelector('img').src : link.href
+    const frame = document.createElement('div')
+    frame.append(image)
+    return frame
+  })
+  zoomRow.replaceChildren(...frames)
+  for (const button of [previous, next]) button.hidden = frames.length === 1
+  dialog.showModal()
+  scrollRow(zoomRow, index)
+  setMagnified(false)
+  showPosition()
+}
+
+previous.addEventListener('click', () => stepZoom(-1))
+next.addEventListener('click', () => stepZoom(1))
+magnify.addEventListener('click', () => setMagnified(!isMagnified()))
+close.addEventListener('click', () => dialog.close())
+zoomRow.addEventListener('scroll', () => dialog.open && showPosition())
+zoomRow.addEventListener('click', ({ clientX, clientY }) => {
+  const { left, top, width, height } = zoomRow.getBoundingClientRect()
+  setMagnified(!isMagnified(), (clientX - left) / width, (clientY - top) / height)
+})
+// The page goes on with the photo that the dialog showed last. A closed dialog has no scroll position.
+dialog.addEventListener('close', () => {
+  const index = Number.parseInt(dialog.querySelector('output').value, 10) - 1
+  findPhotos()[show(index)].focus({ preventScroll: true })
+})
+
+const hasModifier = (event) => event.ctrlKey || event.metaKey || event.shiftKey || event.altKey
+
+// In the capture phase, so that choices.js does not take the click for a navigation.
+addEventListener(
+  'click',
+  (event) => {
+    const link = event.target.closest?.('.gallery a')
+    if (!link || hasModifier(event)) return
+    event.preventDefault()
+    if (link.matches('.thumbnails a')) show(findThumbnails().indexOf(link))
+    else openZoom(findPhotos().indexOf(link))
+  },
+  true,
+)
+
+const arrows = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] }
+/** How far an arrow key moves a magnified photo. */
+const panPixels = 120
+
+addEventListener('keydown', (event) => {
+  const [x, y] = arrows[event.key] ?? []
+  if (x === undefined || hasModifier(event)) return
+  const links = [findPhotos(), findThumbnails()].find((all) => all.includes(event.target))
+  if (dialog.open && isMagnified()) zoomRow.querySelector('.magnified').scrollBy(x * panPixels, y * panPixels)
+  else if (dialog.open) stepZoom(x)
+  else if (links !== undefined && x !== 0) links[show(links.indexOf(event.target) + x)].focus({ preventScroll: true })
+  else return
+  event.preventDefault()
+})
+
+// Scroll events do not bubble.
+addEventListener('scroll', ({ target }) => target === findRow() && markCurrent(), true)
+
+let firstPhoto = findPhotos()[0]?.href
+document.addEventListener('htmx:finally:request', () => {
+  const before = firstPhoto
+  firstPhoto = findPhotos()[0]?.href
+  if (firstPhoto === before) markCurrent()
+  else show(0)
+})
+markCurrent()

@@ -1,0 +1,139 @@
+/**
+ * The schema.org data of a product page, as Google reads it for merchant listings:
+ * https://developers.google.com/search/docs/appearance/structured-data/product-variants
+ */
+
+import { fullTitle, type Product } from '../../../node/shop/catalog/product.ts'
+import type { Variant } from '../../../node/shop/catalog/variant.ts'
+import type { Money } from '../../../node/util/money.ts'
+import { formatPrice } from '../../common/price.ts'
+import type { AppContext } from '../../context.ts'
+import { plainText } from '../../ui/description/plain-text.ts'
+import { productPath, toQueryString } from '../../ui/format.ts'
+import { fullImageUrl } from '../../ui/image.ts'
+import { createPhotoFinder, listPhotos } from './gallery.ts'
+import { variantPath } from './options.ts'
+import { findFormerPrice } from './price.ts'
+
+/** How many variants are described besides the chosen one. The others have only their URL, whose page describes them. */
+const describedVariantsMax = 100
+/** Google's limit for a product's description. */
+const descriptionLengthMax = 5_000
+
+/** The properties by which Google lets variants differ, and the option names that mean them. */
+const optionProperties = Object.entries({
+  color: /\b(colou?rs?|couleur|colore|kleur|cor)\b|farbe/i,
+  size: /\b(sizes?|taille|talla|taglia|maat|tamanho)\b|gr(ö|oe)(ß|ss)e/i,
+  material: /\b(materials?|materiale|materiaal|matière|fabric|stoff)\b/i,
+  pattern: /\b(pattern|muster|motif)\b/i,
+})
+
+/** Maps option names to schema.org properties. Each property is used once. */
+function mapOptions({ options }: Product): ReadonlyMap<string, string> {
+  return new Map(
+    optionProperties.flatMap(([property, names]) => {
+      const option = options.find(({ name }) => names.test(name))
+      return option === undefined ? [] : [[option.name, property] as const]
+    }),
+  )
+}
+
+/** Returns the digits of a barcode if they are a GTIN-8, -12, -13 or -14 with a correct check digit. */
+function toGtin(barcode: string | null): string | undefined {
+  const digits = barcode?.replace(/[ -]/g, '') ?? ''
+  if (!/^(\d{8}|\d{12,14})$/.test(digits) || Number(digits) === 0) return undefined
+  const weighted = Array.from(digits.padStart(14, '0'), (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1))
+  return weighted.reduce((sum, one) => sum + one) % 10 === 0 ? digits : undefined
+}
+
+function toAbsolute({ publicUrl }: AppContext, url: string): string {
+  return url.startsWith('/') ? (publicUrl ?? '') + url : url
+}
+
+function describeOffer(shop: AppContext, variant: Variant, url: string): object {
+  const describePrice = ({ amount, currency }: Money) => ({
+    price: formatPrice(amount, shop.node.catalog.currency().digits),
+    priceCurrency: currency,
+  })
+  const former = findFormerPrice(variant)
+  const strikethrough = { '@type': 'UnitPriceSpecification', priceType: 'https://schema.org/StrikethroughPrice' }
+  return {
+    '@type': 'Offer',
+    url,
+    ...describePrice(variant.price),
+    priceSpecification: former === null ? undefined : { ...strikethrough, ...describePrice(former) },
+    availability: 'https://schema.org/InStock',
+  }
+}
+
+function describeVariant(shop: AppContext, product: Product, variant: Variant): object {
+  const { sku, barcode, weightGrams } = variant
+  const url = toAbsolute(shop, variantPath(product, variant))
+  return {
+    '@type': 'Product',
+    url,
+    // Google rejects whitespace in a SKU.
+    sku: sku?.replace(/\s+/g, '-'),
+    gtin: toGtin(barcode),
+    weight: weightGrams ? { '@type': 'QuantitativeValue', value: weightGrams, unitCode: 'GRM' } : undefined,
+    offers: describeOffer(shop, variant, url),
+  }
+}
+
+function describeGroup(shop: AppContext, product: Product, chosen: Variant): object {
+  const properties = mapOptions(product)
+  const findPhoto = createPhotoFinder(product)
+  const describeMember = (variant: Variant, index: number): object => {
+    if (index >= describedVariantsMax && variant !== chosen)
+      return { url: toAbsolute(shop, variantPath(product, variant)) }
+    const others = Object.entries(variant.options).filter(([name]) => !properties.has(name))
+    return {
+      ...describeVariant(shop, product, variant),
+      name: fullTitle({ title: product.title, variantTitle: variant.title }),
+      image: toAbsolute(shop, fullImageUrl(findPhoto(variant)?.src)),
+      ...Object.fromEntries([...properties].map(([name, property]) => [property, variant.options[name]])),
+      additionalProperty:
+        others.length === 0 ? undefined : others.map(([name, value]) => ({ '@type': 'PropertyValue', name, value })),
+    }
+  }
+  return {
+    '@type': 'ProductGroup',
+    url: toAbsolute(shop, productPath(product.handle)),
+    productGroupID: product.handle,
+    variesBy: product.options.map(({ name }) =>
+      properties.has(name) ? `https://schema.org/${properties.get(name)}` : name,
+    ),
+    hasVariant: product.variants.map(describeMember),
+  }
+}
+
+function describeBreadcrumbs(shop: AppContext, { handle, title, category }: Product): object {
+  const steps = [
+    { name: shop.branding.brand.name, path: '/' },
+    ...(category === '' ? [] : [{ name: category, path: `/${toQueryString({ category })}` }]),
+    { name: title, path: productPath(handle) },
+  ]
+  return {
+    '@type': 'BreadcrumbList',
+    itemListElement: steps.map(({ name, path }, index) => ({
+      '@type': 'ListItem',
+      position: index + 1,
+      name,
+      item: toAbsolute(shop, path),
+    })),
+  }
+}
+
+/** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
+export function toStructuredData(shop: AppContext, product: Product, chosen: Variant): object[] {
+  const { title, description, seoDescription, vendor, variants } = product
+  const photos = listPhotos(product, chosen).map(({ src }) => src)
+  const described = {
+    ...(variants.length === 1 ? describeVariant(shop, product, chosen) : describeGroup(shop, product, chosen)),
+    name: title,
+    description: plainText(description, descriptionLengthMax) || seoDescription || undefined,
+    image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),
+    brand: vendor === '' ? undefined : { '@type': 'Brand', name: vendor },
+  }
+  return [described, describeBreadcrumbs(shop, product)]
+}

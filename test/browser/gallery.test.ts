@@ -29,6 +29,7 @@ async function upload(app: TestNode, width: number, height: number, color: strin
   // Uploads block sharp's SVG loader in this process.
   sharp.unblock({ operation: ['VipsForeignLoadSvg'] })
   const body = new Uint8Array(await sharp(Buffer.from(drawing)).jpeg().toBuffer())
+  sharp.block({ operation: ['VipsForeignLoadSvg'] })
   const headers = { ...asAdmin, 'content-type': 'image/jpeg' }
   return String((await fetchFrom(app, '/api/admin/images', { headers, body })).json['src'])
 }

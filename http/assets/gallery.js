@@ -46,7 +46,11 @@ function setMagnified(isOn, x = 0.5, y = 0.5) {
   magnify.ariaPressed = String(isOn)
   const current = zoomRow.children[readIndex(zoomRow)]
   for (const frame of zoomRow.children) frame.classList.toggle('magnified', isOn && frame === current)
-  if (isOn) current.scrollTo(x * (current.scrollWidth - current.clientWidth), y * (current.scrollHeight - current.clientHeight))
+  if (isOn)
+    current.scrollTo(
+      x * (current.scrollWidth - current.clientWidth),
+      y * (current.scrollHeight - current.clientHeight),
+    )
 }
 
 function showPosition() {
@@ -120,7 +124,8 @@ addEventListener('keydown', (event) => {
   const links = [findPhotos(), findThumbnails()].find((all) => all.includes(event.target))
   if (dialog.open && isMagnified()) zoomRow.querySelector('.magnified').scrollBy(x * panPixels, y * panPixels)
   else if (dialog.open) stepZoom(x)
-  else if (links !== undefined && x !== 0) links[show(links.indexOf(event.target) + x)].focus({ preventScroll: true })
+  else if (links !== undefined && x !== 0)
+    links[show(links.indexOf(event.target) + x)].focus({ preventScroll: true })
   else return
   event.preventDefault()
 })

@@ -103,11 +103,15 @@ type Files = ReadonlyMap<string, Asset>
 
 let builtIn: Files | null = null
 
-/** Reads a source file. Souk's own scripts and styles lose their whole-line comments, which every visitor would download. */
+/** Reads a source file. Souk's own scripts and styles lose their whole-line comments and layout, which every visitor would download. */
 function readSource(url: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
   if (!url.startsWith(own('')) || !/\.(js|css)$/.test(url)) return bytes
-  return Buffer.from(bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, ''))
+  const code = bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '')
+  const flat = code.replaceAll(/\n\s+/g, '\n')
+  return Buffer.from(
+    url.endsWith('.css') ? flat.replaceAll(/ ?([{},;])\n/g, '$1').replaceAll(';}', '}') : flat,
+  )
 }
 
 /** Returns the built-in assets, which are read on first use. */

@@ -23,7 +23,8 @@ export function seoHead(shop: AppContext, view: View): Html {
     publicUrl === null
       ? ''
       : html`<link rel="canonical" href="${publicUrl}${canonical}" />
-          ${property('url', `${publicUrl}${canonical}`)} ${property('image', URL.parse(image, publicUrl)?.href ?? image)}`
+          ${property('url', `${publicUrl}${canonical}`)}
+          ${property('image', URL.parse(image, publicUrl)?.href ?? image)}`
   }
   ${product?.structuredData.map(jsonLd)}`
 }

@@ -48,13 +48,25 @@ async function stock(app: TestNode): Promise<void> {
     description: `<p style="text-align: center">Holds 2 dm<sup>3</sup>. Was <del>heavy</del> <span style="font-weight: bold">light</span>.</p>
       <dl><dt>Width</dt><dd>10 cm</dd></dl><table><caption>Sizes</caption><tr>${cells('th')}</tr><tr>${cells('td')}</tr></table>
       <img src="${landscape}" alt="On a shelf"><iframe src="https://www.youtube.com/embed/abc"></iframe>`,
-    images: Array.from({ length: 60 }, (_, index) => ({ src: index === 0 ? portrait : index % 2 === 1 ? landscape : square, alt: `View ${index + 1}` })),
+    images: Array.from({ length: 60 }, (_, index) => ({
+      src: index === 0 ? portrait : index % 2 === 1 ? landscape : square,
+      alt: `View ${index + 1}`,
+    })),
     variants: [
-      { id: 'ochre', sku: 'VASE-1', options: { Color: 'Ochre' }, price: usd(2_900), compareAtPrice: usd(3_900) },
+      {
+        id: 'ochre',
+        sku: 'VASE-1',
+        options: { Color: 'Ochre' },
+        price: usd(2_900),
+        compareAtPrice: usd(3_900),
+      },
       { id: 'plum', options: { Color: 'Plum' }, price: usd(3_500), image: plum },
     ],
   }
-  const variants = Array.from({ length: 40 }, (_, index) => ({ options: { Size: `${index} cm` }, price: usd(100 + index) }))
+  const variants = Array.from({ length: 40 }, (_, index) => ({
+    options: { Size: `${index} cm` },
+    price: usd(100 + index),
+  }))
   const jug = { title: 'Jug', images: [{ src: landscape, alt: '' }], variants }
   for (const [handle, json] of Object.entries({ vase, jug }))
     await fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
@@ -109,7 +121,9 @@ describe('the gallery', needs(chromium), () => {
     const { page, errors } = await shop.visit({ ...phone, colorScheme: 'dark' })
     await page.goto('/products/vase')
     await shot(page, 'phone', true)
-    expect(await page.evaluate(`document.querySelector('#add').getBoundingClientRect().bottom`)).toBeLessThan(844)
+    expect(await page.evaluate(`document.querySelector('#add').getBoundingClientRect().bottom`)).toBeLessThan(
+      844,
+    )
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390)
     expect(await readFits(page)).toEqual(['contain'])
     expect(await findings(page)).toEqual([])

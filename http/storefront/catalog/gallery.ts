@@ -20,7 +20,9 @@ export function createPhotoFinder({ images }: Product): (variant: Variant) => Ph
   return ({ image, options }) => {
     if (image !== null) return images.find(({ src }) => src === image) ?? { src: image, alt: '' }
     const values = Object.values(options).map(toWords)
-    const counts = altWords.map((alt) => values.filter((words) => words.every((word) => alt.has(word))).length)
+    const counts = altWords.map(
+      (alt) => values.filter((words) => words.every((word) => alt.has(word))).length,
+    )
     return images[counts.indexOf(Math.max(...counts))]
   }
 }
@@ -44,13 +46,18 @@ function chooseFrame({ images, variants }: Product): 'landscape' | 'square' | 'p
 
 /** Renders the gallery. Without JavaScript, a thumbnail scrolls to its photo, and a photo links to its largest size. */
 export function gallery(i18n: I18n, product: Product, photos: readonly Photo[]): Html {
-  const nameAt = (index: number): string => i18n.t('product.photo', { number: index + 1, count: photos.length })
+  const nameAt = (index: number): string =>
+    i18n.t('product.photo', { number: index + 1, count: photos.length })
   const slide = ({ src, alt }: Photo, index: number): Html => {
     const image = productImage(src, alt || product.title, index === 0 ? 'page' : 'slide')
-    return html`<a id="photo-${index + 1}" href="${fullImageUrl(src)}" tabindex="${index === 0 ? 0 : -1}">${image}</a>`
+    return html`<a id="photo-${index + 1}" href="${fullImageUrl(src)}" tabindex="${index === 0 ? 0 : -1}"
+      >${image}</a
+    >`
   }
   const thumbnail = ({ src }: Photo, index: number): Html =>
-    html`<a href="#photo-${index + 1}" aria-label="${nameAt(index)}">${productImage(src, '', 'thumbnail')}</a>`
+    html`<a href="#photo-${index + 1}" aria-label="${nameAt(index)}"
+      >${productImage(src, '', 'thumbnail')}</a
+    >`
   return html`<section class="gallery ${chooseFrame(product)}" aria-label="${i18n.t('product.photos')}">
     <div class="product-images">
       ${photos.length === 0 ? productImage(null, product.title, 'page') : photos.map(slide)}

@@ -24,7 +24,12 @@ import { toStructuredData } from './structured-data.ts'
 
 type Fields = { [name: string]: string }
 
-type Choice = { readonly value: string; readonly label?: string; readonly isChosen: boolean; readonly isAvailable: boolean }
+type Choice = {
+  readonly value: string
+  readonly label?: string
+  readonly isChosen: boolean
+  readonly isAvailable: boolean
+}
 
 /** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
 const buttonsMax = 16
@@ -52,7 +57,9 @@ function menu(i18n: I18n, name: string, field: string, choices: readonly Choice[
   }
   return html`<div class="option-menu">
     <label for="${field}">${name}</label>
-    <select id="${field}" name="${field}">${choices.map(item)}</select>
+    <select id="${field}" name="${field}">
+      ${choices.map(item)}
+    </select>
   </div>`
 }
 

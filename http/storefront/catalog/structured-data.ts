@@ -42,7 +42,10 @@ function mapOptions({ options }: Product): ReadonlyMap<string, string> {
 function toGtin(barcode: string | null): string | undefined {
   const digits = barcode?.replace(/[ -]/g, '') ?? ''
   if (!/^(\d{8}|\d{12,14})$/.test(digits) || Number(digits) === 0) return undefined
-  const weighted = Array.from(digits.padStart(14, '0'), (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1))
+  const weighted = Array.from(
+    digits.padStart(14, '0'),
+    (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
+  )
   return weighted.reduce((sum, one) => sum + one) % 10 === 0 ? digits : undefined
 }
 
@@ -56,7 +59,10 @@ function describeOffer(shop: AppContext, variant: Variant, url: string): object 
     priceCurrency: currency,
   })
   const former = findFormerPrice(variant)
-  const strikethrough = { '@type': 'UnitPriceSpecification', priceType: 'https://schema.org/StrikethroughPrice' }
+  const strikethrough = {
+    '@type': 'UnitPriceSpecification',
+    priceType: 'https://schema.org/StrikethroughPrice',
+  }
   return {
     '@type': 'Offer',
     url,
@@ -93,7 +99,9 @@ function describeGroup(shop: AppContext, product: Product, chosen: Variant): obj
       image: toAbsolute(shop, fullImageUrl(findPhoto(variant)?.src)),
       ...Object.fromEntries([...properties].map(([name, property]) => [property, variant.options[name]])),
       additionalProperty:
-        others.length === 0 ? undefined : others.map(([name, value]) => ({ '@type': 'PropertyValue', name, value })),
+        others.length === 0
+          ? undefined
+          : others.map(([name, value]) => ({ '@type': 'PropertyValue', name, value })),
     }
   }
   return {
@@ -129,7 +137,9 @@ export function toStructuredData(shop: AppContext, product: Product, chosen: Var
   const { title, description, seoDescription, vendor, variants } = product
   const photos = listPhotos(product, chosen).map(({ src }) => src)
   const described = {
-    ...(variants.length === 1 ? describeVariant(shop, product, chosen) : describeGroup(shop, product, chosen)),
+    ...(variants.length === 1
+      ? describeVariant(shop, product, chosen)
+      : describeGroup(shop, product, chosen)),
     name: title,
     description: plainText(description, descriptionLengthMax) || seoDescription || undefined,
     image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),

@@ -30,7 +30,11 @@ let shop: TestShop
 beforeAll(async () => {
   shop = await openShop({ http: { publicUrl: site } })
   for (const [handle, json] of Object.entries({ hat, cap, screws })) {
-    const put = await fetchFrom(shop.app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+    const put = await fetchFrom(shop.app, `/api/admin/products/${handle}`, {
+      method: 'PUT',
+      headers: asAdmin,
+      json,
+    })
     expect(put.status).toBe(200)
   }
 })
@@ -38,7 +42,8 @@ afterAll(async () => await shop.close())
 
 const get = async (path: string): Promise<string> =>
   (await fetchFrom(shop.app, path, { headers: { accept: 'text/html' } })).text
-const findAll = (page: string, pattern: RegExp): string[] => Array.from(page.matchAll(pattern), ([, found = '']) => found)
+const findAll = (page: string, pattern: RegExp): string[] =>
+  Array.from(page.matchAll(pattern), ([, found = '']) => found)
 const readData = (page: string) =>
   JSON.parse(findAll(page, /ld\+json">([^]+?)<\/script>/g)[0] ?? '') as { hasVariant: object[] }
 

@@ -45,23 +45,26 @@ async function get(path: string, encodings = 'gzip, deflate, br, zstd'): Promise
 const decode = ({ headers, bytes }: Got): string =>
   (headers['content-encoding'] === 'br' ? brotliDecompressSync(bytes) : bytes).toString()
 
-test.each(['/', '/products/speckled-serving-bowl'])('the first visit of %s transfers less than 60 kB without images, and the second only the page', async (pagePath) => {
-  const page = await get(pagePath)
-  const text = decode(page)
-  expect(text).toContain('="/products/')
-  const files = [...text.matchAll(/<(?:link|script)[^>]* (?:href|src)="(\/assets\/[^"]+)"/g)].map(
-    ([, path = '']) => path,
-  )
-  expect(files.length).toBeGreaterThan(3)
-  const got = await Promise.all([...new Set(files)].map(async (path) => [path, await get(path)] as const))
-  const sizes = Object.fromEntries(
-    [[pagePath, page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
-  )
-  const total = Object.values(sizes).reduce((sum, size) => sum + size)
-  expect([total < sizeBytesMax, sizes]).toEqual([true, sizes])
-  for (const [path, { headers }] of got)
-    expect([path, headers['cache-control']]).toEqual([path, 'public, max-age=31536000, immutable'])
-})
+test.each(['/', '/products/speckled-serving-bowl'])(
+  'the first visit of %s transfers less than 60 kB without images, and the second only the page',
+  async (pagePath) => {
+    const page = await get(pagePath)
+    const text = decode(page)
+    expect(text).toContain('="/products/')
+    const files = [...text.matchAll(/<(?:link|script)[^>]* (?:href|src)="(\/assets\/[^"]+)"/g)].map(
+      ([, path = '']) => path,
+    )
+    expect(files.length).toBeGreaterThan(3)
+    const got = await Promise.all([...new Set(files)].map(async (path) => [path, await get(path)] as const))
+    const sizes = Object.fromEntries(
+      [[pagePath, page] as const, ...got].map(([path, { sentBytes }]) => [path, sentBytes]),
+    )
+    const total = Object.values(sizes).reduce((sum, size) => sum + size)
+    expect([total < sizeBytesMax, sizes]).toEqual([true, sizes])
+    for (const [path, { headers }] of got)
+      expect([path, headers['cache-control']]).toEqual([path, 'public, max-age=31536000, immutable'])
+  },
+)
 
 test('each client gets an encoding that it accepts', async () => {
   const plain = await get('/api/products', 'identity')

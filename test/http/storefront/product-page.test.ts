@@ -35,7 +35,7 @@ beforeAll(async () => {
       headers: asAdmin,
       json,
     })
-    expect(put.status).toBe(200)
+    if (put.status !== 200) throw new Error(put.text)
   }
 })
 afterAll(async () => await shop.close())

@@ -29,6 +29,8 @@ export type Upload = {
   readonly path: string
   readonly type: 'text/csv' | 'application/jsonl'
   readonly isDryRun: boolean
+  /** Deletes the variants that the file does not name. */
+  readonly deletesVariants?: boolean
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null
 }
@@ -100,13 +102,17 @@ async function waitForImport(
 /** Uploads the file. Returns null on a network error. */
 async function send(
   url: string,
-  { path, isDryRun }: Upload,
+  { path, isDryRun, deletesVariants }: Upload,
   headers: { readonly [name: string]: string },
   sizeBytes: number,
 ): Promise<Response | null> {
   const formatProgress = (sentBytes: number): string =>
     `${formatSize(sentBytes)} of ${formatSize(sizeBytes)} sent`
-  return await tryFetch(`${url}/api/admin/import${isDryRun ? '?dryRun=true' : ''}`, {
+  const flags = [
+    ...(isDryRun ? ['dryRun=true'] : []),
+    ...(deletesVariants === true ? ['deleteVariants=true'] : []),
+  ]
+  return await tryFetch(`${url}/api/admin/import${flags.length === 0 ? '' : '?'}${flags.join('&')}`, {
     method: 'POST',
     headers,
     body: ReadableStream.from(withProgress(createReadStream(path), formatProgress)),

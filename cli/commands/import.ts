@@ -1,37 +1,70 @@
-import type { ImportResponse } from '../../http/common/response-schemas.ts'
+import { extname } from 'node:path'
+import type { ImportResponse, ImportWarning } from '../../http/common/response-schemas.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { importFile } from '../upload.ts'
 
-/** How many changed or rejected lines of the import file the report lists. `--json` lists all of them. */
+/** How many changed and how many rejected lines of the import file the report lists. `--json` lists all of them. */
 const linesShownMax = 50
+/** How many products the report names for each warning. */
+const productsShownMax = 10
 
 const types = { csv: 'text/csv', jsonl: 'application/jsonl' } as const
 
+/** Any extension but that of JSON Lines counts as CSV, because the node can tell by the content what else a file is. */
 function detectFormat(path: string, given: keyof typeof types | null): keyof typeof types {
-  const format = given ?? /\.(csv|jsonl)$/i.exec(path)?.[1]?.toLowerCase()
-  if (format === 'csv' || format === 'jsonl') return format
-  throw new CliError(`${path} has no .csv or .jsonl extension; pass --format`)
+  if (given !== null) return given
+  const extension = extname(path).toLowerCase()
+  if (extension === '') throw new CliError(`${path} has no .csv or .jsonl extension; pass --format`)
+  return ['.jsonl', '.ndjson'].includes(extension) ? 'jsonl' : 'csv'
 }
 
-function formatReport(
-  { created, updated, unchanged, rejected, ignoredColumns, diff = [] }: ImportResponse,
-  isDryRun: boolean,
-): string {
+function abbreviate(lines: readonly string[]): string[] {
+  const rest = lines.length - linesShownMax
+  return [...lines.slice(0, linesShownMax), ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : [])]
+}
+
+function formatWarning({ message, count, products }: ImportWarning): string {
+  if (count === 0) return `warning: ${message}`
+  const handles = products.slice(0, productsShownMax).map(({ handle }) => handle)
+  const rest = count > handles.length ? ', …' : ''
+  return `warning: ${message}\n  ${formatCount(count, 'product')}: ${handles.join(', ')}${rest}`
+}
+
+/** Lists what the catalog does not get from the file, and the variants that the file does not name. */
+function formatNotes(report: ImportResponse, isDryRun: boolean): string[] {
+  const { ignoredColumns = [], ignoredValues, warnings = [], variantsKept, variantsDeleted } = report
+  const columns = ignoredColumns.map((title) => {
+    const count = ignoredValues?.[title]
+    return count === undefined ? title : `${title} (${formatCount(count, 'value')})`
+  })
+  const notes = warnings.map(formatWarning)
+  if (columns.length > 0) notes.push(`ignored columns: ${columns.join(', ')}`)
+  if (variantsKept !== undefined)
+    notes.push(
+      `${formatCount(variantsKept, 'variant')} not in the file: kept; pass --delete-variants to delete`,
+    )
+  if (variantsDeleted !== undefined)
+    notes.push(
+      `${formatCount(variantsDeleted, 'variant')} not in the file: ${isDryRun ? 'to be ' : ''}deleted`,
+    )
+  return notes
+}
+
+function formatReport(report: ImportResponse, isDryRun: boolean): string {
+  const { created, updated, unchanged, rejected, diff = [] } = report
   const differences = diff.map(({ handle, line, change, fields }) => {
     const changes = fields.map(({ field, before, after }) => `${field} ${before ?? '-'} → ${after ?? '-'}`)
     return `line ${line}: ${handle} ${change}${change === 'updated' ? `: ${changes.join(', ')}` : ''}`
   })
   const rejections = rejected.map(({ line, reason }) => `line ${line} rejected: ${reason}`)
-  const lines = [...differences, ...rejections]
-  const rest = lines.length - linesShownMax
   const summary = `${created} created, ${updated} updated, ${unchanged} unchanged, ${formatCount(rejected.length, 'line')} rejected`
   return [
-    ...lines.slice(0, linesShownMax),
-    ...(rest > 0 ? [`… and ${formatCount(rest, 'more line')}`] : []),
-    ...(ignoredColumns === undefined ? [] : [`ignored columns: ${ignoredColumns.join(', ')}`]),
+    ...abbreviate(differences),
+    ...abbreviate(rejections),
+    ...formatNotes(report, isDryRun),
     isDryRun ? `${summary}; nothing was changed` : summary,
   ].join('\n')
 }
@@ -40,7 +73,8 @@ function formatReport(
 export const command = defineCommand({
   summary: 'import products from a file',
   details:
-    'FILE is a Shopify product CSV, or JSON Lines with one product per line. Products that are not in it are unchanged.\n' +
+    'FILE is a product CSV of Shopify or WooCommerce, or JSON Lines with one product per line.\n' +
+    'Products and variants that are not in it are unchanged. The report names everything that was not kept.\n' +
     'The exit code is 1 if a line was rejected; the other products are still imported.',
   examples: ['souk import catalog.csv --dry-run', 'souk import catalog.csv'],
   operands: ['FILE'],
@@ -48,11 +82,12 @@ export const command = defineCommand({
     ...clusterFlags,
     format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)', optional: true },
     'dry-run': { help: 'show what would change, without changing it' },
+    'delete-variants': { help: 'delete the variants of its products that the file does not name' },
     by: { value: 'NAME', help: 'author shown in the catalog history', optional: true },
   },
   async run({ flags, operands: [path = ''] }) {
     const type = types[detectFormat(path, flags.format)]
-    const upload = { path, type, isDryRun: flags.dryRun, by: flags.by }
+    const upload = { path, type, isDryRun: flags.dryRun, deletesVariants: flags.deleteVariants, by: flags.by }
     const result = await importFile(ClusterClient.fromFlags(flags), upload)
     const exitCode = result.rejected.length === 0 ? 0 : 1
     return { json: result, text: formatReport(result, flags.dryRun), exitCode }

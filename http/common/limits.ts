@@ -60,6 +60,14 @@ export const cursorLengthMax = 2_000
 export const queryTextLengthMax = 200
 /** The most rejected lines that an import reports individually. */
 export const rejectedLinesMax = 10_000
+/** The most ignored columns that an import reports by name. */
+export const ignoredColumnsMax = 500
+/** The most different warnings of an import. */
+export const importWarningsMax = 100
+/** The most products that one warning of an import names. */
+export const importWarningProductsMax = 1_000
+/** The size limit of the products that all warnings of an import name. */
+export const importWarningsSizeBytesMax = 256 * 1024
 /** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
 export const importDetailsSizeBytesMax = 2 * 1024 * 1024
 

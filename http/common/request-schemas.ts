@@ -167,8 +167,14 @@ export const historyQuery = pageQuery.extend({
     .optional()
     .openapi({ ...text, maxLength: 255, description: 'Only changes of this product' }),
 })
+/** The query of a change that can be previewed. */
+export const dryRunQuery = z.object({ dryRun: flagSchema.optional() })
 /** The query of a catalog import. */
-export const importQuery = z.object({ dryRun: flagSchema.optional() })
+export const importQuery = dryRunQuery.extend({
+  deleteVariants: flagSchema
+    .optional()
+    .describe('Delete the variants that the file does not name, of products for which it names some'),
+})
 /** The query of an export. */
 export const exportQuery = z.object({ format: z.enum(['csv', 'jsonl']).default('csv') })
 /** The query of the order export. */

@@ -180,6 +180,17 @@ export const catalogHistoryResponse = z
   })
   .openapi('CatalogHistoryEntry')
 
+const importWarningSchema = z
+  .object({
+    code: z.enum(['assumption', 'shortened', 'unreadable-value', 'unsupported', 'linked-options', 'markup']),
+    message: z.string(),
+    count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
+    products: z.array(z.object({ handle: z.string(), line: z.int() })).describe('The first of them'),
+  })
+  .openapi('ImportWarning')
+/** Something in an import that arrived with less than the file has, or was read on an assumption. */
+export type ImportWarning = z.output<typeof importWarningSchema>
+
 /** The response schema of a finished import. */
 export const importResponse = z
   .object({
@@ -187,10 +198,20 @@ export const importResponse = z
     updated: z.int(),
     unchanged: z.int(),
     rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
+    variantsKept: z
+      .int()
+      .optional()
+      .describe('Variants that the file does not name, and that stay. Absent if 0'),
+    variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
     ignoredColumns: z
       .array(z.string())
       .optional()
-      .describe('The first 100 CSV columns that Souk ignored, if any'),
+      .describe('The first 500 CSV columns with values that were not kept, if any'),
+    ignoredValues: z
+      .record(z.string(), z.int())
+      .optional()
+      .describe('For each of `ignoredColumns`, the number of those values'),
+    warnings: z.array(importWarningSchema).optional(),
     catalogVersion: z.int(),
     diff: z
       .array(
@@ -211,7 +232,14 @@ export type ImportResponse = z.output<typeof importResponse>
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse
-  .omit({ rejected: true, ignoredColumns: true })
+  .omit({
+    rejected: true,
+    variantsKept: true,
+    variantsDeleted: true,
+    ignoredColumns: true,
+    ignoredValues: true,
+    warnings: true,
+  })
   .extend({
     matched: z.int().describe('Products that match the filter or the handles'),
     rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),

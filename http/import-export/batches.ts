@@ -22,7 +22,12 @@ import {
 } from '../common/limits.ts'
 import type { ImportResponse } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'
-import type { LineChange, RejectedLine } from './csv/products.ts'
+import { Warnings } from './warnings.ts'
+
+/** An input line that was skipped, and why. */
+type RejectedLine = { readonly line: number; readonly reason: string }
+/** A product change and the input line on which it starts. */
+export type LineChange = { readonly change: ProductChange; readonly line: number }
 
 /** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
 export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
@@ -48,12 +53,15 @@ class BoundedList<T> {
 
 type Result = CatalogChangeResult & { readonly history?: readonly CatalogHistoryEntry[] }
 
-/** Accumulates the outcome of an import: counts, rejected lines and the dry-run diff. */
+/** Accumulates the outcome of an import: counts, rejected lines, what was not kept, and the dry-run diff. */
 export class ImportTally {
   readonly counts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
   catalogVersion: number
-  /** The CSV columns that the import did not recognize. */
-  ignoredColumns: string[] = []
+  /** The number of values that were not kept, by the title of their CSV column. */
+  readonly ignoredValues = new Map<string, number>()
+  readonly warnings = new Warnings()
+  #variantsKept = 0
+  #variantsDeleted = 0
   readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
   readonly #differences = new BoundedList<Difference>(importDiffMax)
   /** The highest catalog version among the results so far. */
@@ -92,6 +100,8 @@ export class ImportTally {
 
   #count({ line }: LineChange, result: Result['outcomes'][number] | undefined): void {
     this.counts.done += 1
+    this.#variantsKept += result?.variantsKept ?? 0
+    this.#variantsDeleted += result?.variantsDeleted ?? 0
     const outcome = result?.outcome
     if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
     else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
@@ -102,10 +112,23 @@ export class ImportTally {
   toReport(isDryRun: boolean): ImportResponse {
     const { created, updated, unchanged } = this.counts
     const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
-    const diff = isDryRun ? { diff: this.#differences.items } : {}
-    const { catalogVersion, ignoredColumns } = this
-    const ignored = ignoredColumns.length === 0 ? {} : { ignoredColumns }
-    return { created, updated, unchanged, rejected, catalogVersion, ...ignored, ...diff }
+    const { catalogVersion, ignoredValues } = this
+    const warnings = this.warnings.list()
+    return {
+      created,
+      updated,
+      unchanged,
+      rejected,
+      catalogVersion,
+      ...(this.#variantsKept > 0 && { variantsKept: this.#variantsKept }),
+      ...(this.#variantsDeleted > 0 && { variantsDeleted: this.#variantsDeleted }),
+      ...(ignoredValues.size > 0 && {
+        ignoredColumns: [...ignoredValues.keys()],
+        ignoredValues: Object.fromEntries(ignoredValues),
+      }),
+      ...(warnings.length > 0 && { warnings }),
+      ...(isDryRun && { diff: this.#differences.items }),
+    }
   }
 }
 

@@ -4,8 +4,8 @@ import type { Product } from '../../node/shop/catalog/product.ts'
 import type { FileFormat } from '../common/responses.ts'
 import { serializeProduct } from '../common/serializers.ts'
 import type { AppContext } from '../context.ts'
-import { optionColumnsMin } from './csv/columns.ts'
 import { formatCsvHeader, formatCsvProduct } from './csv/export.ts'
+import { optionColumnsMin } from './formats/shopify-columns.ts'
 
 /** How many products are exported between yields to the event loop. Blocking for seconds would stop Raft heartbeats. */
 const productsPerTick = 50

@@ -10,6 +10,8 @@ import { Spool } from './spool.ts'
 
 type ImportOptions = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly key: string | undefined
+  /** Deletes the variants that the file does not name, of products for which it names some. */
+  readonly deletesVariants: boolean
   /** Retains the file after a dry run, so that it can be imported without another upload. */
   readonly retainsFile?: boolean
 }
@@ -32,7 +34,7 @@ export async function receiveImport(
     throw error
   }
   // Command ids derive from this hash of the idempotency key and file, so a retried import resumes on any node.
-  const name = [key ?? randomUUID(), hash.digest('hex')].join('\0')
+  const name = [key ?? randomUUID(), hash.digest('hex'), options.deletesVariants].join('\0')
   const keyHash = createHash('sha256').update(name).digest('hex')
   const drop = async (): Promise<void> => await file.close()
   const createTask = (details: Omit<ImportOptions, 'key'>): ImportTask => ({
@@ -47,14 +49,20 @@ export async function receiveImport(
 async function importFile(
   shop: AppContext,
   file: Spool,
-  { type, dryRun, by, keyHash }: Omit<ImportOptions, 'key' | 'retainsFile'> & { readonly keyHash: string },
+  {
+    type,
+    dryRun,
+    by,
+    deletesVariants,
+    keyHash,
+  }: Omit<ImportOptions, 'key' | 'retainsFile'> & { readonly keyHash: string },
   onProgress: Parameters<ImportTask['run']>[0],
 ): Promise<ImportResponse> {
   const tally = new ImportTally(shop.node.catalog.version())
   const changes = await Spool.open()
   try {
     let read = 0
-    await spoolChanges(shop, { type, file }, changes, tally, (count) => {
+    await spoolChanges(shop, { type, file, deletesVariants }, changes, tally, (count) => {
       read = count
       onProgress({ ...tally.counts, state: 'reading', read, products: 0 })
     })

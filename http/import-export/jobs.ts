@@ -36,10 +36,16 @@ const initialProgress = {
 /** How often to poll an import that runs on another node. */
 const pollIntervalMs = 1_000
 
-/** Strips the diff and the rejected lines, which would make a list of jobs megabytes long. */
+/** Strips the lists from a job's result, which would make a list of jobs megabytes long. */
 function withoutDetails(job: ImportJob): ImportJob {
   if (job.answer === null) return job
-  const { diff: _diff, ...answer } = job.answer
+  const {
+    diff: _diff,
+    warnings: _warnings,
+    ignoredColumns: _columns,
+    ignoredValues: _values,
+    ...answer
+  } = job.answer
   return { ...job, answer: { ...answer, rejected: [] } }
 }
 

@@ -7,40 +7,38 @@ import type { Currency } from '../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { compiled } from '../../node/util/id-schemas.ts'
 import { listFieldErrors, parseJson } from '../common/input.ts'
-import { importProductsMax } from '../common/limits.ts'
+import { importProductsMax, productSizeBytesMax } from '../common/limits.ts'
 import { productLine } from '../common/request-schemas.ts'
 import type { ImportJob } from '../common/response-schemas.ts'
 import type { AppContext } from '../context.ts'
-import { changeSizeBytesMax, type ImportTally } from './batches.ts'
-import { readCsvProducts, type ProductLookup, type LineChange, type OnReject } from './csv/products.ts'
-import { readCsv } from './csv/records.ts'
+import { findUnsupportedMarkup } from '../ui/description/unsupported.ts'
+import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
+import { readCsvProducts } from './csv/products.ts'
+import type { ProductLookup } from './formats/format.ts'
 import { toProductPatch } from './product-input.ts'
 import { Spool, readLines } from './spool.ts'
 
-type Source = { readonly type: ImportJob['type']; readonly file: Spool }
+type Source = { readonly type: ImportJob['type']; readonly file: Spool; readonly deletesVariants: boolean }
 
 /** Yield to the event loop after this many products. */
 const productsPerTick = 100
-/** The length limit of a line in a JSON Lines import. It is well above the product size limit of 512 KiB. */
-const lineLengthMax = 2_000_000
+/** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
+const lineLengthMax = 4 * productSizeBytesMax
 
 /** Yields the changes in file order. @throws `invalid-request` for a malformed file */
 async function* readChanges(
   shop: AppContext,
-  { type, file }: Source,
+  { type, file, deletesVariants }: Source,
   tally: ImportTally,
 ): AsyncGenerator<LineChange> {
-  const reject: OnReject = (rejected) => tally.reject(rejected)
   const currency = shop.node.catalog.currency()
   if (type === 'application/jsonl')
-    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, reject)
+    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
   const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
   const rows = await Spool.open()
   try {
-    const reading = { currency: currency.code, digits: currency.digits, current }
-    const csv = await readCsv(file.chunks())
-    tally.ignoredColumns = csv.header.ignored
-    yield* readCsvProducts(csv, rows, reading, reject)
+    const options = { currency, current, deletesVariants, nowMs: shop.now() }
+    yield* readCsvProducts(() => file.chunks(), rows, options, tally)
   } finally {
     await rows.close()
   }
@@ -49,7 +47,7 @@ async function* readChanges(
 async function* readJsonLines(
   lines: AsyncIterable<string>,
   currency: Currency,
-  reject: OnReject,
+  tally: ImportTally,
 ): AsyncGenerator<LineChange> {
   const seen = new Set<string>()
   let line = 0
@@ -58,8 +56,8 @@ async function* readJsonLines(
     const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
     if (text.trim() === '') continue
     const change = parseJsonChange(text, currency)
-    if (typeof change === 'string') reject({ line, reason: change })
-    else if (seen.has(change.handle)) reject({ line, reason: 'the handle occurs twice in the file' })
+    if (typeof change === 'string') tally.reject({ line, reason: change })
+    else if (seen.has(change.handle)) tally.reject({ line, reason: 'the handle occurs twice in the file' })
     else {
       if (seen.size >= importProductsMax)
         throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
@@ -87,6 +85,14 @@ function issueText(error: z.ZodError): string {
   return path === '' ? message : `${path}: ${message}`
 }
 
+function warnOfMarkup({ line, change }: LineChange, tally: ImportTally): void {
+  if (change.op === 'delete') return
+  for (const name of findUnsupportedMarkup(change.fields.description ?? '')) {
+    const message = `Descriptions have markup that is kept, but that pages don't show: ${name}.`
+    tally.warnings.add('markup', message, { handle: change.handle, line })
+  }
+}
+
 /** Writes the valid changes to `changes` as `[line, change]`, and reports their running count to `onProgress`. */
 export async function spoolChanges(
   shop: AppContext,
@@ -97,12 +103,14 @@ export async function spoolChanges(
 ): Promise<void> {
   let count = 0
   for await (const { line, change } of readChanges(shop, source, tally)) {
-    const checked = compiled(productChangeSchema).safeParse(change)
+    const wanted = source.deletesVariants ? change : { ...change, keepsOtherVariants: true }
+    const checked = compiled(productChangeSchema).safeParse(wanted)
     const text = checked.success ? JSON.stringify([line, checked.data]) : ''
     if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
       tally.reject({ line, reason: 'the product is too large' })
     else {
+      warnOfMarkup({ line, change }, tally)
       await changes.appendLine(text)
       count += 1
       if (count % productsPerTick !== 0) continue

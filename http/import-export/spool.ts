@@ -108,7 +108,7 @@ export async function* readLines(
 }
 
 /** Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request` for invalid UTF-8. */
-export function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
+function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
   const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
   return (chunk) => {
     try {

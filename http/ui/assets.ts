@@ -55,6 +55,7 @@ const sources: { readonly [name: string]: readonly string[] } = {
   'admin.js': [own('admin.js')],
   'product-form.js': [own('images.js'), own('product-form.js')],
   'gallery.js': [own('gallery.js')],
+  'import.js': [own('import.js')],
   'worker.js': [own('worker.js')],
   'cluster.js': [own('cluster.js')],
   'souk.svg': [own('souk.svg')],

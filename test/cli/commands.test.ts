@@ -131,11 +131,11 @@ test('export and import round-trip the catalog, and a dry run lists each differe
   writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
   const dry = await souk('import', file('new.csv'), '--dry-run')
   expect(dry.text).toMatch(
-    /lamp updated: variants\.LAMP\.price .* → .*\n0 created, 1 updated, .* nothing was changed$/,
+    /lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n0 created, 1 updated, .* nothing was changed$/,
   )
   const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
   expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])
-  expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/)
+  expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
 })
 
 test('an import with an invalid line exits with 1 and reports the line', async () => {
@@ -173,7 +173,22 @@ test('a download survives garbage collection before it is read', async () => {
 test('rejects or warns about input that would have no effect', async () => {
   await expect(souk('key', '--revoke')).rejects.toThrow('NAME is missing')
   writeFileSync(file('misspelled.csv'), 'Handle,Titel\nlamp,Lamp\n')
-  expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain('ignored columns: Titel')
+  expect((await souk('import', file('misspelled.csv'), '--dry-run')).text).toContain(
+    'ignored columns: Titel (1 value)',
+  )
+})
+
+test('an import reports its warnings and the variants that it keeps or deletes', async () => {
+  const head =
+    'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'
+  writeFileSync(file('jars.csv'), `${head}jar,,,,M,2\n`)
+  writeFileSync(file('jar.txt'), head)
+  expect((await souk('import', file('jars.csv'))).text).toMatch(
+    /^warning: .*video\.\n  1 product: jar\n1 created/,
+  )
+  expect((await souk('import', file('jar.txt'))).text).toContain('1 variant not in the file: kept')
+  const { text } = await souk('import', file('jar.txt'), '--delete-variants')
+  expect(text).toContain('1 variant not in the file: deleted')
 })
 
 test('a wrong token prints a hint about --admin-token-file', async () => {
@@ -212,7 +227,7 @@ test('an API key can be created, used within its role, and revoked', async () =>
   writeFileSync(file('clerk'), (await souk('key', 'Ada Ö.', '--role', 'catalog', '--for', '30d')).text)
   expect(readFileSync(file('clerk'), 'utf8')).toMatch(/^souk_[\w-]{43}$/)
   const asClerk = ['--admin-token-file', file('clerk')]
-  expect((await souk('import', file('new.csv'), ...asClerk)).text).toMatch(/^0 created/)
+  expect((await souk('import', file('new.csv'), ...asClerk)).text).toMatch(/^0 created/m)
   await expect(souk('primary', ...asClerk)).rejects.toThrow(
     /requires an API key with the role operator; yours is catalog/,
   )

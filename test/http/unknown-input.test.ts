@@ -138,6 +138,8 @@ test('an import names the columns that it does not read, and reads all of an exp
     'unchanged',
     'rejected',
     'catalogVersion',
+    // The shirt's description has a script.
+    'warnings',
   ])
 })
 

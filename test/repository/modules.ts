@@ -83,7 +83,8 @@ const values = nodeFiles(
   'shop/(images/image|remote-images/status|accounts/account|settings/setting)',
 )
 /** The files outside http/ that it may import, besides `values`. */
-const knownToHttp = /^(node\/(api|util\/.+|shop\/catalog\/(canonical|diff|merge))|crdt\/order-details)\.ts$/
+const knownToHttp =
+  /^(node\/(api|util\/.+|shop\/catalog\/(canonical|diff|merge|variant-matching))|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
 

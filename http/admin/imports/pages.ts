@@ -17,6 +17,7 @@ import { readMultipart, seeOther } from '../../ui/pages.ts'
 import { describeError, relativeTime } from '../components.ts'
 import { adminPage } from '../login.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
+import { lossesHtml } from './losses.ts'
 
 const path = '/admin/import'
 
@@ -25,11 +26,22 @@ function importHref(id: string): string {
 }
 
 function fileForm(): Html {
-  return html`<form method="post" action="${path}" enctype="multipart/form-data" class="box file needs-write">
+  return html`<form
+    method="post"
+    action="${path}"
+    enctype="multipart/form-data"
+    class="box file import-form needs-write"
+  >
     ${hidden({ key: randomUUID(), dryRun: 'true' })}
-    <label
-      >Product file (Shopify CSV or JSON Lines) <input type="file" name="file" accept=".csv,.jsonl" required
+    <label class="drop"
+      >Product file
+      <small>Choose your product export from Shopify, WooCommerce or Souk, or drop it on this page.</small>
+      <input type="file" name="file" required
     /></label>
+    <label
+      ><input type="checkbox" name="deleteVariants" value="true" /> Delete variants that are not in the file
+    </label>
+    <small>This affects only products for which the file has at least one variant.</small>
     <button>Preview import</button>
     <small>You can review the changes before importing.</small>
   </form>`
@@ -38,6 +50,7 @@ function fileForm(): Html {
 const importFields = z.object({
   file: z.instanceof(File),
   dryRun: z.literal('true').optional(),
+  deleteVariants: z.literal('true').optional(),
   key: keyField,
 })
 /** The bytes that an upload may have beyond the file size limit, for multipart boundaries and other form fields. */
@@ -50,11 +63,6 @@ function rejectedTable({ rejected }: ImportResponse): Html | '' {
     ${table('list mistakes', [], rows)}`
 }
 
-function ignoredHtml({ ignoredColumns }: ImportResponse): Html | '' {
-  if (ignoredColumns === undefined) return ''
-  return html`<p>Ignored columns: ${ignoredColumns.join(', ')}.</p>`
-}
-
 /** The page title for each job state, as a pair: for a real import, and for a preview. */
 const headlines = {
   reading: ['Reading file', 'Reading file'],
@@ -63,19 +71,24 @@ const headlines = {
   failed: ['Import failed', 'Preview failed'],
 } as const satisfies { [state in ImportJob['state']]: readonly [string, string] }
 
-function countsHtml({ created, updated, unchanged, rejectedLines, dryRun }: ImportJob): Html {
+function countsHtml({ created, updated, unchanged, rejectedLines, dryRun, answer }: ImportJob): Html {
   const parts = [
     `${formatCount(created, 'product')} ${dryRun ? 'to create' : 'created'}`,
     `${updated.toLocaleString('en')} ${dryRun ? 'to update' : 'updated'}`,
     `${unchanged.toLocaleString('en')} unchanged`,
   ]
+  const { variantsKept, variantsDeleted } = answer ?? {}
+  if (variantsKept !== undefined) parts.push(`${formatCount(variantsKept, 'variant')} not in the file kept`)
+  if (variantsDeleted !== undefined)
+    parts.push(`${formatCount(variantsDeleted, 'variant')} ${dryRun ? 'to delete' : 'deleted'}`)
   if (rejectedLines > 0) parts.push(`${formatCount(rejectedLines, 'line')} skipped`)
   return html`<p class="counts">${parts.join(' · ')}</p>`
 }
 
-function confirmImportHtml(job: ImportJob): Html | '' {
+function nextStepHtml(job: ImportJob): Html | '' {
   const { id, dryRun, state, created, updated, rejectedLines, importedAs } = job
-  if (!dryRun || state !== 'done') return ''
+  if (state !== 'done') return ''
+  if (!dryRun) return html`<p><a href="/" role="button">View shop</a></p>`
   if (importedAs !== undefined)
     return html`<p>This file has been <a href="${importHref(importedAs)}">imported</a>.</p>`
   const count = created + updated
@@ -106,8 +119,8 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
     ${alert(message)} ${endedAt === null ? progress : ''}
-    ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${confirmImportHtml(job)}
-    ${answer === null ? '' : html`${ignoredHtml(answer)} ${rejectedTable(answer)} ${differenceTable(shop, answer)}`}
+    ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
+    ${answer === null ? '' : html`${rejectedTable(answer)} ${lossesHtml(answer, job.dryRun)} ${differenceTable(shop, answer)}`}
     <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
   </section>`
   return { title, body }
@@ -128,7 +141,7 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
         : html`<h2>Recent imports</h2>
             ${table('list', [], rows)}`
     }`
-  return { title: 'Import', body }
+  return { title: 'Import', body, scripts: ['import.js'] }
 }
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
@@ -137,10 +150,18 @@ export const importPages = [
   adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
     const { id } = await shop.imports.start(async () => {
       const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
-      const { file, dryRun, key } = check(importFields, Object.fromEntries(form), 'form')
-      const type = file.name.endsWith('.jsonl') ? 'application/jsonl' : 'text/csv'
+      const { file, dryRun, deleteVariants, key } = check(importFields, Object.fromEntries(form), 'form')
+      const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
       const isPreview = dryRun !== undefined
-      const options = { type, key, by: staff.name, dryRun: isPreview, retainsFile: isPreview } as const
+      const deletesVariants = deleteVariants !== undefined
+      const options = {
+        type,
+        key,
+        by: staff.name,
+        deletesVariants,
+        dryRun: isPreview,
+        retainsFile: isPreview,
+      } as const
       return await receiveImport(shop, [await file.bytes()], options)
     })
     return seeOther(shop, importHref(id))

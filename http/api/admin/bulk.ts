@@ -15,7 +15,7 @@ import {
   filterText,
   filterName,
   changeHeaders,
-  importQuery,
+  dryRunQuery,
 } from '../../common/request-schemas.ts'
 import { bulkResponse, type BulkResponse } from '../../common/response-schemas.ts'
 import { requireVersion } from '../../common/versions.ts'
@@ -187,7 +187,7 @@ export async function applyBulkChange(
 export const bulkRoutes = [
   administrator('catalog:write').post('/api/admin/products/bulk', {
     summary: 'Change the status or prices of many products. With `dryRun=true`, preview the changes',
-    query: importQuery,
+    query: dryRunQuery,
     headers: changeHeaders,
     body: bulkBody,
     bodySizeBytesMax: productSizeBytesMax,

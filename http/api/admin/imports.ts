@@ -21,7 +21,7 @@ function wantsAsync(context: Context): boolean {
 export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
-      'Import products from Shopify CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
+      'Import products from Shopify CSV, WooCommerce CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
     query: importQuery,
     headers: changeHeaders.extend({
       Prefer: z
@@ -38,7 +38,8 @@ export const importRoutes = [
       await requireBody(context)
       const type = requireType(context, importTypes)
       const key = idempotencyKey(context)
-      const options = { type, key, dryRun: query.dryRun === true, by: staff.name }
+      const [dryRun, deletesVariants] = [query.dryRun === true, query.deleteVariants === true]
+      const options = { type, key, dryRun, deletesVariants, by: staff.name }
       const { id, ended } = await shop.imports.start(() =>
         receiveImport(shop, bodyChunks(context, importSizeBytesMax), options),
       )
@@ -48,7 +49,7 @@ export const importRoutes = [
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
-    summary: 'List recent imports, newest first, without rejected lines and diffs',
+    summary: 'List recent imports, newest first, without the lists in their results',
     responses: { 200: createListSchema(importJobResponse) },
     handler: async ({ shop }) => shop.responses.json({ items: await shop.imports.newestFirst(), next: null }),
   }),

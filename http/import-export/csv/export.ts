@@ -1,60 +1,90 @@
-/** Writes products as Shopify CSV. */
+/** Writes products as Shopify's classic CSV, in a form that is safe to open in a spreadsheet program. */
 
 import { stringify } from 'csv-stringify/sync'
 import type { Product } from '../../../node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { InvariantError } from '../../../node/util/errors.ts'
 import { formatPrice } from '../../common/price.ts'
-import { listColumns, noOptionName, noOptionValue } from './columns.ts'
+import { getOptionTitles, shopifyTitles, type ShopifyField } from '../formats/shopify-columns.ts'
+import { escapeCode, escapeText } from './cells.ts'
+import { getCustomTitle } from './patch.ts'
 
-type Variant = Product['variants'][number]
+type Cells = { [field in ShopifyField]?: string }
 
-/** Returns the CSV header row for `optionColumns` options. */
+const fields = Object.keys(shopifyTitles) as ShopifyField[]
+/** The position of the option columns. */
+const optionsAt = fields.indexOf('sku')
+
+/** Returns the header row for `optionColumns` options. Without the byte order mark, Excel would not read UTF-8. */
 export function formatCsvHeader(optionColumns: number): string {
-  return stringify([listColumns(optionColumns)])
+  const options = Array.from({ length: optionColumns }, (_, index) => getOptionTitles(index))
+  const titles = fields.map((field): string => shopifyTitles[field][0])
+  return stringify([titles.toSpliced(optionsAt, 0, ...options.flat())], { bom: true })
 }
 
-/** Returns the option columns of one CSV row. As in Shopify's format, only a product's first row has the option names. */
-function optionFields(
-  product: Product,
-  variant: Variant | undefined,
-  first: boolean,
-  columns: number,
-): string[] {
-  const fields: string[] = []
-  const plain = product.options.length === 0
-  for (let index = 0; index < columns; index += 1) {
-    const option = product.options[index]
-    if (plain && index === 0 && variant !== undefined) fields.push(first ? noOptionName : '', noOptionValue)
-    else if (option === undefined || variant === undefined) fields.push('', '')
-    else fields.push(first ? option.name : '', variant.options[option.name] ?? '')
+function formatBoolean(value: boolean): string {
+  return value ? 'TRUE' : 'FALSE'
+}
+
+function formatProduct(product: Product): Cells {
+  return {
+    title: escapeText(product.title),
+    description: escapeText(product.description),
+    vendor: escapeText(product.vendor),
+    type: escapeText(product.category),
+    tags: escapeText(product.tags.join(', ')),
+    published: formatBoolean(product.status === 'active'),
+    seoTitle: escapeText(product.seoTitle),
+    seoDescription: escapeText(product.seoDescription),
+    status: product.status,
   }
-  return fields
+}
+
+function formatVariant(variant: Variant, digits: number): Cells {
+  return {
+    sku: escapeCode(variant.sku ?? ''),
+    grams: String(variant.weightGrams ?? ''),
+    price: formatPrice(variant.price.amount, digits),
+    compareAtPrice: variant.compareAtPrice === null ? '' : formatPrice(variant.compareAtPrice.amount, digits),
+    requiresShipping: formatBoolean(variant.requiresShipping),
+    taxable: formatBoolean(variant.taxable),
+    barcode: escapeCode(variant.barcode ?? ''),
+    variantImage: escapeText(variant.image ?? ''),
+    variantTitle: escapeText(getCustomTitle(variant)),
+  }
+}
+
+/** Returns the option cells of one row. As in Shopify's format, only a product's first row has the option names. */
+function formatOptions({ options, variants }: Product, row: number, columns: number): string[] {
+  const variant = variants[row]
+  return Array.from({ length: columns }, (_, index) => {
+    const name = options[index]?.name
+    if (variant === undefined || (name === undefined && index > 0)) return ['', '']
+    const value = name === undefined ? singleVariantTitle : (variant.options[name] ?? '')
+    return [row === 0 ? escapeText(name ?? 'Title') : '', escapeText(value)]
+  }).flat()
 }
 
 /** Returns a product's CSV rows: one per variant or image, with the product-level fields in the first. */
 export function formatCsvProduct(product: Product, optionColumns: number, digits: number): string {
   if (product.options.length > optionColumns)
     throw new InvariantError(`${product.handle} gained options during the export`)
-  const rows = Math.max(product.variants.length, product.images.length)
-  const lines = Array.from({ length: rows }, (_, index) => {
-    const first = index === 0
-    const variant = product.variants[index]
-    const image = product.images[index]
-    const published = product.status === 'active' ? 'TRUE' : 'FALSE'
-    const { title, description, vendor, category, tags, status } = product
-    return [
-      product.handle,
-      ...(first
-        ? [title, description, vendor, category, tags.join(', '), published]
-        : ['', '', '', '', '', '']),
-      ...optionFields(product, variant, first, optionColumns),
-      variant?.sku ?? '',
-      variant === undefined ? '' : formatPrice(variant.price.amount, digits),
-      image?.src ?? '',
-      image?.alt ?? '',
-      first ? status : '',
-    ]
+  const lines = Array.from({ length: Math.max(product.variants.length, product.images.length) }, (_, row) => {
+    const [variant, image] = [product.variants[row], product.images[row]]
+    const cells: Cells = {
+      handle: escapeText(product.handle),
+      ...(row === 0 && formatProduct(product)),
+      ...(variant && formatVariant(variant, digits)),
+      ...(image && {
+        imageSrc: escapeText(image.src),
+        imagePosition: String(row + 1),
+        imageAlt: escapeText(image.alt),
+      }),
+    }
+    return fields
+      .map((field) => cells[field] ?? '')
+      .toSpliced(optionsAt, 0, ...formatOptions(product, row, optionColumns))
   })
-  // Quote fields that contain a line break. An unquoted carriage return would end the record on reimport.
-  return stringify(lines, { quoted_match: /[\r\n]/ })
+  // An unquoted carriage return would end the record, and in some locales a semicolon or tab would start a cell.
+  return stringify(lines, { quoted_match: /[\r\n;\t]/ })
 }

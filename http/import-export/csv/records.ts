@@ -1,125 +1,155 @@
-/** A streaming CSV reader (RFC 4180) that tracks line numbers. */
+/** A streaming CSV reader (RFC 4180) that detects the delimiter and tracks line numbers. */
 
 import { finished } from 'node:stream/promises'
 import { setImmediate } from 'node:timers/promises'
 import { CsvError, parse } from 'csv-parse'
-import { SoukError } from '../../../node/util/errors.ts'
-import { createUtf8Decoder } from '../spool.ts'
-import { Header } from './columns.ts'
+import { decodeFile, readHead, type ByteSource, type DecodedFile } from './encoding.ts'
+import { Header, Row, unreadable } from './table.ts'
 
-/** One CSV record. `line` is the line on which it begins; the header is on line 1. */
-type CsvRecord = { readonly line: number; readonly fields: readonly string[] }
-/** A parsed header and the data records, which can be iterated only once. */
-export type CsvFile = { readonly header: Header; readonly records: AsyncIterable<CsvRecord> }
+/** A parsed header and the rows that are not empty, which can be iterated only once. */
+export type CsvFile = Pick<DecodedFile, 'guess'> & {
+  readonly header: Header
+  readonly delimiter: string
+  readonly rows: AsyncIterable<Row>
+  /** Returns whether a row that has been read is the last one, and no line break ends it. */
+  readonly isUnterminated: (line: number) => boolean
+}
 
-/** The length limit of a CSV record. A longer one indicates an unclosed quote, as fields have at most 100,000 characters. */
-const recordLengthMax = 2_000_000
-
+/** The length limit of a CSV record. It leaves room for a description with embedded images. */
+const recordLengthMax = 8_000_000
+/** The most columns of a file, as in a spreadsheet. */
+const columnsMax = 16_384
 /** CSV bytes parsed per event loop tick. It is small, because csv-parse is slow on lines with a wrong column count. */
 const bytesPerTick = 4_096
 
-type Parsed = { record: string[]; info: { bytes: number } }
-
-function unreadable(why: string, cause?: unknown): SoukError {
-  return new SoukError('invalid-request', `invalid CSV file: ${why}`, {}, { cause })
+const delimiters = [',', ';', '\t', '|']
+const quoteAdvice = 'put the whole cell in quotes, and write each quote inside it twice'
+const parseErrors: { readonly [code: string]: string } = {
+  CSV_QUOTE_NOT_CLOSED: 'a quote is never closed; close it, or export the file again if it was cut off',
+  CSV_INVALID_CLOSING_QUOTE: `text follows a closing quote; ${quoteAdvice}`,
+  INVALID_OPENING_QUOTE: `a quote is in the middle of a cell; ${quoteAdvice}`,
+  CSV_MAX_RECORD_SIZE: `the row has more than ${recordLengthMax} characters; close its quotes, or shorten it`,
 }
 
-/** Tracks line numbers. csv-parse's own count is unusable: it counts a quoted CRLF twice. */
-class LineCounter {
-  #bytes: Buffer = Buffer.alloc(0)
-  /** The file offset of `#bytes[0]`, which is on line `line`. */
-  #offset = 0
-  line = 1
+type Dialect = { readonly delimiter: string; readonly headerLine: number }
 
-  get end(): number {
-    return this.#offset + this.#bytes.length
+/** Finds the header and its delimiter. Excel's `sep=;`, empty lines, and the table name from Numbers may precede it. */
+function detectDialect(head: string): Dialect {
+  const lines = head.split(/\r\n|\n|\r/, 20)
+  const declared = /^"?sep=([^"])/i.exec(lines[0] ?? '')?.[1]
+  const countCells = (line: string): number =>
+    line.split(/[,;\t|]/).filter((cell) => /[^\s"]/.test(cell)).length
+  const isHeader = (line: string): boolean => countCells(line) > 1 && /\b(handle|title|sku|id)\b/i.test(line)
+  const [first = 0, second = 0] = [...lines.keys()].filter(
+    (index) => countCells(lines[index] ?? '') > 0 && (index > 0 || declared === undefined),
+  )
+  const index = countCells(lines[first] ?? '') === 1 && isHeader(lines[second] ?? '') ? second : first
+  const unquoted = (lines[index] ?? '').replace(/"[^"]*"/g, '')
+  const counts = delimiters.map((delimiter) => unquoted.split(delimiter).length)
+  return {
+    delimiter: declared ?? delimiters[counts.indexOf(Math.max(...counts))] ?? ',',
+    headerLine: index + 1,
+  }
+}
+
+/** Counts the lines of a record. csv-parse's own count is unusable: it counts a quoted CRLF twice. */
+function countLines(cells: readonly string[]): number {
+  let count = 1
+  for (const cell of cells) if (cell !== '') count += cell.match(/\r\n?|\n/g)?.length ?? 0
+  return count
+}
+
+/** Splits a file into rows. It yields to the event loop regularly, because blocking would stop Raft heartbeats. */
+class RowParser {
+  /** The line of the last record, if no line break ends the file. */
+  unterminatedLine = 0
+  readonly #file: DecodedFile
+  readonly #dialect: Dialect
+  #found: Row[] = []
+  #titles: readonly string[] | undefined
+  #line = 1
+  #lastLine = 0
+
+  constructor(file: DecodedFile, dialect: Dialect) {
+    this.#file = file
+    this.#dialect = dialect
   }
 
-  add(chunk: Buffer): void {
-    this.#bytes = Buffer.concat([this.#bytes, chunk])
+  #add(cells: string[]): null {
+    const line = (this.#lastLine = this.#line)
+    this.#line += countLines(cells)
+    if (line < this.#dialect.headerLine || cells.every((cell) => cell.trim() === '')) return null
+    this.#titles ??= cells
+    this.#found.push(new Row(line, cells))
+    return null
   }
 
-  /** Advances past the record that ends at offset `end`, which may fall between the CR and LF of a line break. */
-  advance(end: number): void {
-    const bytes = this.#bytes
-    let length = end - this.#offset
-    if (bytes[length - 1] === 13 && bytes[length] === 10) length += 1
-    for (let at = 0; at < length; at += 1) {
-      if (bytes[at] === 10) this.line += 1
-      else if (bytes[at] === 13 && bytes[at + 1] !== 10) this.line += 1
+  #fail(why: string, line: number, column: number): never {
+    throw unreadable(why, { line, column: column + 1, title: this.#titles?.[column]?.trim() ?? '' })
+  }
+
+  #take(): Row[] {
+    const rows = this.#found
+    this.#found = []
+    for (const { line, cells } of rows) {
+      if (cells.length > columnsMax) this.#fail('the row has too many cells; delete some', line, columnsMax)
+      const damaged = this.#file.isDamaged ? cells.findIndex((cell) => cell.includes('\uFFFD')) : -1
+      if (damaged !== -1)
+        this.#fail('a character is not valid UTF-8; retype it, and save the file as CSV UTF-8', line, damaged)
     }
-    this.#bytes = bytes.subarray(length)
-    this.#offset += length
+    return rows
   }
-}
 
-/**
- * Parses CSV records, yielding to the event loop regularly. Blocking for seconds on a large file would stop Raft
- * heartbeats.
- */
-async function* parseRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<CsvRecord> {
-  let found: Parsed[] = []
-  const counter = new LineCounter()
-  const requireUtf8 = createUtf8Decoder('the CSV file')
-  const parser = parse({
-    bom: true,
-    info: true,
-    relax_column_count: true,
-    max_record_size: recordLengthMax,
-    record_delimiter: ['\r\n', '\n', '\r'],
-  })
-  parser.on('data', (record: Parsed) => found.push(record))
-  const ended = finished(parser)
-  // Avoids an unhandled rejection; `ended` is awaited below.
-  ended.catch(() => undefined)
-  const numbered = function* (complete: boolean): Generator<CsvRecord> {
-    const ready = found
-    found = []
-    for (const [index, { record, info }] of ready.entries()) {
-      // Defer a record that ends with the chunk, because the LF of its CRLF may arrive in the next chunk.
-      if (!complete && info.bytes >= counter.end) {
-        found = [...ready.slice(index), ...found]
-        return
+  async *rows(): AsyncGenerator<Row> {
+    const parser = parse({
+      bom: true,
+      delimiter: this.#dialect.delimiter,
+      relax_column_count: true,
+      max_record_size: recordLengthMax,
+      record_delimiter: ['\r\n', '\n', '\r'],
+      on_record: (cells: string[]) => this.#add(cells),
+    })
+    const ended = finished(parser.resume())
+    // Avoids an unhandled rejection; `ended` is awaited below.
+    ended.catch(() => undefined)
+    let lastByte = 0
+    for await (const chunk of this.#file.read()) {
+      if (parser.destroyed) break
+      lastByte = chunk.at(-1) ?? lastByte
+      for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
+        parser.write(chunk.subarray(at, at + bytesPerTick))
+        await setImmediate()
+        yield* this.#take()
       }
-      yield { line: counter.line, fields: record }
-      counter.advance(info.bytes)
     }
-  }
-  for await (const chunk of chunks) {
-    if (parser.destroyed) break
-    requireUtf8(chunk)
-    counter.add(chunk)
-    for (let at = 0; at < chunk.length && !parser.destroyed; at += bytesPerTick) {
-      parser.write(chunk.subarray(at, at + bytesPerTick))
-      await setImmediate()
-      yield* numbered(false)
+    parser.end()
+    try {
+      await ended
+    } catch (error) {
+      if (!(error instanceof CsvError)) throw error
+      this.#fail(parseErrors[error.code] ?? error.message, this.#line, Number(error['index']))
     }
+    if (lastByte !== 10 && lastByte !== 13) this.unterminatedLine = this.#lastLine
+    yield* this.#take()
   }
-  requireUtf8(null)
-  parser.end()
-  try {
-    await ended
-  } catch (error) {
-    if (error instanceof CsvError) throw unreadable(error.message, error)
-    throw error
-  }
-  yield* numbered(true)
-}
-
-async function* skipEmptyRecords(records: AsyncIterable<CsvRecord>): AsyncGenerator<CsvRecord> {
-  for await (const record of records) if (record.fields.some((field) => field !== '')) yield record
 }
 
 /**
- * Reads the header and returns it with an iterator over the non-empty records.
+ * Reads the header, and returns it with an iterator over the other rows.
  * @throws `invalid-request` for a malformed file, here or during iteration
  */
-export async function readCsv(chunks: AsyncIterable<Buffer>): Promise<CsvFile> {
-  const records = parseRecords(chunks)
-  const first = await records.next()
+export async function readCsv(source: ByteSource): Promise<CsvFile> {
+  const file = await decodeFile(source)
+  const dialect = detectDialect(new TextDecoder().decode(await readHead(file.read)))
+  const parser = new RowParser(file, dialect)
+  const rows = parser.rows()
+  const first = await rows.next()
   if (first.done === true) throw unreadable('it is empty')
-  const header = new Header(first.value.fields)
-  if (!header.has('Handle')) throw unreadable('it has no Handle column')
-  if (header.repeated.length > 0) throw unreadable(`it has the column ${header.repeated[0]} twice`)
-  return { header, records: skipEmptyRecords(records) }
+  return {
+    header: new Header(first.value.cells, first.value.line),
+    delimiter: dialect.delimiter,
+    guess: file.guess,
+    rows,
+    isUnterminated: (line) => line === parser.unterminatedLine,
+  }
 }

@@ -6,7 +6,7 @@ import { currencySchema, priceAmountMax } from '../../util/money.ts'
 /** Maximum variants of one product, as at Shopify. */
 export const variantsMax = 2_048
 /** Maximum weight of a variant: 1,000 metric tons. */
-const weightGramsMax = 1_000_000_000
+export const weightGramsMax = 1_000_000_000
 
 const priceSchema = z.object({ amount: z.int().min(0).max(priceAmountMax), currency: currencySchema })
 

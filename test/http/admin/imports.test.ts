@@ -11,9 +11,9 @@ const file =
 /** Generous, for busy machines. */
 const pollOptions = { timeout: 10_000 }
 
-async function preview(clerk: AdminClient, app: TestNode, text = file): Promise<string> {
+async function preview(clerk: AdminClient, app: TestNode, text = file, more = {}): Promise<string> {
   const data = new FormData()
-  for (const [name, value] of Object.entries({ key: 'k', dryRun: 'true' })) data.set(name, value)
+  for (const [name, value] of Object.entries({ key: 'k', dryRun: 'true', ...more })) data.set(name, value)
   data.set('file', new File([text], 'x.csv'))
   const upload = { method: 'POST', body: data, headers: clerk.headers() }
   const response = await app.app.fetch(new Request(`${app.url}/admin/import`, upload))
@@ -44,6 +44,25 @@ test('the preview shows prices and errors, and confirming on any node imports th
   expect(cup.json['title']).toBe('Cup')
   expect((await clerk.post(address, {}, one)).headers.get('location')).toBe(imported)
   expect((await clerk.get(address)).text).toContain(`<a href="${imported}">imported</a>`)
+})
+
+test('the preview and the import show what is not kept, and delete variants only if asked', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const prices = 'Handle,Variant SKU,Variant Price,Cost per item\nshirt,SHIRT-S,€5,2\n'
+  expect((await clerk.get(await preview(clerk, app, prices))).text).toContain(
+    '1 variant not in the file kept',
+  )
+  const address = await preview(clerk, app, prices, { deleteVariants: 'true' })
+  const losses = /were read as USD[^]*1 product: [^]*shirt[^]*<td>Cost per item<\/td><td>1<\/td>/
+  expect((await clerk.get(address)).text).toMatch(losses)
+  expect((await clerk.get(address)).text).toContain('1 variant to delete')
+  const imported = (await clerk.post(address, {})).headers.get('location') ?? ''
+  await vi.waitFor(
+    async () => expect((await clerk.get(imported)).text).toContain('1 variant deleted'),
+    pollOptions,
+  )
+  expect((await clerk.get(imported)).text).toMatch(losses)
 })
 
 test('confirming an evicted preview asks for the file again and changes nothing', async () => {

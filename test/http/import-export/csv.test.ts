@@ -105,7 +105,7 @@ describe('importing CSV', () => {
     expect(await product('lamp')).toMatchObject({
       status: 'draft',
       options: [],
-      variants: [{ sku: 'lamp', title: 'Default Title', options: {} }],
+      variants: [{ sku: null, title: 'Default Title', options: {} }],
     })
   })
 
@@ -215,7 +215,7 @@ describe('importing CSV', () => {
   test('rejects other media types and invalid UTF-8', async () => {
     const { load, app } = await shop()
     expect((await load('x', '', {}, 'text/plain')).status).toBe(415)
-    const body = new Uint8Array([...Buffer.from('Handle,Title\na,'), 0xff])
+    const body = new Uint8Array([...Buffer.from('Handle,Title\né,é '), 0xff])
     expect(
       (await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })).status,
     ).toBe(400)

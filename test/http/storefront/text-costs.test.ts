@@ -12,9 +12,9 @@ import {
   productPatchBody,
   productsQuery,
 } from '../../../http/common/request-schemas.ts'
+import { ImportTally } from '../../../http/import-export/batches.ts'
 import { formatCsvHeader, formatCsvProduct } from '../../../http/import-export/csv/export.ts'
 import { readCsvProducts, type RowSpool } from '../../../http/import-export/csv/products.ts'
-import { readCsv } from '../../../http/import-export/csv/records.ts'
 import { readLines } from '../../../http/import-export/spool.ts'
 import { parseStaffName } from '../../../http/security/roles.ts'
 import { plainText } from '../../../http/ui/description/plain-text.ts'
@@ -51,9 +51,13 @@ async function* toChunks(text: string, size = 4_096): AsyncGenerator<Buffer> {
 }
 
 async function readProducts(csv: string): Promise<void> {
-  const shop = { currency: 'USD', digits: 2, current: () => null }
-  const file = await readCsv(toChunks(csv))
-  for await (const _ of readCsvProducts(file, rowsInMemory(), shop, () => undefined));
+  const options = {
+    currency: { code: 'USD', digits: 2 },
+    current: () => null,
+    nowMs: 0,
+    deletesVariants: false,
+  }
+  for await (const _ of readCsvProducts(() => toChunks(csv), rowsInMemory(), options, new ImportTally(0)));
 }
 
 describe('linear time', () => {
@@ -78,17 +82,27 @@ describe('linear time', () => {
     expect(await page(list)).toContain('<li>one</li><li><b>two</b><br /></li></ul>')
   })
 
-  test('for each column of an imported file', async () => {
-    const head = formatCsvHeader(1).trim()
-    const width = head.split(',').length
-    for (let column = 0; column < width; column += 1)
+  const wooHeader =
+    'Name,Type,SKU,Description,Regular price,Categories,Tags,Images,Attribute 1 name,Attribute 1 value(s)'
+  const valid: { [title: string]: string } = {
+    'Variant Price': '1',
+    'Regular price': '1',
+    Published: 'TRUE',
+    Status: 'active',
+  }
+  test.each([
+    ['Shopify', formatCsvHeader(1).trim(), []],
+    ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ']],
+  ])('for each column of a file from %s', async (_format, head, morePieces) => {
+    const titles = head.split(',')
+    for (const column of titles.keys())
       await expectLinear(
         async (text) => {
-          const row = Array.from({ length: width }, (_, index) => (index === column ? text : 'x'))
+          const row = titles.map((title, index) => (index === column ? text : (valid[title] ?? 'x')))
           const quoted = row.map((field) => `"${field.replaceAll('"', '""')}"`).join(',')
           await readProducts(`${head}\n${quoted}\n`)
         },
-        [' ', ',', ', ', '<a', 'a', '""', '\r', '\u0316\u0301'],
+        [' ', ',', ', ', '<a', 'a', '""', '\r', '\u0316\u0301', ...morePieces],
       )
   })
 

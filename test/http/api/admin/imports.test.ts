@@ -183,7 +183,7 @@ describe('reading', () => {
       .map((rows) => `\uFEFFHandle,Title\n${rows.map((pair) => pair.join('')).join('')}`)
     const read = async (bytes: Buffer, size: number): Promise<unknown[]> => {
       const found: unknown[] = []
-      for await (const record of (await readCsv(pieces(bytes, size))).records) found.push(record)
+      for await (const record of (await readCsv(() => pieces(bytes, size))).rows) found.push(record)
       return found
     }
     await fc.assert(

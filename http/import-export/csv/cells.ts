@@ -1,0 +1,46 @@
+/**
+ * Cells as spreadsheet programs write and read them. A leading apostrophe marks a cell as text, which keeps a program from
+ * running it as a formula (CSV injection) or rounding it as a number.
+ */
+
+/** Text that needs the mark: a formula, or digits that a number would lose. Apostrophes before it need one more. */
+const unsafeText = /^'*(?:[=+\-@\t\r＝＋－＠]|0\d+$|\d{12,}$)/
+/** A code that needs the mark: a formula, a number, a date, or one that begins with an apostrophe itself. */
+const unsafeCode = /^(?:['=+\-@＝＋－＠]|[\d.][\d.,/:eE+ -]*$)/
+
+/** Marks text that a spreadsheet program would change. */
+export function escapeText(text: string): string {
+  return unsafeText.test(text) ? `'${text}` : text
+}
+
+/** Reverses `escapeText`. Other apostrophes, as in "'90s Jacket", are part of the text. */
+export function unescapeText(cell: string): string {
+  return cell.startsWith("'") && unsafeText.test(cell) ? cell.slice(1) : cell
+}
+
+/** Marks a SKU or barcode that a spreadsheet program would change, as Shopify's export does. */
+export function escapeCode(code: string): string {
+  return unsafeCode.test(code) ? `'${code}` : code
+}
+
+/** Returns the SKU or barcode in a cell, or null if a spreadsheet program has rounded it, as in 4.00638E+12. */
+export function parseCode(cell: string): string | null {
+  const text = cell.trim()
+  if (text.startsWith("'")) return text.slice(1).trim()
+  if (text.startsWith('="') && text.endsWith('"')) return text.slice(2, -1).trim()
+  return /^\d(?:[.,]\d+)?E\+\d+$/i.test(text) ? null : text
+}
+
+/** TRUE and FALSE in the languages of spreadsheet programs, and what people type instead. */
+const booleanWords = [
+  'true wahr vrai verdadero vero verdadeiro waar sant sand sann tosi prawda pravda igaz adevărat doğru истина істина αληθες αληθές 1 yes y ja oui si sí sim',
+  'false falsch faux falso onwaar falskt falsk usann epätosi fałsz nepravda hamis fals yanliş yanlış ложь хибність ψευδες ψευδές 0 no n nein non não nee',
+]
+const booleans = new Map(
+  booleanWords.flatMap((words, index) => words.split(' ').map((word) => [word, index === 0] as const)),
+)
+
+/** Returns undefined for text that is not a truth value. */
+export function parseBoolean(text: string): boolean | undefined {
+  return booleans.get(text.toLowerCase())
+}

@@ -1,0 +1,136 @@
+/** Finds out how a file is encoded. Spreadsheet programs write UTF-8, UTF-16, or the code page of the system's language. */
+
+import { isUtf8 } from 'node:buffer'
+
+/** Reads a file from its start. It can be called repeatedly. */
+export type ByteSource = () => AsyncIterable<Buffer>
+
+/** A file converted to UTF-8. */
+export type DecodedFile = {
+  readonly read: ByteSource
+  /** The code page that was assumed, and a word as it reads in it. Null for Unicode. */
+  readonly guess: { readonly encoding: string; readonly example: string } | null
+  /** True for UTF-8 with invalid bytes, which read as U+FFFD. */
+  readonly isDamaged: boolean
+}
+
+/** How much of a file's start is examined for its type and its delimiter. */
+const headSizeBytes = 64 * 1024
+/** How many words with non-ASCII bytes decide the code page, and how many bytes of each. */
+const sampleWordsMax = 500
+const wordSizeBytesMax = 100
+
+/** Returns the start of a file. */
+export async function readHead(read: ByteSource): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let sizeBytes = 0
+  for await (const chunk of read()) {
+    chunks.push(chunk)
+    sizeBytes += chunk.length
+    if (sizeBytes >= headSizeBytes) break
+  }
+  return Buffer.concat(chunks).subarray(0, headSizeBytes)
+}
+
+/** Matches a word of a language that adds a few letters to the Latin alphabet. */
+function latin(letters: string): RegExp {
+  const all = `${letters}${letters.toUpperCase()}`
+  return new RegExp(`^(?!.*[${all}]{5})(?![${all}]{3,}$)[a-zA-Z${all}]+$`)
+}
+
+/** Code pages with the words of a language that uses them. Of equally good ones, the first is chosen. */
+const languages: readonly (readonly [encoding: string, word: RegExp])[] = [
+  ['windows-1252', latin('äöüßé')],
+  ['windows-1252', latin('àâæçéèêëîïôœùûü')],
+  ['windows-1252', latin('áéíóúñüºª')],
+  ['windows-1252', latin('áàâãçéêíóôõúºª')],
+  ['windows-1252', latin('àèéìòù')],
+  ['windows-1252', latin('åäöæøé')],
+  ['windows-1250', latin('ąćęłńóśźż')],
+  ['windows-1250', latin('áäčďéěíľňóôřšťúůýž')],
+  ['windows-1250', latin('áéíóöőúüű')],
+  ['windows-1250', latin('ăâîşţ')],
+  ['windows-1250', latin('čćđšž')],
+  ['windows-1254', latin('çğıİöşü')],
+  ['windows-1257', latin('ąāčęēėģįīķļņšųūž')],
+  ['macintosh', latin('äöüßàâçéèêëîïôùûáíóúñãõåæø')],
+  ['windows-1255', /^[אבגדהוזחטיכלמנסעפצקרשת]+[אבגדהוזחטיךלםןסעףפץקרשת]$/],
+  ['windows-1251', /^(?:[А-ЯЁІЇЄ]?[а-яёіїєґ]+|[А-ЯЁІЇЄ]+)$/],
+  ['windows-1253', /^(?:[Ά-Ω]?[ά-ρσ-ώ]+ς?|[Ά-Ω]+)$/],
+  ['windows-1256', /^[\u0621-\u0652]+$/],
+  ['euc-kr', /^[a-zA-Z가-힣]+$/],
+  ['windows-874', /^[\u0e01-\u0e4d]+$/],
+  ['shift_jis', /^[a-zA-Z\u3041-\u30ff\u4e00-\u9fff]+$/],
+  ['gbk', /^[a-zA-Z\u4e00-\u9fff]+$/],
+  ['big5', /^[a-zA-Z\u4e00-\u9fff]+$/],
+]
+/** What separates words in any language. */
+const punctuation = /[^a-zA-Z\u0080-\uffff]|[\s€£°®©™–—‘’“”„…•×½²«»¿¡´、。「」，：（）！]/
+
+/** Returns the code page in which the largest share of the words looks like one language. */
+function guessCodePage(sample: Buffer): NonNullable<DecodedFile['guess']> {
+  let best = { encoding: 'windows-1252', example: '', share: -1 }
+  for (const [encoding, pattern] of languages) {
+    const text = new TextDecoder(encoding).decode(sample)
+    const words = text.split(punctuation).filter((word) => /[\u0080-\uffff]/.test(word))
+    const plausible = words.filter((word) => pattern.test(word))
+    const share = words.length === 0 ? 1 : plausible.length / words.length
+    if (share > best.share) best = { encoding, example: plausible[0] ?? text.split(' ')[0] ?? '', share }
+  }
+  return best
+}
+
+/** Returns the first words that have non-ASCII bytes. No code page uses a byte below 0x40 inside a character. */
+async function sampleWords(read: ByteSource): Promise<Buffer[]> {
+  const sample: Buffer[] = []
+  for await (const chunk of read()) {
+    for (const [word] of chunk.toString('latin1').matchAll(/[\x40-\xff]+/g)) {
+      if (/[\x80-\xff]/.test(word)) sample.push(Buffer.from(word, 'latin1'))
+      if (sample.length === sampleWordsMax) return sample
+    }
+  }
+  return sample
+}
+
+async function isValidUtf8(read: ByteSource): Promise<boolean> {
+  const decoder = new TextDecoder('utf-8', { fatal: true })
+  try {
+    for await (const chunk of read()) decoder.decode(chunk, { stream: true })
+    decoder.decode()
+    return true
+  } catch (error) {
+    if (error instanceof TypeError) return false
+    throw error
+  }
+}
+
+function transcode(read: ByteSource, encoding: string): ByteSource {
+  return async function* () {
+    const decoder = new TextDecoder(encoding)
+    for await (const chunk of read()) yield Buffer.from(decoder.decode(chunk, { stream: true }))
+    yield Buffer.from(decoder.decode())
+  }
+}
+
+/** Recognizes UTF-16 by its byte order mark, or by the zero bytes of two ASCII characters. */
+function detectUtf16(head: Buffer): string | null {
+  const start = head.toString('hex', 0, 4)
+  if (/^(fffe|..00..00)/.test(start)) return 'utf-16le'
+  return /^(feff|00..00..)/.test(start) ? 'utf-16be' : null
+}
+
+/** Detects a file's encoding, and returns it as UTF-8. */
+export async function decodeFile(read: ByteSource): Promise<DecodedFile> {
+  const head = await readHead(read)
+  const utf16 = detectUtf16(head)
+  if (utf16 !== null) return { read: transcode(read, utf16), guess: null, isDamaged: false }
+  if (await isValidUtf8(read)) return { read, guess: null, isDamaged: false }
+  const words = await sampleWords(read)
+  const isMostlyUtf8 = words.filter((word) => isUtf8(word)).length * 2 >= words.length
+  if (isMostlyUtf8 || head.toString('hex', 0, 3) === 'efbbbf') return { read, guess: null, isDamaged: true }
+  const space = Buffer.from(' ')
+  const guess = guessCodePage(
+    Buffer.concat(words.flatMap((word) => [word.subarray(0, wordSizeBytesMax), space])),
+  )
+  return { read: transcode(read, guess.encoding), guess, isDamaged: false }
+}

@@ -1,0 +1,74 @@
+/** The columns of Shopify's product CSV. Each list has the classic title, which the export writes, then other editions'. */
+
+import type { Column, Header } from '../csv/table.ts'
+
+/** The most options that a file may have columns for. Shopify itself allows three. */
+const optionColumnsMax = 10
+/** The fewest options that an export has columns for, matching Shopify's exports. */
+export const optionColumnsMin = 3
+
+/** The titles of the columns whose values the catalog keeps, apart from the options. */
+export const shopifyTitles = {
+  handle: ['Handle', 'URL handle'],
+  title: ['Title'],
+  description: ['Body (HTML)', 'Description', 'Body'],
+  vendor: ['Vendor'],
+  type: ['Type', 'Custom Product Type', 'Product Type'],
+  tags: ['Tags'],
+  published: ['Published', 'Published on online store'],
+  sku: ['Variant SKU', 'SKU'],
+  grams: ['Variant Grams', 'Weight value (grams)'],
+  price: ['Variant Price', 'Price'],
+  compareAtPrice: ['Variant Compare At Price', 'Compare-at price'],
+  requiresShipping: ['Variant Requires Shipping', 'Requires shipping'],
+  taxable: ['Variant Taxable', 'Charge tax'],
+  barcode: ['Variant Barcode', 'Barcode', 'Variant Barcodes', 'Barcodes'],
+  imageSrc: ['Image Src', 'Product image URL'],
+  imagePosition: ['Image Position'],
+  imageAlt: ['Image Alt Text'],
+  seoTitle: ['SEO Title'],
+  seoDescription: ['SEO Description'],
+  variantImage: ['Variant Image', 'Variant image URL'],
+  /** Souk's own column, for a title that is not the option values. */
+  variantTitle: ['Variant Title'],
+  status: ['Status'],
+} as const
+
+/** A column that the export writes and the import keeps. */
+export type ShopifyField = keyof typeof shopifyTitles
+
+/** Returns the titles of an option's name and value columns. `index` is 0-based. */
+export function getOptionTitles(index: number): [name: string, value: string] {
+  return [`Option${index + 1} Name`, `Option${index + 1} Value`]
+}
+
+/** Where a file has each column. */
+export type ShopifyColumns = ReturnType<typeof findShopifyColumns>
+
+/** Finds the columns, and marks those that are kept. */
+export function findShopifyColumns(header: Header) {
+  const entries = Object.entries(shopifyTitles).map(([field, titles]) => [field, header.keep(...titles)])
+  const kept = Object.fromEntries(entries) as { readonly [field in ShopifyField]: Column }
+  const options = Array.from({ length: optionColumnsMax }, (_, index) => {
+    const [name, value] = getOptionTitles(index)
+    if (!header.has(value)) return []
+    const linkedTo = header.find(`Option${index + 1} Linked To`)
+    return [{ index, name: header.keep(name), value: header.keep(value), linkedTo }]
+  })
+  // Beside grams, the unit says only how Shopify displays the weight.
+  const weight = kept.grams === undefined ? header.keep('Variant Weight') : undefined
+  return {
+    ...kept,
+    options: options.flat(),
+    weight,
+    weightUnit: weight === undefined ? undefined : header.keep('Variant Weight Unit'),
+    category: header.keep(
+      'Product Category',
+      'Standardized Product Type',
+      'Standard Product Type',
+      'Category',
+    ),
+    hasSeveralBarcodes: !header.has('Variant Barcode', 'Barcode'),
+    giftCard: header.find('Gift Card'),
+  }
+}

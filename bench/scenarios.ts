@@ -6,9 +6,10 @@ import { reads } from './scenarios/reads.ts'
 import { rest } from './scenarios/rest.ts'
 import { scaleout } from './scenarios/scaleout.ts'
 import { scaling } from './scenarios/scaling.ts'
+import { search } from './scenarios/search.ts'
 import { additions, orders } from './scenarios/writes.ts'
 
 /** All scenarios by name, in the order in which they run. */
 export const scenarios: ReadonlyMap<string, Scenario> = new Map(
-  Object.entries({ additions, orders, reads, rest, failover, catalog, overload, scaling, scaleout }),
+  Object.entries({ additions, orders, reads, rest, failover, catalog, search, overload, scaling, scaleout }),
 )

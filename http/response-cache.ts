@@ -105,10 +105,9 @@ export class ResponseCache {
    * limited or this event loop tick has no time left for searches.
    */
   #load(request: IncomingMessage, url: string): CachedResponse | null {
-    const { limiter, clientIps, searches, node } = this.#shop
+    const { limiter, clientIps, searches } = this.#shop
     const budget = url.startsWith(productPath) ? 'shop' : 'search'
     const client = { address: clientIps.resolve(request) }
-    if (node.catalog.preparingLists() !== null) return null
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
     const built = limiter.measure(budget, client, () => searches.runNow(() => this.#build(url)))
     limiter.chargeResponse(budget, client, built?.body.length ?? 0)
@@ -117,8 +116,8 @@ export class ResponseCache {
   }
 
   /**
-   * Builds the response for a product or a product list. Returns null for any other or invalid URL, which the router
-   * handles.
+   * Builds the response for a product or a product list. Returns null for any other or invalid URL, and for a list that
+   * must wait for its index, which the router handles.
    */
   #build(url: string): CachedResponse | null {
     try {
@@ -135,6 +134,7 @@ export class ResponseCache {
     const query = parseQuery(text)
     if (query === null) return null
     const { catalog } = this.#shop.node
+    if (catalog.preparingLists(query['q']) !== null) return null
     return this.#toEntry(serializeProductList(catalog, checkQuery(query, productsQuery), 'active'), [])
   }
 

@@ -5,7 +5,7 @@ import { I18n } from '../i18n/messages.ts'
 import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
 import { contentPagesSetting, type ContentPage } from './content-page.ts'
 
-/** The current brand, content pages and messages, updated whenever the settings change. */
+/** The current brand, content pages and messages, updated whenever the settings change. Also sets the search's locale. */
 export class Branding {
   readonly changed = new Emitter()
   /** Messages for the admin UI, which is always in English. */
@@ -24,6 +24,8 @@ export class Branding {
     this.#brand = resolveBrand(...this.#sources)
     this.#i18n = createMessages(this.#brand, this.#currencyDigits)
     settings.onChange(() => this.#refresh())
+    catalog.setLocale(this.#brand.locale)
+    this.changed.on(() => catalog.setLocale(this.#brand.locale))
   }
 
   get brand(): ResolvedBrand {

@@ -101,8 +101,8 @@ export const filterName = z.string().max(nameLengthMax).optional()
 /** The query of the product list: search, filters, facets and sorting. */
 export const productsQuery = pageQuery.extend({
   q: filterText.describe(
-    'Search terms, which must all match. Ignores accents, case and word endings, and matches prefixes of three or more letters. ' +
-      'Also matches a handle, a SKU or a SKU prefix',
+    'Search terms, which must all match. Ignores accents, case and the word endings of the shop’s language, and matches prefixes ' +
+      'of three or more letters. Also matches option values, a handle, a barcode, and any part of a SKU',
   ),
   nearest: flagSchema
     .optional()
@@ -112,8 +112,8 @@ export const productsQuery = pageQuery.extend({
   category: filterName,
   tag: filterName,
   vendor: filterName,
-  minPrice: priceQuery('The minimum price of the cheapest variant, in minor units'),
-  maxPrice: priceQuery('The maximum price of the cheapest variant, in minor units'),
+  minPrice: priceQuery('The minimum price, in minor units. Any one variant must be in the range'),
+  maxPrice: priceQuery('The maximum price, in minor units'),
   facets: flagSchema
     .optional()
     .describe(

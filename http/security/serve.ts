@@ -40,7 +40,8 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
   }
 }
 
-/** Delays a handler that may list products while the node loads its product lists into memory. */
+/** Delays a handler that may list products while the node loads its product lists, or its search index, into memory. */
 function afterListsPrepared({ node }: AppContext, handler: Handler): Handler {
-  return (context) => node.catalog.preparingLists()?.then(() => handler(context)) ?? handler(context)
+  return (context) =>
+    node.catalog.preparingLists(context.req.query('q'))?.then(() => handler(context)) ?? handler(context)
 }

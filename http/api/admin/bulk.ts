@@ -138,6 +138,7 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
   let page: { items: string[]; next: string | null } = { items: [], next: null }
   do {
     const query = { ...filter, sort: 'title' as const, limit: listLimitMax, cursor: page.next ?? undefined }
+    await shop.node.catalog.preparingLists(filter.q)
     page = shop.node.catalog.products(toProductQuery(query, filter.status))
     for (const text of page.items) handles.add((JSON.parse(text) as Product).handle)
     if (handles.size > importProductsMax)

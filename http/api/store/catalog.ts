@@ -48,6 +48,7 @@ const suggestionsSchema = z
       z.object({
         handle: z.string(),
         title: z.string(),
+        variant: z.string().optional().describe('The id of the variant that `q` names, if any'),
         image: z.string().nullable(),
         price: moneyResponse.describe('The price of the cheapest variant'),
         hasOtherPrices: z.boolean(),
@@ -65,6 +66,12 @@ export const productList = createListSchema(productResponse, {
   catalogVersion: z.int(),
   facets: facetsResponse.optional(),
   nearest: nearestSchema.nullable().optional(),
+  matchedVariants: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe(
+      'Only with `q`. By handle, the id of the variant that `q` names by an option value, SKU or barcode',
+    ),
 })
 
 /** Headers that let clients cache a catalog response but require revalidation. */
@@ -91,11 +98,12 @@ export function serializeProductList(
   status: ProductQuery['status'],
 ): string {
   const wanted = toProductQuery(query, status)
-  const { items, next, total, nearest: found } = catalog.products(wanted)
+  const { items, next, total, nearest: found, matchedVariants } = catalog.products(wanted)
   const facets = query.facets === true ? `,"facets":${JSON.stringify(catalog.facets(wanted))}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
+  const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
   const products = serializeProduct(items.join(','), catalog.currency())
-  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}}`
+  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}${variants}}`
 }
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */

@@ -1,5 +1,6 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { ProductPage } from '../../../node/shop/catalog/queries.ts'
 import { findLowestPrice } from '../../common/price.ts'
 import { serializeMoney } from '../../common/serializers.ts'
 
@@ -8,18 +9,31 @@ const categoriesMax = 3
 /** The top products and categories for a partial query. */
 export type Suggestions = ReturnType<typeof suggest>
 
+/** Returns the id of the variant that a search names in a listed product, and the URL of the image to show for it. */
+export function findShownVariant({ matchedVariants }: ProductPage, { handle, variants, images }: Product) {
+  const variant = variants.find(({ id }) => id === matchedVariants[handle])
+  return { variant: variant?.id, image: variant?.image ?? images[0]?.src ?? null }
+}
+
 /** Returns the suggestions for a partial query. */
 export function suggest(catalog: NodeApi['catalog'], typed: string) {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
-  const { items, total, nearest } = catalog.products(query)
+  const page = catalog.products(query)
+  const { items, total, nearest } = page
   const products = items.map((text) => {
     const product = JSON.parse(text) as Product
-    const { handle, title, images } = product
+    const { handle, title } = product
     const { price, hasOtherPrices } = findLowestPrice(product)
-    const image = images[0]?.src ?? null
-    return { handle, title, image, price: serializeMoney(price.amount, catalog.currency()), hasOtherPrices }
+    const shown = findShownVariant(page, product)
+    return {
+      handle,
+      title,
+      ...shown,
+      price: serializeMoney(price.amount, catalog.currency()),
+      hasOtherPrices,
+    }
   })
   return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
 }

@@ -5,6 +5,7 @@ import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { FacetCount, ProductPage, ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { toProductQuery } from '../../api/store/catalog.ts'
+import { findShownVariant } from '../../api/store/suggestions.ts'
 import { checkQuery } from '../../common/input.ts'
 import { listLimitDefault, listLimitMax } from '../../common/limits.ts'
 import { productsQuery } from '../../common/request-schemas.ts'
@@ -22,10 +23,10 @@ import { describeCorrection, suggestionsList } from './suggestions.ts'
 
 const suggestedCategoriesMax = 12
 
-function card(i18n: I18n, product: Product): Html {
-  const image = product.images[0]
-  return html`<a class="card" href="${productPath(product.handle)}">
-    ${productImage(image?.src, '')}
+function card(i18n: I18n, page: ProductPage, product: Product): Html {
+  const { variant, image } = findShownVariant(page, product)
+  return html`<a class="card" href="${productPath(product.handle)}${toQueryString({ variant })}">
+    ${productImage(image, '')}
     <span class="card-text">
       <span class="card-title">${product.title}</span>
       <span class="card-price">${cardPrice(i18n, product)}</span>
@@ -162,7 +163,7 @@ function browse({ shop, context }: Visit): View {
     ${correction === '' ? '' : html`<p class="notice" role="status">${correction}</p>`}
     ${found.total === 0 ? noResults(shop, wanted, filter) : ''}
     <ul class="grid-cards">
-      ${found.items.map((text, index) => html`<li id="product-${index}">${card(i18n, JSON.parse(text) as Product)}</li>`)}
+      ${found.items.map((text, index) => html`<li id="product-${index}">${card(i18n, found, JSON.parse(text) as Product)}</li>`)}
     </ul>
     ${found.total === 0 ? '' : pagination(i18n, filter, found, query)}
   </section>`

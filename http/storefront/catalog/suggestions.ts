@@ -37,7 +37,7 @@ function list(i18n: I18n, q: string, found: Suggestions): Html {
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
       ${products.map((product) =>
         option(
-          productPath(product.handle),
+          productPath(product.handle) + toQueryString({ variant: product.variant }),
           html`${productImage(product.image, '', 'thumbnail')}<span>${product.title}</span>
             <strong>${formatListPrice(i18n, product)}</strong>`,
         ),

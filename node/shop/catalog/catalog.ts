@@ -33,7 +33,9 @@ import type {
 import type { CatalogReplicator } from './replicator.ts'
 import type { CatalogRows } from './rows.ts'
 import type { ProductFacetCounts } from './search/facets.ts'
+import type { TextIndex } from './search/index/text-index.ts'
 import type { ProductLists } from './search/lists.ts'
+import { ProductLoader } from './search/loader.ts'
 import type { ProductRanking } from './search/ranking.ts'
 import { synonyms } from './synonyms.ts'
 
@@ -69,6 +71,7 @@ type CatalogOptions = Core<
     readonly lists: ProductLists
     readonly facets: ProductFacetCounts
     readonly ranking: ProductRanking
+    readonly textIndex: TextIndex
   }
 > & {
   settings: SettingsService
@@ -79,16 +82,22 @@ type CatalogOptions = Core<
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
 export class CatalogService {
   readonly #options: CatalogOptions
-  #preparing: Promise<void> | null = null
+  readonly #loader: ProductLoader
 
   constructor(options: CatalogOptions) {
     this.#options = options
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
-    this.#prepareLists()
-    options.shop.replaced.on(() => this.#prepareLists())
+    this.#loader = new ProductLoader(
+      options.clock,
+      options.logger,
+      options.shop.lists,
+      options.shop.textIndex,
+    )
+    void this.#loader.load()
+    options.shop.replaced.on(() => void this.#loader.load())
     // Load changed products in the background, so that the first list request after an import does not block the event loop
     // to load them all.
-    every(options.clock, prepareListsIntervalMs, () => this.#prepareLists())
+    every(options.clock, prepareListsIntervalMs, () => void this.#loader.load())
     this.#loadSynonyms()
     options.settings.onChange(() => this.#loadSynonyms())
   }
@@ -100,26 +109,18 @@ export class CatalogService {
     shop.products.generation += 1
   }
 
-  /** Loads products in steps, because loading 100,000 at once would block the event loop for half a second. */
-  #prepareLists(): void {
-    const { clock, shop } = this.#options
-    if (this.#preparing !== null || !shop.lists.prepare()) return
-    this.#preparing = new Promise((resolve) => {
-      const step = (): void => {
-        if (shop.lists.prepare()) return clock.defer(step)
-        this.#preparing = null
-        resolve()
-      }
-      clock.defer(step)
-    })
+  /** Sets the shop's locale, whose language decides which words a search treats as forms of one another. */
+  setLocale(locale: string): void {
+    this.#loader.setLocale(locale)
   }
 
   /**
    * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
-   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously.
+   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a search text `q`, it also
+   * covers the text index, which takes longer.
    */
-  preparingLists(): Promise<void> | null {
-    return this.#preparing
+  preparingLists(q = ''): Promise<void> | null {
+    return q.trim() === '' ? this.#loader.loadingLists() : this.#loader.load()
   }
 
   version(): number {

@@ -17,6 +17,7 @@ import { ProductTable } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { ProductColumns } from './search/columns.ts'
 import { ProductFacetCounts } from './search/facets.ts'
+import { TextIndex } from './search/index/text-index.ts'
 import { ProductLists } from './search/lists.ts'
 import { ProductRanking } from './search/ranking.ts'
 import { VariantTable } from './variants-table.ts'
@@ -34,6 +35,7 @@ export const catalogModule = defineModule({
     variants: { scope: 'every-node', catalog: 'derived' },
     // A node remembers only the changes since it has run release 0.10, so the rows may differ between nodes.
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
+    // Only release 0.9 reads it. It is out of date once all members have a later release, and can then be dropped.
     product_search: { scope: 'every-node', catalog: 'derived' },
     catalog_history: 'voters',
     image_copy_requests: 'voters',
@@ -56,11 +58,12 @@ export const catalogModule = defineModule({
       },
     },
   },
-  rows: ({ connection }) => {
+  rows: ({ connection }, { members }) => {
     const variants = new VariantTable(connection)
-    const products = new ProductTable(connection, variants)
+    const products = new ProductTable(connection, variants, members)
     const columns = new ProductColumns(connection, products)
-    const ranking = new ProductRanking(connection, columns)
+    const textIndex = new TextIndex(connection, products)
+    const ranking = new ProductRanking(connection, columns, textIndex)
     const lists = new ProductLists(columns, ranking)
     const facets = new ProductFacetCounts(columns, ranking)
     return {
@@ -68,6 +71,7 @@ export const catalogModule = defineModule({
       variants,
       history: new HistoryTable(connection),
       copyRequests: new CopyRequestTable(connection),
+      textIndex,
       ranking,
       lists,
       facets,

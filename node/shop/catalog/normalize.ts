@@ -11,12 +11,12 @@ const hiddenEnds = { script: /<\/script/gi, style: /<\/style/gi } as const
 const entities = /&(?:nbsp|amp|lt|gt|quot|#\d{1,7});/gi
 
 /** Lowercases a text and removes its accents. */
-export function normalizeText(text: string): string {
+function normalizeText(text: string): string {
   // Strips combining marks first, because Unicode normalization sorts each run of them in quadratic time.
   return text.replaceAll(marks, '').normalize('NFD').replaceAll(marks, '').toLowerCase()
 }
 
-/** Returns the sort key of a title. */
+/** Returns the sort key of a title. It is stored, so it must not change. */
 export function titleKey(title: string): string {
   return normalizeText(title).slice(0, titleKeyLengthMax).toWellFormed()
 }
@@ -31,10 +31,10 @@ function skipHiddenContent(html: string, tag: string, at: number): number {
 }
 
 /**
- * Replaces HTML tags and common entities with spaces, for indexing only: this is not a sanitizer. It runs in linear time,
- * because every voter calls it while applying the log.
+ * Replaces HTML tags with spaces, for indexing only: this is not a sanitizer. It runs in linear time, because voters may call
+ * it while applying the log.
  */
-export function stripHtml(html: string): string {
+export function stripTags(html: string): string {
   const texts: string[] = []
   let at = 0
   for (;;) {
@@ -46,11 +46,11 @@ export function stripHtml(html: string): string {
     at = skipHiddenContent(html, html.slice(open, open + hiddenTagLength), close + 1)
   }
   texts.push(html.slice(at))
-  return texts.join(' ').replaceAll(entities, ' ')
+  return texts.join(' ')
 }
 
-/** Returns a product's `product_search` values, in column order. */
+/** Returns a product's `product_search` values, in column order. Only release 0.9 reads them. */
 export function toSearchRow(product: Product): [string, string, string, string, string] {
   const { title, vendor, category, tags, description } = product
-  return [title, vendor, category, tags.join(' '), stripHtml(description)]
+  return [title, vendor, category, tags.join(' '), stripTags(description).replaceAll(entities, ' ')]
 }

@@ -12,7 +12,7 @@ export type ProductQuery = {
   category?: string
   tag?: string
   vendor?: string
-  /** Inclusive bounds on the price of the cheapest variant, in minor units. */
+  /** Inclusive bounds, in minor units. A product matches if the price of any variant is within them. */
   minPrice?: number
   maxPrice?: number
   /** If omitted, every status matches (administrators only). */
@@ -33,11 +33,13 @@ export type ProductPage = {
   next: string | null
   /** The substitute search that ran because the original matched nothing, or null if the original was used. */
   nearest: SearchFallback | null
+  /** By handle, the variant that the search names by an option value or a code, for the products that have one. */
+  matchedVariants: { readonly [handle: string]: VariantId }
 }
 
 /** A facet value and its number of matching products. */
 export type FacetCount = { name: string; count: number }
-/** A price range, inclusive and in minor units, and its number of matching products. */
+/** A price range, inclusive and in minor units, and the number of matching products with a variant in it. */
 export type PriceBand = { minPrice: number; maxPrice: number; count: number }
 /**
  * The facets of a query. Each count is the `total` that the query would have with that value selected. Values are sorted by

@@ -15,7 +15,7 @@ import {
   type TestResponse,
   type TestNode,
 } from '../../fixtures/shop.ts'
-import { product, variant } from '../../fixtures/stores.ts'
+import { product, put, variant } from '../../fixtures/stores.ts'
 
 const form = 'application/x-www-form-urlencoded'
 const pages = { accept: 'text/html', 'sec-fetch-site': 'same-origin' }
@@ -191,4 +191,35 @@ test('saved synonyms apply to the next search', async () => {
   const back = { method: 'PUT', headers: asAdmin, json: { groups: [], revision: json['revision'] } }
   expect((await fetchFrom(app, '/api/admin/synonyms', back)).status).toBe(200)
   expect((await fetchFrom(app, '/api/products?q=luminaire')).json['total']).toBe(0)
+})
+
+test('a search that names a variant shows its image and links to it', async () => {
+  const { app } = await stockedShop()
+  const variants = ['Brown', 'Black'].map((Colour) => ({
+    ...variant(Colour.toLowerCase()),
+    options: { Colour },
+    image: `https://images.example/${Colour}.jpg`,
+  }))
+  const images = [{ src: 'https://images.example/all.jpg', alt: '' }]
+  put(app.host.parts.shop, product('gloves', 1, { title: 'Gloves', variants, images }))
+  for (const path of ['/?q=black+gloves', '/suggestions?q=gloves+bla'])
+    expect((await page(app, path)).text).toMatch(
+      /href="\/products\/gloves\?variant=black"[^<]*<[^]*?Black\.jpg/,
+    )
+  expect((await page(app, '/?q=gloves')).text).toMatch(/href="\/products\/gloves"[^<]*<[^]*?all\.jpg/)
+  const list = await fetchFrom(app, '/api/products?q=black+gloves')
+  expect(list.json['matchedVariants']).toEqual({ gloves: 'black' })
+  const { json } = await fetchFrom(app, '/api/suggestions?q=black+gloves')
+  expect(json['products']).toMatchObject([{ variant: 'black', image: 'https://images.example/Black.jpg' }])
+})
+
+test('the search follows the language of the shop', async () => {
+  const { app } = await stockedShop()
+  put(app.host.parts.shop, product('p1', 1, { title: 'Laufschuh' }))
+  const count = async (): Promise<unknown> => (await fetchFrom(app, '/api/products?q=schuhe')).json['total']
+  expect(await count()).toBe(0)
+  await fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { locale: 'de-CH' } })
+  expect(await count()).toBe(1)
+  await fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { locale: 'en-GB' } })
+  expect(await count()).toBe(0)
 })

@@ -1,19 +1,21 @@
 import type { Connection } from '../../../core/sqlite/connection.ts'
 import { expandProductJson } from '../canonical.ts'
-import { normalizeText } from '../normalize.ts'
 import type { Product } from '../product.ts'
 import type { ProductTable } from '../products-table.ts'
+import { ListColumn, ensureLength } from './arrays.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
-import { TermDictionary } from './term-dictionary.ts'
 
 /** Product rows loaded into memory per step. A step blocks the event loop for less than 10 ms. */
 export const stepRows = 500
+/** A step also ends after this many characters of product JSON. */
+const stepLengthMax = 1024 * 1024
+/** Rows per query. Few, because a row may have a megabyte. */
+const queryRows = 20
 /** Capacity of the product JSON cache, in characters (one or two bytes each). */
 const textsLengthMax = 16 * 1024 * 1024
 const statusCodes: { readonly [S in Product['status']]: number } = { active: 1, draft: 2, archived: 3 }
-const noTags: readonly number[] = []
-/** After this many new words, the term dictionary is rebuilt to drop unused words. */
-const newWordsMax = 100_000
+/** After this many new categories, vendors and tags, the columns are reloaded to drop the unused ones. */
+const newNamesMax = 100_000
 
 type Row = {
   id: number
@@ -25,30 +27,44 @@ type Row = {
   title: string
   handle: string
   tags: string
+  json: string
 }
-const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title, handle, tags
-  FROM products INDEXED BY products_by_id`
+const rowSql = `SELECT id, status, category, vendor, price, created_version AS created, title_key AS title, handle, tags, json
+  FROM products`
+/** Finds the prices in a product's canonical JSON, much faster than parsing it. Within a string, the quotes are escaped. */
+const pricePattern = /"price":\{"amount":(\d+)/g
+
+/** Returns the distinct prices of a product's variants. */
+function readPrices(json: string): number[] {
+  const prices = new Set<number>()
+  // Skips the description, which is most of the text.
+  pricePattern.lastIndex = json.lastIndexOf('"variants":[')
+  for (let match; (match = pricePattern.exec(json)) !== null;) prices.add(Number(match[1]))
+  return [...prices]
+}
+
+/** Calls `read` for the rows of one step, until it reports that it reached the end. Returns whether rows may be left. */
+function readStep(read: () => { readonly rows: readonly Row[]; readonly isEnd: boolean }): boolean {
+  for (let count = 0, length = 0; count < stepRows && length < stepLengthMax; count += queryRows) {
+    const { rows, isEnd } = read()
+    if (isEnd) return false
+    for (const { json } of rows) length += json.length
+  }
+  return true
+}
 
 /** Selects many rows in one statement, which is twice as fast as one statement per row. */
 const idInList = 'id IN (SELECT value FROM json_each(?))'
 
 /** Interns the values of a column (category, vendor or tag) as small integer codes. */
 export class StringPool {
-  readonly #dictionary: TermDictionary
   readonly #codes = new Map<string, number>()
   readonly texts: string[] = []
-  /** The term ids of each value's words. */
-  readonly words: (readonly number[])[] = []
-
-  constructor(dictionary: TermDictionary) {
-    this.#dictionary = dictionary
-  }
 
   intern(text: string): number {
     const known = this.#codes.get(text)
     if (known !== undefined) return known
     this.#codes.set(text, this.texts.length)
-    this.words.push(this.#dictionary.encode(normalizeText(text)))
     return this.texts.push(text) - 1
   }
 
@@ -64,8 +80,8 @@ export function statusCode(status: Product['status'] | undefined): number {
 }
 
 /**
- * An in-memory column store for lists, search and facets, indexed by product row id (40 MB per 100,000 products). SQLite
- * remains the source of truth, and only dirty rows are reloaded.
+ * An in-memory column store for lists, search and facets, indexed by product row id. SQLite remains the source of truth,
+ * and only dirty rows are reloaded.
  */
 export class ProductColumns {
   readonly #connection: Connection
@@ -81,18 +97,17 @@ export class ProductColumns {
   status = new Uint8Array(0)
   category = new Int32Array(0)
   vendor = new Int32Array(0)
+  /** The price of the cheapest variant, and the prices of all variants. */
   price = new Float64Array(0)
+  prices = new ListColumn()
   created = new Float64Array(0)
   title: string[] = []
   titleLength = new Uint8Array(0)
-  tags: (readonly number[])[] = []
-  dictionary = new TermDictionary()
-  /** The term ids of each title's words. */
-  titleWords: (readonly number[])[] = []
-  categories = new StringPool(this.dictionary)
-  vendors = new StringPool(this.dictionary)
-  tagNames = new StringPool(this.dictionary)
-  #wordsMax = 0
+  tags = new ListColumn()
+  categories = new StringPool()
+  vendors = new StringPool()
+  tagNames = new StringPool()
+  #namesMax = 0
   #handle: string[] = []
   /** Caches the JSON of recently listed products. An empty string means not cached. */
   #texts: string[] = []
@@ -103,9 +118,9 @@ export class ProductColumns {
       compareKeys: compareTexts,
       getHandle: (id) => this.#handle[id] ?? '',
     }),
-    price: this.orderBy((id) => this.price[id] ?? 0),
-    created: this.orderBy((id) => this.created[id] ?? 0),
-    handle: this.orderBy(() => 0),
+    price: this.#orderBy((id) => this.price[id] ?? 0),
+    created: this.#orderBy((id) => this.created[id] ?? 0),
+    handle: this.#orderBy(() => 0),
   }
 
   constructor(connection: Connection, products: ProductTable) {
@@ -114,8 +129,12 @@ export class ProductColumns {
   }
 
   /** Creates an empty sorted index over the given key. */
-  orderBy(getKey: (id: number) => number): SortedIndex<number> {
+  #orderBy(getKey: (id: number) => number): SortedIndex<number> {
     return new SortedIndex({ getKey, compareKeys: compareNumbers, getHandle: (id) => this.#handle[id] ?? '' })
+  }
+
+  getHandle(id: number): string {
+    return this.#handle[id] ?? ''
   }
 
   /** Loads all pending changes synchronously. */
@@ -125,14 +144,18 @@ export class ProductColumns {
     if (this.#connection.database.inTransaction) this.#database = null
   }
 
-  /** Performs one step of a refresh, or of a rebuild that drops unused words. Returns false when up to date. */
+  /** Performs one step of a refresh, or of a rebuild that drops unused names. Returns false when up to date. */
   prepare(): boolean {
-    if (this.#fullLoad === null && this.dictionary.words.length > this.#wordsMax) {
-      // Increment the generation to invalidate cached results, whose word ids the rebuild changes.
+    if (this.#fullLoad === null && this.#countNames() > this.#namesMax) {
+      // Increment the generation to invalidate cached results, whose codes the rebuild changes.
       this.#products.generation += 1
       this.#startFullLoad()
     }
     return this.#step()
+  }
+
+  #countNames(): number {
+    return this.categories.texts.length + this.vendors.texts.length + this.tagNames.texts.length
   }
 
   #step(): boolean {
@@ -146,10 +169,16 @@ export class ProductColumns {
       return true
     }
     if (this.generation === this.#products.generation) return false
-    const dirtyIds = this.#products.takeDirty(stepRows)
-    const rows = this.#connection.all<Row>(`${rowSql} WHERE ${idInList}`, JSON.stringify([...dirtyIds]))
-    this.#reload(dirtyIds, rows)
-    if (dirtyIds.size === stepRows) return true
+    const [dirtyIds, changed]: [number[], Row[]] = [[], []]
+    const hasMore = readStep(() => {
+      const ids = [...this.#products.takeDirty(queryRows)]
+      const rows = this.#connection.all<Row>(`${rowSql} WHERE ${idInList}`, JSON.stringify(ids))
+      dirtyIds.push(...ids)
+      changed.push(...rows)
+      return { rows, isEnd: ids.length < queryRows }
+    })
+    if (dirtyIds.length > 0) this.#reload(dirtyIds, changed)
+    if (hasMore) return true
     this.generation = this.#products.generation
     return false
   }
@@ -180,87 +209,76 @@ export class ProductColumns {
     this.generation = -1
     this.end = 0
     this.title = []
-    this.tags = []
+    this.tags = new ListColumn()
     this.#handle = []
     this.#texts = []
     this.#textsLength = 0
-    this.dictionary = new TermDictionary()
-    this.titleWords = []
-    this.categories = new StringPool(this.dictionary)
-    this.vendors = new StringPool(this.dictionary)
-    this.tagNames = new StringPool(this.dictionary)
+    this.prices = new ListColumn()
+    this.categories = new StringPool()
+    this.vendors = new StringPool()
+    this.tagNames = new StringPool()
     for (const order of Object.values(this.orders)) order.ids = new Int32Array(0)
   }
 
   /** Loads all rows, and then sorts them once. Merging each step's rows into the indexes would take quadratic time. */
   *#loadAll(): Generator<void, void> {
     const ids: number[] = []
-    for (;;) {
+    const read = () => {
       const sql = `${rowSql} WHERE id > ? ORDER BY id LIMIT ?`
-      const rows = this.#connection.all<Row>(sql, ids.at(-1) ?? 0, stepRows)
-      this.#grow(Math.max(this.end, (rows.at(-1)?.id ?? -1) + 1))
+      const rows = this.#connection.all<Row>(sql, ids.at(-1) ?? 0, queryRows)
       for (const row of rows) this.#set(row)
       ids.push(...rows.map(({ id }) => id))
-      if (rows.length < stepRows) break
-      yield
+      return { rows, isEnd: rows.length < queryRows }
     }
-    this.#wordsMax = this.dictionary.words.length + newWordsMax
+    while (readStep(read)) yield
+    this.#namesMax = this.#countNames() + newNamesMax
     const { handle, ...others } = this.orders
     yield* handle.build(Int32Array.from(ids), { isInHandleOrder: false })
     for (const order of Object.values(others)) yield* order.build(handle.ids, { isInHandleOrder: true })
   }
 
   /** Loads the `rows` that remain of the changed or deleted products `dirtyIds`. */
-  #reload(dirtyIds: ReadonlySet<number>, rows: readonly Row[]): void {
-    const ids = rows.map(({ id }) => id)
-    this.#grow(ids.reduce((end, id) => Math.max(end, id + 1), this.end))
-    const isChanged = new Uint8Array(this.end)
-    for (const id of dirtyIds) {
-      // A product created and deleted since the last refresh was never loaded.
-      if (id >= this.end) continue
-      isChanged[id] = 1
+  #reload(dirtyIds: readonly number[], rows: readonly Row[]): void {
+    // A product created since the last refresh was never loaded.
+    const loaded = dirtyIds.filter((id) => id < this.end && this.status[id] !== 0)
+    for (const order of Object.values(this.orders)) order.remove(loaded)
+    for (const id of loaded) {
       this.status[id] = 0
       this.#textsLength -= this.#texts[id]?.length ?? 0
       this.#texts[id] = ''
     }
     for (const row of rows) this.#set(row)
-    for (const order of Object.values(this.orders)) order.update(isChanged, ids)
+    for (const order of Object.values(this.orders)) order.insert(rows.map(({ id }) => id))
   }
 
-  #set({ id, status, category, vendor, price, created, title, handle, tags }: Row): void {
+  #set(row: Row): void {
+    const { id, status, category, vendor, price, created, title, handle, tags } = row
+    this.#grow(id + 1)
     this.status[id] = statusCodes[status]
     this.category[id] = this.categories.intern(category)
     this.vendor[id] = this.vendors.intern(vendor)
     this.price[id] = price
+    this.prices.set(id, readPrices(row.json))
     this.created[id] = created
     this.title[id] = title
     this.titleLength[id] = title.length
-    this.titleWords[id] = this.dictionary.encode(title)
     this.#handle[id] = handle
-    this.tags[id] =
-      tags === '[]' ? noTags : (JSON.parse(tags) as string[]).map((tag) => this.tagNames.intern(tag))
+    this.tags.set(
+      id,
+      (JSON.parse(tags) as string[]).map((tag) => this.tagNames.intern(tag)),
+    )
   }
 
-  /** Grows the columns with 25% headroom to amortize copying. */
   #grow(end: number): void {
-    if (end > this.status.length) {
-      const size = Math.ceil(end * 1.25) + 64
-      const grown = <T extends Uint8Array | Int32Array | Float64Array>(next: T, before: T): T => {
-        next.set(before)
-        return next
-      }
-      this.status = grown(new Uint8Array(size), this.status)
-      this.titleLength = grown(new Uint8Array(size), this.titleLength)
-      this.category = grown(new Int32Array(size), this.category)
-      this.vendor = grown(new Int32Array(size), this.vendor)
-      this.price = grown(new Float64Array(size), this.price)
-      this.created = grown(new Float64Array(size), this.created)
-    }
+    this.status = ensureLength(this.status, end)
+    this.titleLength = ensureLength(this.titleLength, end)
+    this.category = ensureLength(this.category, end)
+    this.vendor = ensureLength(this.vendor, end)
+    this.price = ensureLength(this.price, end)
+    this.created = ensureLength(this.created, end)
     for (; this.end < end; this.end += 1) {
       this.status[this.end] = 0
       this.title.push('')
-      this.titleWords.push(noTags)
-      this.tags.push(noTags)
       this.#handle.push('')
       this.#texts.push('')
     }

@@ -1,10 +1,13 @@
 import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from '../queries.ts'
+import type { ListColumn } from './arrays.ts'
 import type { StringPool, ProductColumns } from './columns.ts'
-import { filtersKey, filterBits, computeFilterMisses } from './filters.ts'
+import { filtersKey, filterBits, computeFilterMisses, selectIds } from './filters.ts'
 import type { ProductRanking } from './ranking.ts'
+import { TopK, compareTexts } from './sorting.ts'
 
 /** Maximum values listed per facet. A shop may have thousands of tags. */
 const namesMax = 50
+/** `countBands` is written out for this number. */
 const bandsMax = 5
 /** Maximum facet results cached until the catalog changes. Each has at most about 150 values. */
 const cacheEntriesMax = 256
@@ -34,67 +37,61 @@ export class ProductFacetCounts {
   /** Returns the categories of active products, sorted by name. */
   categories(): FacetCount[] {
     this.#columns.refresh()
-    const { categories, category, end } = this.#columns
-    const counts = new Int32Array(categories.texts.length)
-    const misses = computeFilterMisses(this.#columns, { status: 'active' })
-    for (let id = 0; id < end; id += 1) if (misses[id] === 0) add(counts, category[id] ?? 0)
+    const { categories, category } = this.#columns
+    const misses = computeFilterMisses(this.#columns, { status: 'active' }, null)
+    const counts = countValues(categories, category, misses, 0)
     return categories.texts
       .map((name, code) => ({ name, count: counts[code] ?? 0 }))
       .filter(({ name, count }) => name !== '' && count > 0)
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
+  /** A match counts toward a facet if it passes all filters, or fails only that facet's own filter. */
   #count(query: ProductQuery): ProductFacets {
-    const { end, category, categories, vendor, vendors, tags, tagNames } = this.#columns
-    const byCategory = new Int32Array(categories.texts.length)
-    const byVendor = new Int32Array(vendors.texts.length)
-    const byTag = new Int32Array(tagNames.texts.length)
-    const misses = computeFilterMisses(this.#columns, query)
-    const ranking = this.#ranking.search(query)
-    /** A match counts toward a facet if it passes all filters, or fails only that facet's own filter. */
-    const isCounted = (id: number, filterBit: number): boolean =>
-      (misses[id] === 0 || misses[id] === filterBit) && ranking?.scores[id] !== 0
-    for (let id = 0; id < end; id += 1) {
-      if (isCounted(id, filterBits.category)) add(byCategory, category[id] ?? 0)
-      if (isCounted(id, filterBits.vendor)) add(byVendor, vendor[id] ?? 0)
-      if (isCounted(id, filterBits.tag)) for (const tag of tags[id] ?? []) add(byTag, tag)
-    }
+    const columns = this.#columns
+    const { category, categories, vendor, vendors, tagNames } = columns
+    const misses = this.#ranking.filter(query)
+    const byCategory = countValues(categories, category, misses, filterBits.category)
+    const byVendor = countValues(vendors, vendor, misses, filterBits.vendor)
     return {
       category: listFacetValues(categories, byCategory, query.category),
       vendor: listFacetValues(vendors, byVendor, query.vendor),
-      tag: listFacetValues(tagNames, byTag, query.tag),
-      price: computePriceFacet(this.#prices((id) => isCounted(id, filterBits.price))),
+      tag: listFacetValues(tagNames, countTags(columns, misses), query.tag),
+      price: computePriceFacet(columns, misses),
     }
-  }
-
-  /** Returns the prices in ascending order, using the price index instead of sorting. */
-  #prices(isCounted: (id: number) => boolean): Float64Array {
-    const { price, orders } = this.#columns
-    const prices = new Float64Array(orders.price.ids.length)
-    let count = 0
-    for (const id of orders.price.ids) if (isCounted(id)) prices[count++] = price[id] ?? 0
-    return prices.subarray(0, count)
   }
 }
 
-function add(counts: Int32Array, code: number): void {
-  counts[code] = (counts[code] ?? 0) + 1
+function countValues(
+  { texts }: StringPool,
+  column: Int32Array,
+  misses: Uint8Array,
+  ownBit: number,
+): Int32Array {
+  const counts = new Int32Array(texts.length)
+  for (let id = 0; id < misses.length; id += 1) if ((misses[id]! & ~ownBit) === 0) counts[column[id]!]! += 1
+  return counts
+}
+
+function countTags({ tags, tagNames }: ProductColumns, misses: Uint8Array): Int32Array {
+  const counts = new Int32Array(tagNames.texts.length)
+  const { starts, ends, values } = tags
+  for (let id = 0; id < misses.length; id += 1) {
+    if ((misses[id]! & ~filterBits.tag) !== 0) continue
+    for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) counts[values[at]! | 0]! += 1
+  }
+  return counts
 }
 
 /** Returns a facet's most frequent values (ties by name), plus the value that the query selects. Skips empty ones. */
-function listFacetValues(
-  { texts }: StringPool,
-  counts: Int32Array,
-  chosen: string | undefined,
-): FacetCount[] {
-  const all = texts.flatMap((name, code) => {
-    const count = counts[code] ?? 0
-    return name === '' || (count === 0 && name !== chosen) ? [] : [{ name, count }]
-  })
-  all.sort((a, b) => b.count - a.count || (a.name < b.name ? -1 : 1))
-  const top = all.slice(0, namesMax)
+function listFacetValues(pool: StringPool, counts: Int32Array, chosen: string | undefined): FacetCount[] {
+  const { texts } = pool
+  const best = new TopK(namesMax, (a, b) => counts[b]! - counts[a]! || compareTexts(texts[a]!, texts[b]!))
+  for (let code = 0; code < counts.length; code += 1)
+    if (counts[code]! > 0 && texts[code] !== '') best.add(code)
+  const top = best.toArray().map((code) => ({ name: texts[code]!, count: counts[code]! }))
   if (chosen === undefined || chosen === '' || top.some(({ name }) => name === chosen)) return top
-  return [...top, all.find(({ name }) => name === chosen) ?? { name: chosen, count: 0 }]
+  return [...top, { name: chosen, count: counts[pool.find(chosen) ?? -1] ?? 0 }]
 }
 
 /** Rounds to 1, 1.5, 2, 2.5 … 9.5 times a power of ten. */
@@ -103,25 +100,37 @@ function roundPrice(amount: number): number {
   return Math.round(amount / step) * step
 }
 
-/** Splits ascending prices into bands of roughly equal product counts, with rounded bounds. */
-function computePriceFacet(prices: Float64Array): ProductFacets['price'] {
-  const min = prices[0]
-  const max = prices.at(-1)
-  if (min === undefined || max === undefined) return null
-  const limits = new Set<number>()
-  for (let part = 1; part < bandsMax; part += 1) {
-    const bound = roundPrice(prices[Math.floor((prices.length * part) / bandsMax)] ?? min)
-    if (bound > min && bound <= max) limits.add(bound)
+/** Splits the prices into bands with rounded bounds, so that about as many products have their lowest price in each. */
+function computePriceFacet(columns: ProductColumns, misses: Uint8Array): ProductFacets['price'] {
+  const ids = selectIds(columns.orders.price.ids, misses, filterBits.price)
+  if (ids.length === 0) return null
+  const min = columns.price[ids[0]!]!
+  const starts = Array.from({ length: bandsMax }, (_, band) => {
+    const price = columns.price[ids[Math.floor((ids.length * band) / bandsMax)]!]!
+    return band === 0 ? min : Math.max(min, roundPrice(price))
+  })
+  const { counts, max } = countBands(columns.prices, misses, Float64Array.from(starts))
+  const bands = starts.map((minPrice, band): PriceBand => {
+    const count = counts.reduce((sum, one, bits) => ((bits >> band) % 2 === 1 ? sum + one : sum), 0)
+    return { minPrice, maxPrice: Math.min(max, (starts[band + 1] ?? Infinity) - 1), count }
+  })
+  return { min, max, bands: bands.filter(({ count }) => count > 0) }
+}
+
+/** Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the highest price. */
+function countBands({ starts, ends, values }: ListColumn, misses: Uint8Array, bandStarts: Float64Array) {
+  const counts = new Int32Array(1 << bandsMax)
+  const [second, third, fourth, fifth] = [bandStarts[1]!, bandStarts[2]!, bandStarts[3]!, bandStarts[4]!]
+  let max = 0
+  for (let id = 0; id < misses.length; id += 1) {
+    if ((misses[id]! & ~filterBits.price) !== 0) continue
+    let bits = 0
+    for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) {
+      const price = values[at]!
+      if (price > max) max = price
+      bits |= 1 << (+(price >= second) + +(price >= third) + +(price >= fourth) + +(price >= fifth))
+    }
+    counts[bits]! += 1
   }
-  const edges = [min, ...limits, max + 1]
-  const bands: PriceBand[] = []
-  let begin = 0
-  for (const [index, minPrice] of edges.slice(0, -1).entries()) {
-    const next = edges[index + 1] ?? max + 1
-    let end = begin
-    while (end < prices.length && (prices[end] ?? 0) < next) end += 1
-    if (end > begin) bands.push({ minPrice, maxPrice: next - 1, count: end - begin })
-    begin = end
-  }
-  return { min, max, bands }
+  return { counts, max }
 }

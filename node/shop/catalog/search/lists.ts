@@ -1,27 +1,49 @@
-import { decodeCursor, encodeCursor } from '../../../core/sqlite/cursor.ts'
-import type { SearchFallback, ProductPage, ProductQuery, ProductSort } from '../queries.ts'
+import { decodeCursor, encodeCursor, type CursorPosition } from '../../../core/sqlite/cursor.ts'
+import type { ProductPage, ProductQuery, ProductSort } from '../queries.ts'
 import type { ProductColumns } from './columns.ts'
-import { filtersKey, computeFilterMisses } from './filters.ts'
+import { filtersKey, selectIds } from './filters.ts'
 import type { ProductRanking } from './ranking.ts'
-import type { SortedIndex } from './sorting.ts'
+import { TopK } from './sorting.ts'
 
 /** Capacity of the list cache. */
 const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
 const emptyListSizeBytes = 1_000
 
+/** Results by relevance are selected from a list in handle order, so that handles break ties. */
 const sorts = {
+  relevance: { key: 'handle', isDescending: false },
   title: { key: 'title', isDescending: false },
   price: { key: 'price', isDescending: false },
   '-price': { key: 'price', isDescending: true },
   newest: { key: 'created', isDescending: true },
-} as const satisfies { readonly [S in Exclude<ProductSort, 'relevance'>]: object }
+} as const satisfies { readonly [S in ProductSort]: object }
 
-/** All results of a query, sorted by `order`. */
-type List = {
-  readonly ids: Int32Array
-  readonly order: SortedIndex<string> | SortedIndex<number>
-  readonly nearest: SearchFallback | null
+/** Exceeds the length of any title key. */
+const titleSpan = 128
+
+/** Returns the sort key of a match: the best score first, and then the shortest title. */
+function toRelevanceKey({ titleLength }: ProductColumns, scores: Uint16Array, id: number): number {
+  return titleLength[id]! - (scores[id]! >> 1) * titleSpan
+}
+
+/** Returns the `limit` most relevant of `ids`, which are in handle order, after a cursor position. */
+function selectRelevant(
+  columns: ProductColumns,
+  scores: Uint16Array,
+  ids: Int32Array,
+  after: CursorPosition | null,
+  limit: number,
+): number[] {
+  const keys = new Int32Array(ids.length)
+  const best = new TopK(limit, (a, b) => keys[a]! - keys[b]! || a - b)
+  const afterKey = after === null ? -Infinity : Number(after.key)
+  for (let at = 0; at < ids.length; at += 1) {
+    const key = toRelevanceKey(columns, scores, ids[at]!)
+    keys[at] = key
+    if (key > afterKey || (key === afterKey && columns.getHandle(ids[at]!) > (after?.id ?? ''))) best.add(at)
+  }
+  return best.toArray().map((at) => ids[at]!)
 }
 
 /** Lists and searches products. Keyset pagination keeps pages stable while the catalog changes. */
@@ -29,7 +51,7 @@ export class ProductLists {
   readonly #columns: ProductColumns
   readonly #ranking: ProductRanking
   /** Caches each query's full result for requests of its later pages, until the catalog changes. */
-  readonly #lists = new Map<string, List>()
+  readonly #lists = new Map<string, Int32Array>()
   #cacheSizeBytes = 0
   #generation = -1
 
@@ -51,53 +73,52 @@ export class ProductLists {
     const name = `${isSearch ? 'search' : 'list'}:${sort}`
     const keyType = sort === 'title' ? 'string' : 'number'
     const after = query.cursor === undefined ? null : decodeCursor(name, keyType, query.cursor)
-    const { ids, order, nearest } = this.#list(query, sort)
-    const isDescending = sort !== 'relevance' && sorts[sort].isDescending
-    const found = order.page(ids, after, query.limit + 1, isDescending)
+    const columns = this.#columns
+    const ids = this.#list(query, sort)
+    const ranking = this.#ranking.search(query)
+    const scores = sort === 'relevance' ? ranking?.scores : undefined
+    const order = columns.orders[sorts[sort].key]
+    const found =
+      scores === undefined
+        ? order.page(ids, after, query.limit + 1, sorts[sort].isDescending)
+        : selectRelevant(columns, scores, ids, after, query.limit + 1)
+    const getPosition = (id: number): CursorPosition =>
+      scores === undefined
+        ? order.getPosition(id)
+        : { key: toRelevanceKey(columns, scores, id), id: columns.getHandle(id) }
     const shown = found.slice(0, query.limit)
     const last = shown.at(-1)
+    const items = columns.getTexts(shown)
     return {
-      items: this.#columns.getTexts(shown),
+      items,
       total: ids.length,
       next:
-        last === undefined || found.length === shown.length
-          ? null
-          : encodeCursor(name, order.getPosition(last)),
-      nearest,
+        last === undefined || found.length === shown.length ? null : encodeCursor(name, getPosition(last)),
+      nearest: ranking?.nearest ?? null,
+      matchedVariants: this.#ranking.matchVariants(query, shown, items),
     }
   }
 
   /** Returns up to `count` handles of active products in title order, starting at offset `first`. */
   handles(first: number, count: number): string[] {
-    const { ids, order } = this.#list({ status: 'active', sort: 'title', limit: 1 }, 'title')
-    return Array.from(ids.subarray(first, first + count), (id) => order.getPosition(id).id)
+    const ids = this.#list({ status: 'active', sort: 'title', limit: 1 }, 'title')
+    return Array.from(ids.subarray(first, first + count), (id) => this.#columns.getHandle(id))
   }
 
-  #list(query: ProductQuery, sort: ProductSort): List {
-    this.#columns.refresh()
-    if (this.#generation !== this.#columns.generation || this.#cacheSizeBytes > cacheSizeBytesMax) {
+  /** Returns all results of a query, in the order of the index that `sorts` names. */
+  #list(query: ProductQuery, sort: ProductSort): Int32Array {
+    const columns = this.#columns
+    columns.refresh()
+    if (this.#generation !== columns.generation || this.#cacheSizeBytes > cacheSizeBytesMax) {
       this.#lists.clear()
       this.#cacheSizeBytes = 0
-      this.#generation = this.#columns.generation
+      this.#generation = columns.generation
     }
-    const order = sort === 'relevance' ? 'relevance' : sorts[sort].key
-    const key = JSON.stringify([order, query.q ?? '', query.nearest, filtersKey(query)])
-    const known = this.#lists.get(key)
-    if (known !== undefined) return known
-    const list = this.#find(query, order)
-    this.#lists.set(key, list)
-    this.#cacheSizeBytes += emptyListSizeBytes + key.length + list.ids.byteLength
-    return list
-  }
-
-  #find(query: ProductQuery, by: 'relevance' | keyof ProductColumns['orders']): List {
-    const ranking = this.#ranking.search(query)
-    const { title } = this.#columns.orders
-    const order = by === 'relevance' ? (ranking?.order ?? title) : this.#columns.orders[by]
-    const misses = computeFilterMisses(this.#columns, query)
-    const ids = new Int32Array(order.ids.length)
-    let count = 0
-    for (const id of order.ids) if (misses[id] === 0 && ranking?.scores[id] !== 0) ids[count++] = id
-    return { ids: ids.slice(0, count), order, nearest: ranking?.nearest ?? null }
+    const key = JSON.stringify([sorts[sort].key, query.q ?? '', query.nearest, filtersKey(query)])
+    return this.#lists.getOrInsertComputed(key, () => {
+      const ids = selectIds(columns.orders[sorts[sort].key].ids, this.#ranking.filter(query)).slice()
+      this.#cacheSizeBytes += emptyListSizeBytes + key.length + ids.byteLength
+      return ids
+    })
   }
 }

@@ -1,63 +1,192 @@
-/** Relevance scoring. Unlike BM25, a score depends only on the product, never on how common a word is. */
+/** Relevance scoring. Unlike BM25, a score does not depend on how common a word is. */
 
-import type { StringPool, ProductColumns } from './columns.ts'
-import { matchKinds } from './term-dictionary.ts'
-import type { Term, QueryWord } from './terms.ts'
+import { allFields, fieldBits } from './index/fields.ts'
+import type { TextIndex } from './index/text-index.ts'
+import type { Alternative, Clause, Origin } from './query.ts'
+import { countBits } from './text/edit-distance.ts'
+import { WordMatcher, type QueryWord, type Relation } from './word-matching.ts'
 
-/** Score per matching field. A title match outranks any other match, and a description match scores 0. */
-const fieldScores = { titleExact: 40, titlePrefix: 32, vendor: 12, category: 8, tag: 4 } as const
-/** The score of a title word, by how it matches a query word: not at all, as a prefix, or exactly (`matchKinds`). */
-const titleScores = [0, fieldScores.titlePrefix, fieldScores.titleExact] as const
+/** A clause scores its best match: the score of the field, times the weights of the relation and of the origin. */
+const fieldScores = { title: 800, options: 520, vendor: 360, category: 280, tags: 200 } as const
+const descriptionScore = 80
+/** The weight of each relation between a term and a query word. */
+export const relationWeights: { readonly [R in Relation]: number } = {
+  typed: 1,
+  spelling: 0.97,
+  form: 0.94,
+  head: 0.8,
+  guessedHead: 0.6,
+  prefix: 0.55,
+  modifier: 0.5,
+}
+const originWeights: { readonly [O in Origin]: number } = {
+  token: 1,
+  joinedLeft: 1,
+  joinedRight: 1,
+  synonym: 0.9,
+  split: 0.7,
+}
+/** The score of each clause that a SKU, barcode or handle satisfies. A full match outranks any title. */
+const codeScores = { full: 1_000, parts: 150, substring: 30 } as const
+
 /**
- * Maximum query terms that add to a product's score, which keeps it below `exactMatchScore` (255). Further terms must still
- * match.
+ * A match is a score followed by these flags, which any of a clause's matches may set. `variant` says that an option value or
+ * a code matched. Each of the others adds a point: the category agrees, a tag agrees, or the token has its typed neighbor.
  */
-const rankedTermsMax = 5
+const flags = { variant: 1, category: 2, tags: 4, joinedLeft: 8, joinedRight: 16 } as const
+const flagsCount = 5
+const allFlags = (1 << flagsCount) - 1
 
-/** The score of a product whose SKU or handle matches the query. */
-export const exactMatchScore = 255
+/**
+ * The sum of each product's matches, by row id. From the highest byte down, it has the number of clauses that the product
+ * satisfies, the number that a variant satisfies, and two bytes of score.
+ */
+export type Tally = Int32Array
+const clauseUnit = 1 << 24
+const variantUnit = 1 << 16
+/** What each combination of flags adds to a tally. */
+const flagValues = Int32Array.from(
+  { length: allFlags + 1 },
+  (_, bits) => (bits & flags.variant) * variantUnit + countBits(bits & ~flags.variant),
+)
 
-/** Returns a function that scores a product for one query word, using lookup tables by title term, vendor, category and tag. */
-function createScorer(columns: ProductColumns, word: QueryWord): (id: number) => number {
-  const { titleWords, vendor, category, tags } = columns
-  const matches = columns.dictionary.match(word)
-  const scoreValues = ({ words }: StringPool, value: number): Uint8Array =>
-    Uint8Array.from(words, (codes) => (codes.some((code) => matches[code] !== matchKinds.none) ? value : 0))
-  const byTitleWord = matches.map((kind) => titleScores[kind]!)
-  const byVendor = scoreValues(columns.vendors, fieldScores.vendor)
-  const byCategory = scoreValues(columns.categories, fieldScores.category)
-  const byTag = scoreValues(columns.tagNames, fieldScores.tag)
-  return (id) => {
-    let best = 0
-    const words = titleWords[id]!
-    for (let at = 0; at < words.length; at += 1) best = Math.max(best, byTitleWord[words[at]!]!)
-    if (best > 0) return best
-    best = Math.max(byVendor[vendor[id]!]!, byCategory[category[id]!]!)
-    if (best > 0) return best
-    for (const tag of tags[id]!) best = Math.max(best, byTag[tag]!)
-    return best
+/** Returns the number of clauses in an item of a tally. */
+export function countClauses(value: number): number {
+  return value >> 24
+}
+
+/** Returns `Ranking.scores` for the products that satisfy at least `count` clauses. */
+export function toScores(tally: Tally, count: number): Uint16Array {
+  const scores = new Uint16Array(tally.length)
+  const least = count * clauseUnit
+  for (let id = 0; id < tally.length; id += 1) {
+    const value = tally[id]!
+    if (value >= least)
+      scores[id] = 2 * (value & (variantUnit - 1)) + Number((value & (clauseUnit - 1)) >= variantUnit)
+  }
+  return scores
+}
+
+/** Products whose code satisfies the clauses from `first` to `last`. */
+export type CodeHits = {
+  readonly ids: readonly number[]
+  readonly match: keyof typeof codeScores
+  readonly first: number
+  readonly last: number
+}
+
+const matchTables = new Map<string, Uint16Array>()
+
+/** Returns the match for each combination of field bits. */
+function getMatchTable(origin: Origin, relation: Relation): Uint16Array {
+  return matchTables.getOrInsertComputed(`${origin} ${relation}`, () =>
+    Uint16Array.from({ length: allFields + 1 }, (_, fields) => {
+      // In a long description, the parts of a guessed compound would often occur by chance.
+      if (fields === 0 && (origin === 'split' || relation === 'guessedHead')) return 0
+      const has = (name: keyof typeof fieldBits): boolean => (fields & fieldBits[name]) !== 0
+      const best = (Object.keys(fieldScores) as (keyof typeof fieldScores)[]).find(has)
+      const weight = originWeights[origin] * relationWeights[relation]
+      const score = Math.round((best === undefined ? descriptionScore : fieldScores[best]) * weight)
+      const label = (has('category') ? flags.category : 0) | (has('tags') ? flags.tags : 0)
+      const joined = origin === 'joinedLeft' || origin === 'joinedRight' ? flags[origin] : 0
+      return (score << flagsCount) | (has('options') ? flags.variant : 0) | label | joined
+    }),
+  )
+}
+
+const combine = (one: number, other: number): number => Math.max(one, other) | ((one | other) & allFlags)
+
+function addCodeHits(matches: Uint16Array, { ids, match }: CodeHits): void {
+  const value = (codeScores[match] << flagsCount) | flags.variant
+  for (let at = 0; at < ids.length; at += 1) matches[ids[at]!] = combine(matches[ids[at]!]!, value)
+}
+
+function addToTally(tally: Tally, matches: Uint16Array, sign: 1 | -1): void {
+  for (let id = 0; id < matches.length; id += 1) {
+    const match = matches[id]!
+    // Without a branch, which the CPU would mispredict for every other product.
+    tally[id]! += Math.imul(
+      sign,
+      ((-match >> 31) & clauseUnit) + (match >> flagsCount) + flagValues[match & allFlags]!,
+    )
   }
 }
 
-/** Writes each found product's score plus 1 into `scores`, so that 0 means no match. */
-export function scoreProducts(
-  columns: ProductColumns,
-  scores: Uint8Array,
-  found: readonly number[],
-  terms: readonly Term[],
-): void {
-  for (const id of found) scores[id] = 1
-  for (const { alternatives } of terms.slice(0, rankedTermsMax)) {
-    const ranked = alternatives.map((words) => words.map((word) => createScorer(columns, word)))
-    const [first] = ranked[0] ?? []
-    if (first !== undefined && ranked.length === 1 && ranked[0]?.length === 1) {
-      // Fast path for a single word without synonyms: the common case, which may match every product.
-      for (const id of found) scores[id]! += first(id)
-      continue
+function keepLower(matches: Uint16Array, others: Uint16Array): void {
+  for (let id = 0; id < matches.length; id += 1) matches[id] = Math.min(matches[id]!, others[id]!)
+}
+
+function keepHigher(matches: Uint16Array, others: Uint16Array): void {
+  for (let id = 0; id < matches.length; id += 1)
+    if (others[id] !== 0) matches[id] = combine(matches[id]!, others[id]!)
+}
+
+const none = new Uint16Array(0)
+
+/** Scores the products for one search. It remembers its work, because a search for near matches repeats most of it. */
+export class Scorer {
+  readonly #index: TextIndex
+  readonly #end: number
+  readonly #clauses = new Map<string, Uint16Array>()
+  /** The latest tally, and the matches that it adds up. */
+  readonly #tally: Tally
+  #added: readonly Uint16Array[] = []
+  readonly words: WordMatcher
+
+  /** All product row ids are below `end`. */
+  constructor(index: TextIndex, end: number) {
+    this.#index = index
+    this.#end = end
+    this.#tally = new Int32Array(end)
+    this.words = new WordMatcher(index.dictionary)
+  }
+
+  /** Returns the match of each product for each clause, or 0 for none. The array is empty if no product can match. */
+  matchClauses(clauses: readonly Clause[], codeHits: readonly CodeHits[]): Uint16Array[] {
+    // The last word is matched first, because it may be incomplete.
+    const all = clauses.toReversed().map((clause) => this.#matchClause(clause))
+    return all.reverse().map((byWords, at) => {
+      const hits = codeHits.filter(({ ids, first, last }) => ids.length > 0 && first <= at && at <= last)
+      if (hits.length === 0) return byWords
+      const matches = new Uint16Array(this.#end)
+      matches.set(byWords)
+      for (const one of hits) addCodeHits(matches, one)
+      return matches
+    })
+  }
+
+  /** Adds up the matches of all clauses. The next call overwrites the result. */
+  tally(matches: readonly Uint16Array[]): Tally {
+    for (const [at, one] of this.#added.entries()) if (one !== matches[at]) addToTally(this.#tally, one, -1)
+    for (const [at, one] of matches.entries()) if (one !== this.#added[at]) addToTally(this.#tally, one, 1)
+    this.#added = matches
+    return this.#tally
+  }
+
+  #matchClause({ alternatives }: Clause): Uint16Array {
+    const possible = alternatives.filter(({ words }) =>
+      words.every((word) => this.words.match(word).length > 0),
+    )
+    if (possible.length === 0) return none
+    return this.#clauses.getOrInsertComputed(JSON.stringify(possible), () => {
+      const matches = new Uint16Array(this.#end)
+      for (const alternative of possible) this.#addAlternative(matches, alternative)
+      return matches
+    })
+  }
+
+  /** An alternative of several words scores as its worst. */
+  #addAlternative(matches: Uint16Array, { origin, words }: Alternative): void {
+    const collect = (word: QueryWord, values: Uint16Array): Uint16Array => {
+      const lookups = this.words
+        .match(word)
+        .map(([relation, terms]) => ({ terms, byFields: getMatchTable(origin, relation) }))
+      this.#index.collect(lookups, { values, flags: allFlags })
+      return values
     }
-    for (const id of found) {
-      const alternativeScores = ranked.map((scorers) => Math.min(...scorers.map((score) => score(id))))
-      scores[id]! += Math.max(...alternativeScores)
-    }
+    if (words.length === 1) return void collect(words[0]!, matches)
+    const [first, ...others] = words.map((word) => collect(word, new Uint16Array(this.#end)))
+    for (const other of others) keepLower(first!, other)
+    keepHigher(matches, first!)
   }
 }

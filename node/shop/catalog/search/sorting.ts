@@ -10,6 +10,31 @@ export function compareNumbers(a: number, b: number): number {
   return a - b
 }
 
+/** Selects the `limit` first of many numbers in linear time, without sorting them all. */
+export class TopK {
+  readonly #limit: number
+  readonly #compare: (a: number, b: number) => number
+  readonly #items: number[] = []
+  /** The last of the first `limit` numbers at the latest trimming, or null before it. */
+  #threshold: number | null = null
+
+  constructor(limit: number, compare: (a: number, b: number) => number) {
+    this.#limit = limit
+    this.#compare = compare
+  }
+
+  add(item: number): void {
+    if (this.#threshold !== null && this.#compare(item, this.#threshold) > 0) return
+    if (this.#items.push(item) >= 2 * this.#limit) this.#threshold = this.toArray().at(-1) ?? null
+  }
+
+  /** Returns the first numbers in order. */
+  toArray(): readonly number[] {
+    this.#items.sort(this.#compare).splice(this.#limit)
+    return this.#items
+  }
+}
+
 /** The number of ids that one step of `SortedIndex.build` moves. It takes a few milliseconds. */
 const movesPerStep = 20_000
 
@@ -56,14 +81,36 @@ export class SortedIndex<K extends string | number = string | number> {
     this.ids = from
   }
 
-  /** Updates the index: removes the ids flagged in `isChanged`, then inserts the ids in `present` in sort order. */
-  update(isChanged: Uint8Array, present: readonly number[]): void {
+  /** Removes products. Their keys must not have changed since they were inserted. */
+  remove(removed: readonly number[]): void {
+    const { ids } = this
+    // A deleted product and its successor may share a position for a while, so look for the id from there.
+    const indexes = Int32Array.from(removed, (id) =>
+      ids.indexOf(id, this.#lowerBound(this.getPosition(id), ids)),
+    )
+    indexes.sort()
+    for (const [count, index] of indexes.entries())
+      ids.copyWithin(index - count, index + 1, indexes[count + 1])
+    this.ids = ids.subarray(0, ids.length - removed.length)
+  }
+
+  /** Inserts products in sort order. */
+  insert(inserted: readonly number[]): void {
     const { getKey, compareKeys, getHandle } = this.#options
-    const compare = (a: number, b: number): number =>
-      compareKeys(getKey(a), getKey(b)) || compareTexts(getHandle(a), getHandle(b))
-    const added = Int32Array.from(present).sort(compare)
-    const unchanged = this.#without(isChanged)
-    this.ids = unchanged.length === 0 ? added : this.#merge(unchanged, added)
+    const added = inserted.toSorted(
+      (a, b) => compareKeys(getKey(a), getKey(b)) || compareTexts(getHandle(a), getHandle(b)),
+    )
+    const { ids } = this
+    const merged = new Int32Array(ids.length + added.length)
+    let copied = 0
+    for (const [count, id] of added.entries()) {
+      const index = this.#lowerBound(this.getPosition(id), ids, copied)
+      merged.set(ids.subarray(copied, index), copied + count)
+      merged[index + count] = id
+      copied = index
+    }
+    merged.set(ids.subarray(copied), copied + added.length)
+    this.ids = merged
   }
 
   getPosition(id: number): CursorPosition {
@@ -81,26 +128,6 @@ export class SortedIndex<K extends string | number = string | number> {
     if (after !== null && start < ids.length && this.#compareToPosition(ids[start] ?? 0, after) === 0)
       start += 1
     return [...ids.subarray(start, start + limit)]
-  }
-
-  #without(isChanged: Uint8Array): Int32Array {
-    const unchanged = new Int32Array(this.ids.length)
-    let count = 0
-    for (const id of this.ids) if (isChanged[id] !== 1) unchanged[count++] = id
-    return unchanged.subarray(0, count)
-  }
-
-  #merge(unchanged: Int32Array, added: Int32Array): Int32Array<ArrayBuffer> {
-    const merged = new Int32Array(unchanged.length + added.length)
-    let copied = 0
-    let count = 0
-    for (const id of added) {
-      const index = this.#lowerBound(this.getPosition(id), unchanged, copied)
-      while (copied < index) merged[count++] = unchanged[copied++] ?? 0
-      merged[count++] = id
-    }
-    while (copied < unchanged.length) merged[count++] = unchanged[copied++] ?? 0
-    return merged
   }
 
   /** Binary search for the first index, starting at `from`, whose product is not before `position`. */

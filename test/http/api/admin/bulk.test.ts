@@ -56,7 +56,7 @@ describe('POST /api/admin/products/bulk', () => {
   test('a price filter narrows the selection', async () => {
     const { bulk, product } = await shop()
     const change = { kind: 'status', status: 'archived' }
-    expect((await bulk({ filter: { minPrice: 4_901, maxPrice: 20_000 }, change })).json['matched']).toBe(1)
+    expect((await bulk({ filter: { minPrice: 5_201, maxPrice: 20_000 }, change })).json['matched']).toBe(1)
     expect([(await product('lamp'))['status'], (await product('shirt'))['status']]).toEqual([
       'archived',
       'active',

@@ -46,7 +46,8 @@ describe('the catalog', () => {
       category: [{ count: 1 }],
       vendor: expect.arrayContaining([{ name: 'Loom Street', count: 1 }]) as unknown,
       tag: expect.arrayContaining([{ name: 'summer', count: 1 }]) as unknown,
-      price: { bands: [{ count: 1 }] },
+      // The shirt has a variant in each band.
+      price: { min: 4_900, max: 5_200, bands: [{ count: 1 }, { count: 1 }] },
     })
     expect((await fetchFrom(app, '/api/products')).json).not.toHaveProperty('facets')
     const without = await fetchFrom(app, '/api/products?facets=false')

@@ -3,7 +3,7 @@
 import { expect, test, vi } from 'vitest'
 import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
-import { product, variant } from '../../../fixtures/stores.ts'
+import { product, put, variant } from '../../../fixtures/stores.ts'
 
 test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
   const { app } = await startShop()
@@ -36,4 +36,22 @@ test('a list request during indexing waits instead of indexing the rest synchron
   expect(listed).not.toHaveBeenCalled()
   defer(step)
   expect(await responses).toMatchObject([{ total: count }, { total: count }])
+})
+
+test('a search waits for the text index, and a plain list does not', async () => {
+  const { app } = await startShop()
+  const server = await app.app.listen('127.0.0.1', 0)
+  const { shop } = app.host.parts
+  const get = async (path: string): Promise<unknown> =>
+    await (await fetch(`http://127.0.0.1:${server.port}${path}`)).json()
+  const indexing = vi.spyOn(shop.textIndex, 'prepare').mockReturnValue(true)
+  const refresh = vi.spyOn(shop.textIndex, 'refresh').mockImplementation(() => undefined)
+  put(shop, product('lamp', 1))
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
+  const searches = Promise.all([get('/api/products?q=lamp'), get('/api/suggestions?q=lamp')])
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  expect(await get('/api/products')).toMatchObject({ total: 1 })
+  expect(refresh).not.toHaveBeenCalled()
+  indexing.mockRestore()
+  expect(await searches).toMatchObject([{ total: 1 }, { total: 1 }])
 })

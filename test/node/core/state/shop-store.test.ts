@@ -48,8 +48,6 @@ const sortKey: { [S in Exclude<ProductSort, 'relevance'>]: (one: Product) => str
   newest: (one) => one.catalogVersion,
 }
 
-const cheapest = (one: Product): number => Math.min(...one.variants.map(({ price }) => price.amount))
-
 function naiveList(query: ProductQuery & { sort: keyof typeof sortKey }): string[] {
   const sign = query.sort === '-price' || query.sort === 'newest' ? -1 : 1
   const key = sortKey[query.sort]
@@ -59,7 +57,11 @@ function naiveList(query: ProductQuery & { sort: keyof typeof sortKey }): string
     .filter((one) => query.category === undefined || one.category === query.category)
     .filter((one) => query.vendor === undefined || one.vendor === query.vendor)
     .filter((one) => query.tag === undefined || one.tags.includes(query.tag))
-    .filter((one) => cheapest(one) >= (query.minPrice ?? 0) && cheapest(one) <= (query.maxPrice ?? 1e9))
+    .filter((one) =>
+      one.variants.some(
+        ({ price }) => price.amount >= (query.minPrice ?? 0) && price.amount <= (query.maxPrice ?? 1e9),
+      ),
+    )
     .sort((a, b) => sign * (order(key(a), key(b)) || order(a.handle, b.handle)))
     .map((one) => one.handle)
 }
@@ -78,6 +80,7 @@ const filterSets: Partial<ProductQuery>[] = [
   { category: 'nothing' },
   { minPrice: 100, maxPrice: 300, status: 'active' },
   { minPrice: 301 },
+  { minPrice: 700, maxPrice: 4_999 },
   { maxPrice: 0, vendor: 'acme' },
   { minPrice: 100, maxPrice: 500, tag: 'new', status: 'active' },
   { minPrice: 100, maxPrice: 500, tag: 'sale', category: 'lights' },
@@ -190,8 +193,12 @@ describe.each(storageBackends)('ShopStore lists in %s', (_kind, createBackend) =
         count: total({ ...others, minPrice, maxPrice }),
       }))
       expect(bands, `price of ${JSON.stringify(filters)}`).toEqual(expected)
-      const counted = bands.reduce((sum, band) => sum + band.count, 0)
-      expect(counted, `any price of ${JSON.stringify(filters)}`).toBe(total(others))
+      // A product counts in each band that it has a variant in, and the bands cover all variants.
+      const inBands = bands.flatMap(({ minPrice, maxPrice }) =>
+        walk(shop, { ...others, minPrice, maxPrice, sort: 'title', limit: 100 }),
+      )
+      expect(new Set(inBands).size, `any price of ${JSON.stringify(filters)}`).toBe(total(others))
+      expect(total({ ...others, minPrice: (bands.at(-1)?.maxPrice ?? -1) + 1 })).toBe(0)
     }
     const all = [...filterSets, { q: 'lamp' }, { q: 'e', category: 'lights', minPrice: 200 }, { q: '**' }]
     for (const filters of all) check(filters)

@@ -2,7 +2,14 @@
 
 import { expect, test } from 'vitest'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { TestStateMachine, memoryStores, merge, remove, variant } from '../../../fixtures/stores.ts'
+import {
+  TestStateMachine,
+  memberJoin,
+  memoryStores,
+  merge,
+  remove,
+  variant,
+} from '../../../fixtures/stores.ts'
 
 const products = 200
 
@@ -28,4 +35,21 @@ test('the full-text index is flushed once per version, not per product', () => {
   voter.change(...batch('a lamp').map(({ handle }) => remove(handle)))
   expect(written()).toBeLessThanOrEqual(3)
   expect(shop.lists.page({ q: 'lamp', limit: 1, sort: 'relevance' }).total).toBe(0)
+})
+
+test('the full-text index of release 0.9 is written until every member has a later release', () => {
+  const { shop, connections } = memoryStores()
+  const voter = new TestStateMachine(shop).begin()
+  const count = (word: string): number =>
+    connections.shop.numbers('SELECT rowid FROM product_search WHERE product_search MATCH ?', word).length
+  const declare = (name: string, level: number) =>
+    voter.run({ kind: 'member.declare', member: { ...memberJoin(name), level } })
+  declare('n2', 9)
+  declare('n1', 10)
+  voter.change(...batch('a lamp'))
+  expect(count('lamp')).toBe(products)
+  declare('n2', 10)
+  voter.change(...batch('a chair'))
+  expect(count('chair')).toBe(0)
+  expect(shop.lists.page({ q: 'chair', limit: 1, sort: 'relevance' }).total).toBe(products)
 })

@@ -29,13 +29,11 @@ test.each([
   ['knives', 'Chef’s knife'],
   ['scarf', 'Wool scarves'],
   ['women’s watch', 'Watches for women'],
-  ['Schuhe', 'Ein Schuh'],
-  ['Rucksack', 'Rucksäcke'],
-  ['Häuser', 'Haus für Vögel'],
-  ['Lampen', 'Lampe'],
   ['weiss', 'Weiß'],
   ['creme brulee', 'Crème brûlée'],
   ['back pack', 'Backpack'],
+  ['tshirt', 'T-Shirt'],
+  ['knitted', 'Knit hat'],
 ])('“%s” finds “%s”', (typed, title) => {
   const shop = openCatalog(titled('meant', title), titled('other', 'Something else'))
   expect(find(shop, typed)).toEqual({ handles: ['meant'], nearest: null })
@@ -52,7 +50,6 @@ test.each([
   ['hedphones', 'headphones'],
   ['lmap', 'lamp'],
   ['red lmap', 'red lamp'],
-  ['tshirt', 't shirt'],
   ['bakpa', 'backpack'],
 ])('“%s” is corrected to “%s”', (typed, meant) => {
   const titles = ['Backpack', 'Headphones', 'Red lamp', 'T-Shirt', 'Lap desk']
@@ -89,14 +86,14 @@ test('never suggests a word from a draft or deleted product', () => {
   expect(find(shop, 'rockit', { nearest: true, status: 'active' }).nearest).toBeNull()
 })
 
-test('finds products by SKU, by handle, and by a SKU prefix that contains a digit', () => {
+test('finds products by SKU, by handle, and by part of a SKU', () => {
   const shop = openCatalog(
     titled('brass-lamp', 'Lamp', { variants: [variant('LMP-0815-S'), variant('LMP-0815-M')] }),
     titled('other', 'Lump', { variants: [variant('LMP')] }),
   )
   for (const typed of ['LMP-0815-S', 'lmp-0815-m', 'LMP-08', 'brass-lamp', 'Brass-Lamp'])
     expect([typed, find(shop, typed).handles]).toEqual([typed, ['brass-lamp']])
-  expect(find(shop, 'LMP').handles).toEqual(['other'])
+  expect(find(shop, 'LMP').handles).toEqual(['other', 'brass-lamp'])
 })
 
 test('ranks matches by field: title, vendor, category, tags, description', () => {
@@ -150,4 +147,69 @@ test('two nodes with the same catalog return the same results, regardless of the
   expect(find(one, 'back pack').handles).toEqual(['c'])
   for (const q of ['back pack', 'blues', 'bluem', 'blua lamp', 'pack lamp'])
     expect([q, find(other, q, { nearest: true })]).toEqual([q, find(one, q, { nearest: true })])
+})
+
+test('a title that ends with the word ranks first, and an option value ranks between title and tags', () => {
+  const shop = openCatalog(
+    titled('tag', 'A', { tags: ['dress'] }),
+    titled('option', 'B', { variants: [{ ...variant('b'), options: { Style: 'Dress' } }] }),
+    titled('shirt', 'Dress shirt'),
+    titled('long', 'Long summer dress'),
+  )
+  expect(find(shop, 'dress').handles).toEqual(['long', 'shirt', 'option', 'tag'])
+})
+
+test('synonyms match in other forms, scripts and spellings, below the typed word', () => {
+  const shop = openCatalog(titled('t', 'Plain T-Shirt'), titled('u', 'A long tee'), titled('v', '真皮沙发'))
+  shop.ranking.setSynonyms([
+    ['tee', 't-shirt'],
+    ['sofa', '沙发'],
+  ])
+  expect(['tees', 'tshirt', 'sofas'].map((q) => find(shop, q).handles)).toEqual([
+    ['u', 't'],
+    ['t', 'u'],
+    ['v'],
+  ])
+})
+
+test('the words of a draft change no result for shoppers', () => {
+  const active = [
+    titled('a', 'Smartwatch'),
+    titled('b', 'Rain hat'),
+    titled('c', 'Soap', { tags: ['250', 'ml'] }),
+  ]
+  const drafts = ['Smart', 'Raincoat', 'Coat', 'Soap 250 ml', 'Rocket'].map((title, at) =>
+    titled(`d${at}`, title, { status: 'draft' }),
+  )
+  const [plain, mixed] = [openCatalog(...active), openCatalog(...active, ...drafts)]
+  for (const q of ['watch', 'raincoat', 'rain coat', '250ml', 'rockit', 'rocket hat', 'd1-sku', 'd1'])
+    for (const nearest of [false, true]) {
+      const query = { nearest, status: 'active' } as const
+      expect([q, find(mixed, q, query)]).toEqual([q, find(plain, q, query)])
+    }
+})
+
+test.each([
+  ['jumper', {}, undefined],
+  ['navy jumper', {}, 'NS-2'],
+  ['navy stripe', {}, 'ST-9'],
+  ['navy xl', {}, 'NL-3'],
+  ['navy', { minPrice: 2_500 }, 'NL-3'],
+  ['jumper mus', {}, 'MS-1'],
+  ['nl-3', {}, 'NL-3'],
+  ['4006381333931', {}, 'MS-1'],
+  ['mustrad', { nearest: true }, 'MS-1'],
+])('“%s” with %j names the variant %s', (q, more, id) => {
+  const create = (name: string, Colour: string, Size: string, amount = 1_000) => {
+    return { ...variant(name, amount), options: { Colour, Size } }
+  }
+  const variants = [
+    create('ST-9', 'Navy Stripe', 'S'),
+    { ...create('MS-1', 'Mustard', 'S'), barcode: '4006381333931' },
+    create('NS-2', 'Navy', 'S'),
+    create('NL-3', 'Navy', 'XL', 3_000),
+  ]
+  const shop = openCatalog(titled('deck', 'Jumper', { variants }))
+  const { total, matchedVariants } = shop.lists.page({ q, sort: 'relevance', limit: 5, ...more })
+  expect([total, matchedVariants['deck']]).toEqual([1, id])
 })

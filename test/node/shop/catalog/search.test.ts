@@ -36,10 +36,13 @@ const changed: fc.Arbitrary<Product> = fc
     vendor: some('acme', 'brio'),
     tags: fc.subarray(['new', 'sale', 'blue']),
     status: some('active', 'active', 'draft', 'archived'),
-    price: fc.integer({ min: 0, max: 3 }),
+    prices: fc.array(fc.integer({ min: 0, max: 3 }), { minLength: 1, maxLength: 3 }),
   })
-  .map(({ name, version, price, ...more }) =>
-    product(name, version, { ...more, variants: [variant(name, price)] }),
+  .map(({ name, version, prices, ...more }) =>
+    product(name, version, {
+      ...more,
+      variants: prices.map((amount, at) => variant(`${name}-${at}`, amount)),
+    }),
   )
 
 const queries: fc.Arbitrary<ProductQuery> = fc.record(
@@ -76,7 +79,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
 )
 
 const order = (a: string | number, b: string | number): number => (a < b ? -1 : a > b ? 1 : 0)
-const price = (one: Product): number => one.variants[0]?.price.amount ?? 0
+const price = (one: Product): number => Math.min(...one.variants.map((each) => each.price.amount))
 
 /** The reference implementation, computed from the stored products and their creation versions. */
 function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): string[] {
@@ -100,9 +103,10 @@ function queryModel({ shop, connections }: OpenedStores, query: ProductQuery): s
     .filter((one) => query.category === undefined || one.category === query.category)
     .filter((one) => query.vendor === undefined || one.vendor === query.vendor)
     .filter((one) => query.tag === undefined || one.tags.includes(query.tag))
-    .filter(
-      (one) =>
-        price(one) >= (query.minPrice ?? 0) && price(one) <= (query.maxPrice ?? Number.POSITIVE_INFINITY),
+    .filter((one) =>
+      one.variants.some(
+        ({ price: { amount } }) => amount >= (query.minPrice ?? 0) && amount <= (query.maxPrice ?? Infinity),
+      ),
     )
     .sort((a, b) => sign * (order(key(a), key(b)) || order(a.handle, b.handle)))
     .map((one) => JSON.stringify(one))

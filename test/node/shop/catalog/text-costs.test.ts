@@ -1,9 +1,11 @@
 /** Applying a product takes time linear in its size, so no input can stall the voters. */
 
 import { describe, expect, test } from 'vitest'
-import { titleKey, stripHtml } from '../../../../node/shop/catalog/normalize.ts'
+import { titleKey, stripTags } from '../../../../node/shop/catalog/normalize.ts'
 import type { ProductFields, ProductPatch } from '../../../../node/shop/catalog/product.ts'
-import { parseQueryWords } from '../../../../node/shop/catalog/search/terms.ts'
+import { parseQuery } from '../../../../node/shop/catalog/search/query.ts'
+import { visitTerms } from '../../../../node/shop/catalog/search/text/analyzer.ts'
+import { extractText } from '../../../../node/shop/catalog/search/text/html-text.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import { expectLinear } from '../../../fixtures/linear.ts'
 import {
@@ -67,7 +69,30 @@ describe('applying takes linear time', () => {
 
 describe('text processing takes linear time', () => {
   test('stripping HTML from a description', async () => {
-    await expectLinear(stripHtml)
+    await expectLinear(stripTags)
+    await expectLinear(extractText)
+  })
+
+  test('analyzing a text', async () => {
+    const pieces = [
+      'a',
+      'a-',
+      "a'",
+      "ab'",
+      'é',
+      '1',
+      '1,',
+      '1,111',
+      '1.0',
+      '1/',
+      '1x',
+      'e\u0316\u0301',
+      '\uff9e\u0316',
+      'ก\u0e48',
+      '茶',
+      '😀',
+    ]
+    await expectLinear((text) => visitTerms(text, () => undefined), pieces)
   })
 
   test('sort keys of titles', async () => {
@@ -75,7 +100,7 @@ describe('text processing takes linear time', () => {
   })
 
   test('parsing a search query', async () => {
-    await expectLinear(parseQueryWords)
+    await expectLinear(parseQuery)
     const { shop } = memoryStores()
     await expectLinear((q) => shop.lists.page({ q, nearest: true, limit: 24, sort: 'relevance' }))
     await expectLinear((text) => shop.products.text(handle(text)))

@@ -1,0 +1,91 @@
+import { stringify } from 'csv-stringify/sync'
+import type { Cluster } from '../cluster.ts'
+import { defineScenario, noise } from '../scenario.ts'
+import { commonWords, createProductGenerator, hardSearches } from '../search/catalog.ts'
+import { cycle, importCatalog, putLamp } from '../shop.ts'
+import { median, sum } from '../statistics.ts'
+
+const files = 20
+const header =
+  'Handle,Title,Body (HTML),Type,Tags,Option1 Name,Option1 Value,Variant SKU,Variant Barcode,Variant Price'.split(
+    ',',
+  )
+
+/** Returns the CSV files of a catalog, each with `count` products. */
+function generateFiles(count: number): string[] {
+  const generate = createProductGenerator()
+  const toRows = (number: number): string[][] => {
+    const { title, description, category, tags, values, skus, barcodes } = generate(number)
+    return values.map((value, at) => [
+      `product-${number}`,
+      ...(at === 0 ? [title, description, category, tags.join(', '), 'Color'] : ['', '', '', '', '']),
+      value,
+      skus[at] ?? '',
+      barcodes[at] ?? '',
+      `${5 * (1 + (number % 97) + at)}.00`,
+    ])
+  }
+  return Array.from({ length: files }, (_, file) =>
+    stringify([header, ...Array.from({ length: count }, (__, at) => toRows(file * count + at)).flat()]),
+  )
+}
+
+/** Returns the main thread's CPU time for a search that no cache holds. The median of three drops unrelated work. */
+async function timeSearch(cluster: Cluster, q: string, parameters: string): Promise<number> {
+  const url = cycle(cluster.urls, 0)
+  const timesMs: number[] = []
+  while (timesMs.length < 3) {
+    // A change voids the caches. The search after it waits until the change is indexed.
+    await putLamp(cluster)
+    await cluster.http.expect(200, url, '/api/products?limit=1&q=zzqx')
+    const beforeMs = sum(cluster.eventLoopsMs())
+    await cluster.http.expect(200, url, `/api/products?q=${encodeURIComponent(q)}${parameters}`)
+    timesMs.push(sum(cluster.eventLoopsMs()) - beforeMs)
+  }
+  return median(timesMs)
+}
+
+async function timeSearches(cluster: Cluster, texts: readonly string[], parameters = ''): Promise<number[]> {
+  const timesMs: number[] = []
+  for (const q of texts) timesMs.push(await timeSearch(cluster, q, parameters))
+  return timesMs
+}
+
+/** One node imports 100,000 products, and searches them. */
+export const search = defineScenario({
+  cluster: { nodes: 1, disablesBudgets: true },
+  figures: {
+    imported: { name: 'products imported', unit: '/s', ratio: noise.throughput, ratioTo050: { min: 1 } },
+    commonMs: {
+      name: 'first search for a common word',
+      unit: 'ms',
+      ratio: noise.cost,
+      ratioTo050: { max: 0.33 },
+    },
+    slowestMs: { name: 'slowest search, with near matches', unit: 'ms', value: { max: 25 } },
+    withFacetsMs: { name: 'slowest search, with facets too', unit: 'ms' },
+    memoryMib: { name: 'memory of the node', unit: 'MiB', value: { max: 500 } },
+  },
+  async run({ scale, alternate }) {
+    const count = scale(100_000 / files)
+    const csvs = generateFiles(count)
+    const imports = await alternate(files, async (cluster, number) => {
+      const startedMs = performance.now()
+      await importCatalog(cluster, cycle(csvs, number), count)
+      // An import is complete when its products can be found.
+      await cluster.http.expect(200, cycle(cluster.urls, 0), '/api/products?limit=1&q=zzqx')
+      return performance.now() - startedMs
+    })
+    const searches = await alternate(3, async (cluster) => ({
+      commonMs: median(await timeSearches(cluster, commonWords)),
+      slowestMs: Math.max(...(await timeSearches(cluster, hardSearches, '&nearest=true'))),
+      withFacetsMs: Math.max(...(await timeSearches(cluster, hardSearches, '&nearest=true&facets=true'))),
+      memoryMib: cluster.memoryMib(),
+    }))
+    const combine = (side: 'base' | 'head') => {
+      const imported = (1_000 * count * imports[side].length) / sum(imports[side])
+      return searches[side].map((sample) => ({ ...sample, imported }))
+    }
+    return { base: combine('base'), head: combine('head') }
+  },
+})

@@ -1,0 +1,44 @@
+/** Which texts of a product are searched. */
+
+import type { Product } from '../../product.ts'
+import { singleVariantTitle, type Variant } from '../../variant.ts'
+import { visitTerms } from '../text/analyzer.ts'
+import { extractText } from '../text/html-text.ts'
+
+/** The bits that say which fields of a product have a term. A term without any is only in the description. */
+export const fieldBits = { title: 1, options: 2, vendor: 4, category: 8, tags: 16 } as const
+/** The number of bits in `fieldBits`. */
+export const fieldBitsCount = 5
+/** All of `fieldBits`. */
+export const allFields = (1 << fieldBitsCount) - 1
+
+/** How many characters of a description are searched: about 1,500 words. With the next limit, it bounds a product's cost. */
+export const descriptionLengthMax = 10_000
+/** How many characters of a product's option values, and of its tags, are searched. */
+const listLengthMax = 30_000
+
+const lastWord = /(?:^| )([^\s\d]{3,})$/
+
+/** Returns the texts by which a shopper tells a variant from the others. */
+export function listVariantTexts({ options, title }: Variant): string[] {
+  const values = Object.values(options)
+  return (values.length > 0 ? values : [title]).filter((text) => text !== singleVariantTitle)
+}
+
+/** Calls `add` with each term of a product and the bit of its field. A term may be repeated. */
+export function visitProductTerms(product: Product, add: (term: string, field: number) => void): void {
+  const visit = (text: string, field: number): void =>
+    visitTerms(text, (term) => add(term, field), field === fieldBits.title)
+  const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
+  const values = new Set(product.variants.flatMap(listVariantTexts))
+  visit(product.title, fieldBits.title)
+  // The last word of a title tends to name the kind of product, so "Red Dress" ranks above "Dress Shirt".
+  visit(lastWord.exec(product.title)?.[1] ?? '', fieldBits.category)
+  visit(join(values), fieldBits.options)
+  visit(product.vendor, fieldBits.vendor)
+  visit(product.category, fieldBits.category)
+  visit(join(product.tags), fieldBits.tags)
+  visit(extractText(product.description).slice(0, descriptionLengthMax), 0)
+  // Shoppers type the names of options too, as in "size 42".
+  if (values.size > 0) visit(join(product.options.map(({ name }) => name)), 0)
+}

@@ -1,0 +1,133 @@
+import { ensureLength } from '../arrays.ts'
+import { listSpellings } from '../text/characters.ts'
+import { comparedLengthMax, toLetterMask } from '../text/edit-distance.ts'
+import type { Language } from '../text/languages.ts'
+import { Signatures, hashText } from './signatures.ts'
+
+/** Matches the words that have stems and corrections. With digits, a similar word means a different model or size. */
+export const alphabetic = new RegExp(String.raw`^[\p{L}\p{M}]{3,${comparedLengthMax}}$`, 'u')
+
+/** The number of letters in `startMasks`. */
+export const startLength = 5
+/** The number of slots in `#recent`. */
+const recentSlots = 1 << 16
+
+/** Never 0, which stands for no stem. */
+const hashStem = (stem: string): number => hashText(stem) | 1
+
+/** The terms of all products, by integer id. A term is deleted with its last posting, so history leaves no trace. */
+export class TermDictionary {
+  readonly language: Language
+  readonly #ids = new Map<string, number>()
+  /** The terms with accents, by each of their spellings. */
+  readonly #accented = new Map<string, number[]>()
+  readonly #freeIds: number[] = []
+  readonly #signatures = new Signatures(128)
+  /** Term ids by hash. A lookup in a large `Map` misses the CPU's cache several times, and would double the indexing time. */
+  #recent = new Int32Array(0)
+  #stemHashes = new Int32Array(0)
+  #postingCounts = new Int32Array(0)
+  /** Each term as the products have it, and its two spellings, which are usually the same string. Empty for a free id. */
+  readonly terms: string[] = []
+  readonly folded: string[] = []
+  readonly expanded: string[] = []
+  /** The letters of each alphabetic term, and its first letters. They are 0 for other terms. */
+  letterMasks = new Int32Array(0)
+  startMasks = new Int32Array(0)
+  /** How many active products have each term: anywhere, and outside their description. */
+  activeCounts = new Int32Array(0)
+  labelCounts = new Int32Array(0)
+
+  constructor(language: Language) {
+    this.language = language
+  }
+
+  get size(): number {
+    return this.#ids.size
+  }
+
+  find(term: string): number | undefined {
+    return this.#ids.get(term)
+  }
+
+  /** Returns the id of a term, and adds it if it is new. The caller must then count a posting for it. */
+  intern(term: string): number {
+    if (this.#recent.length === 0) this.#recent = new Int32Array(recentSlots)
+    const slot = (hashText(term) >>> 8) % recentSlots
+    if (this.terms[this.#recent[slot]!] === term) return this.#recent[slot]!
+    // The term is copied, because a substring would keep its whole product text in memory.
+    return (this.#recent[slot] = this.#ids.get(term) ?? this.#add(term.split('').join('')))
+  }
+
+  /** Counts a posting that was added (1) or removed (-1). */
+  count(id: number, change: 1 | -1, isActive: boolean, isLabel: boolean): void {
+    if (isActive) this.activeCounts[id]! += change
+    if (isActive && isLabel) this.labelCounts[id]! += change
+    this.#postingCounts[id]! += change
+    if (this.#postingCounts[id] === 0) this.#delete(id)
+  }
+
+  /** Returns the terms that have a spelling. */
+  findBySpelling(spelling: string): number[] {
+    const id = this.#ids.get(spelling)
+    return [...(id === undefined ? [] : [id]), ...(this.#accented.get(spelling) ?? [])]
+  }
+
+  findByStem(stem: string): number[] {
+    const [hash, hashes, ids] = [hashStem(stem), this.#stemHashes, [] as number[]]
+    for (let id = hashes.indexOf(hash); id >= 0; id = hashes.indexOf(hash, id + 1))
+      if (this.language.stem?.(this.terms[id]!) === stem) ids.push(id)
+    return ids
+  }
+
+  /** Returns the terms that have a spelling with the prefix. */
+  findByPrefix(prefix: string): number[] {
+    const { folded, expanded } = this
+    return this.#signatures
+      .findCandidates(` ${prefix}`)
+      .filter((id) => folded[id]!.startsWith(prefix) || expanded[id]!.startsWith(prefix))
+  }
+
+  /** Returns the terms that may have a spelling with the substring. */
+  findCandidates(substring: string): number[] {
+    return this.#signatures.findCandidates(substring)
+  }
+
+  #add(term: string): number {
+    const id = this.#freeIds.pop() ?? this.terms.length
+    this.#stemHashes = ensureLength(this.#stemHashes, id + 1)
+    this.#postingCounts = ensureLength(this.#postingCounts, id + 1)
+    this.letterMasks = ensureLength(this.letterMasks, id + 1)
+    this.startMasks = ensureLength(this.startMasks, id + 1)
+    this.activeCounts = ensureLength(this.activeCounts, id + 1)
+    this.labelCounts = ensureLength(this.labelCounts, id + 1)
+    const spellings = listSpellings(term).map((spelling) => (spelling === term ? term : spelling))
+    const [folded = term, expanded = folded] = spellings
+    this.#ids.set(term, id)
+    this.terms[id] = term
+    this.folded[id] = folded
+    this.expanded[id] = expanded
+    for (const spelling of spellings)
+      if (spelling !== term) this.#accented.set(spelling, [id].concat(this.#accented.get(spelling) ?? []))
+    this.#signatures.add(id, ` ${spellings.join(' ')}`)
+    if (alphabetic.test(folded)) {
+      this.letterMasks[id] = toLetterMask(folded)
+      this.startMasks[id] = toLetterMask(folded.slice(0, startLength))
+      if (this.language.stem !== null) this.#stemHashes[id] = hashStem(this.language.stem(term))
+    }
+    return id
+  }
+
+  #delete(id: number): void {
+    for (const spelling of [this.folded[id]!, this.expanded[id]!]) {
+      const others = this.#accented.get(spelling)?.filter((other) => other !== id) ?? []
+      if (others.length === 0) this.#accented.delete(spelling)
+      else this.#accented.set(spelling, others)
+    }
+    this.#ids.delete(this.terms[id]!)
+    this.terms[id] = this.folded[id] = this.expanded[id] = ''
+    this.#stemHashes[id] = this.letterMasks[id] = this.startMasks[id] = 0
+    this.#signatures.delete(id)
+    this.#freeIds.push(id)
+  }
+}

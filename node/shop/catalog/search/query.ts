@@ -1,0 +1,133 @@
+/** Turns a search text into clauses: one for each token, with the alternatives that satisfy it. */
+
+import type { TermDictionary } from './index/term-dictionary.ts'
+import { isMeasure, joinTokens, tokenize, visitChains, type Token } from './text/analyzer.ts'
+import { normalize } from './text/characters.ts'
+import type { Thesaurus } from './thesaurus.ts'
+import { splitWord, type QueryWord } from './word-matching.ts'
+
+/** Further characters and tokens of a query are ignored, to bound its cost. */
+const [queryLengthMax, tokensMax] = [255, 12]
+/** The most words that synonyms add to a query. */
+const synonymWordsMax = 24
+/** Only the longest words of a query match parts of other words, because each may match thousands. So does its last word. */
+const partialWordsMax = 3
+/** Words of this length also match as prefixes. The last word needs one letter less, because it may be incomplete. */
+const prefixLengthMin = 3
+
+/**
+ * Why an alternative satisfies a clause: it is the token, the token joined with a neighbor, a synonym, or the token split
+ * in two.
+ */
+export type Origin = 'token' | 'joinedLeft' | 'joinedRight' | 'synonym' | 'split'
+/** Words that a product must all have. */
+export type Alternative = { readonly origin: Origin; readonly words: readonly QueryWord[] }
+/** A product matches a query if it has an alternative of each clause. */
+export type Clause = { readonly token: Token; readonly alternatives: Alternative[] }
+
+/** A normalized search text and its tokens. */
+export type ParsedQuery = { readonly text: string; readonly tokens: readonly Token[] }
+
+/** Passes a search text through the analyzer. */
+export function parseQuery(typed: string): ParsedQuery {
+  const text = normalize(typed.slice(0, queryLengthMax))
+  return { text, tokens: tokenize(text).slice(0, tokensMax) }
+}
+
+/** Returns whether the token at a position is a character with a neighbor. The index has such characters only in pairs. */
+function isPaired(tokens: readonly Token[], at: number): boolean {
+  const isPair = (token?: Token): boolean => token?.kind === 'character' && token.isLinked
+  return isPair(tokens[at]) || isPair(tokens[at + 1])
+}
+
+/** Returns whether two tokens mean nothing apart, as in "250 ml", "A4" and "4K". The "in" of "15 in blue" may be a word. */
+function isSize(first?: Token, second?: Token): boolean {
+  if (first === undefined || second?.isLinked !== true || first.kind === second.kind) return false
+  if (isMeasure(first, second)) return second.text !== 'in'
+  return first.end === second.start && (first.kind === 'word' ? first : second).text.length === 1
+}
+
+function isInSize(tokens: readonly Token[], at: number): boolean {
+  return isSize(tokens[at - 1], tokens[at]) || isSize(tokens[at], tokens[at + 1])
+}
+
+function isPrefix(tokens: readonly Token[], at: number, isLongest: boolean): boolean {
+  const [before, { kind, text, whole }] = [tokens[at - 1], tokens[at]!]
+  const isLast = at === tokens.length - 1
+  if (kind === 'character') return true
+  if (kind === 'number') return isLast && /^\d{3,}$/.test(whole)
+  if (before !== undefined && isMeasure(before, { text })) return false
+  return isLast ? text.length >= prefixLengthMin - 1 : isLongest && text.length >= prefixLengthMin
+}
+
+function addJoinedTokens(clauses: readonly Clause[], tokens: readonly Token[]): void {
+  const add = (word: QueryWord, first: number, last: number): void => {
+    for (let at = first; at <= last; at += 1)
+      clauses[at]!.alternatives.push({ origin: at === first ? 'joinedRight' : 'joinedLeft', words: [word] })
+  }
+  for (const [at, token] of tokens.entries()) {
+    if (token.whole !== token.text) add({ text: token.whole }, at, at)
+    const before = tokens[at - 1]
+    if (before === undefined) continue
+    add(
+      { text: joinTokens(before, token), isPrefix: at === tokens.length - 1 && before.kind === 'word' },
+      at - 1,
+      at,
+    )
+  }
+  visitChains(tokens, (text, first, last) => add({ text }, first, last))
+}
+
+/** Returns the ways in which a product's text can have a phrase. */
+function toPhrases(tokens: readonly Token[], isPart: boolean): QueryWord[][] {
+  const words = tokens.flatMap((token, at): QueryWord[] => {
+    if (!isPaired(tokens, at))
+      return [
+        { text: token.text, isPrefix: token.kind === 'character', isPart: isPart && tokens.length === 1 },
+      ]
+    return token.isLinked ? [{ text: joinTokens(tokens[at - 1]!, token) }] : []
+  })
+  return tokens.length === 2 && words.length === 2
+    ? [words, [{ text: joinTokens(tokens[0]!, tokens[1]!) }]]
+    : [words]
+}
+
+function addSynonyms(clauses: readonly Clause[], tokens: readonly Token[], thesaurus: Thesaurus): void {
+  let count = 0
+  for (let at = 0; at < tokens.length;) {
+    const { length, others } = thesaurus.find(tokens.slice(at)) ?? { length: 1, others: [] }
+    for (const words of others.flatMap((other) => toPhrases(other, count < partialWordsMax))) {
+      count += words.length * length
+      if (count > synonymWordsMax) return
+      for (const { alternatives } of clauses.slice(at, at + length))
+        alternatives.push({ origin: 'synonym', words })
+    }
+    at += length
+  }
+}
+
+/** Returns the clauses of a query. The number and the unit of a size must be adjacent, unless `isRelaxed`. */
+export function toClauses(
+  { tokens }: ParsedQuery,
+  dictionary: TermDictionary,
+  thesaurus: Thesaurus,
+  isRelaxed: boolean,
+): Clause[] {
+  const longest = tokens
+    .filter(({ kind }) => kind === 'word')
+    .sort((one, other) => other.text.length - one.text.length)
+    .slice(0, partialWordsMax)
+  const clauses = tokens.map((token, at): Clause => {
+    if (isPaired(tokens, at) || (!isRelaxed && isInSize(tokens, at))) return { token, alternatives: [] }
+    const isPart = longest.includes(token)
+    const splits = (isPart ? splitWord(dictionary, token.text) : []).map((parts): Alternative => ({
+      origin: 'split',
+      words: parts.map((text) => ({ text })),
+    }))
+    const word = { text: token.text, isPrefix: isPrefix(tokens, at, isPart), isPart }
+    return { token, alternatives: [{ origin: 'token', words: [word] }, ...splits] }
+  })
+  addJoinedTokens(clauses, tokens)
+  addSynonyms(clauses, tokens, thesaurus)
+  return clauses
+}

@@ -1,0 +1,171 @@
+/** One search: from the typed text to the score of each product. */
+
+import type { SearchFallback } from '../queries.ts'
+import { statusCode, type ProductColumns } from './columns.ts'
+import { CodePattern, type CodeMatch } from './index/codes.ts'
+import type { TextIndex } from './index/text-index.ts'
+import { parseQuery, toClauses, type Clause, type ParsedQuery } from './query.ts'
+import { Scorer, countClauses, toScores, type CodeHits, type Tally } from './scoring.ts'
+import type { Thesaurus } from './thesaurus.ts'
+import { findCorrection, splitWord, type WordMatch } from './word-matching.ts'
+
+/** Maximum words per query whose spelling is corrected. Each takes a scan of the term dictionary. */
+const correctedWordsMax = 3
+/** The minimum length of a text that matches as whole parts of a code, and as any substring. */
+const [partsLengthMin, substringLengthMin] = [2, 3]
+/** A substring with a digit and this length is unlikely to be in a code by chance, so it matches even if words do. */
+const distinctiveLengthMin = 5
+
+/** The result of a search. */
+export type Ranking = {
+  /** For each product row id, twice its score, plus 1 if a variant matched, or 0 if it does not match. */
+  readonly scores: Uint16Array
+  readonly nearest: SearchFallback | null
+  /** What the query can name in a variant: for each clause the terms that satisfy it, and the patterns for codes. */
+  readonly words: readonly WordMatch[]
+  readonly codes: readonly CodePattern[]
+}
+
+/** What a search reads. `handleIds` has the row id of the product whose handle is the search text. */
+export type SearchSources = {
+  readonly columns: ProductColumns
+  readonly index: TextIndex
+  readonly thesaurus: Thesaurus
+  readonly handleIds: readonly number[]
+}
+
+/** A part of the query that may be a code, and the clauses that it spans. */
+type CodeQuery = { readonly pattern: CodePattern; readonly first: number; readonly last: number }
+
+/** The outcome of evaluating the clauses once. `most` is the highest number of them that an active product satisfies. */
+type Attempt = {
+  readonly tally: Tally
+  readonly clauses: readonly Clause[]
+  readonly matches: readonly Uint16Array[]
+  readonly most: number
+}
+
+/** Returns the whole query as a code, and its longest word with a digit, as in "jumper 88214". */
+function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
+  const whole = { pattern: new CodePattern(text), first: 0, last: tokens.length - 1 }
+  const [longest] = [...text.matchAll(/\S{3,}/g)]
+    .filter(([word]) => /\d/.test(word))
+    .sort(([one], [other]) => other.length - one.length)
+  if (longest === undefined || longest[0] === text) return [whole]
+  const first = tokens.findIndex(({ start }) => start >= longest.index)
+  const last = tokens.findLastIndex(({ start }) => start < longest.index + longest[0].length)
+  return first < 0 ? [whole] : [whole, { pattern: new CodePattern(longest[0]), first, last }]
+}
+
+/** Tries a query as typed, then relaxed, and then its near matches, until an active product matches. */
+export class Search {
+  readonly #sources: SearchSources
+  readonly #scorer: Scorer
+  readonly #query: ParsedQuery
+  readonly #codes: readonly CodeQuery[]
+  readonly #codeHits: CodeHits[] = []
+
+  constructor(sources: SearchSources, typed: string) {
+    this.#sources = sources
+    this.#scorer = new Scorer(sources.index, sources.columns.end)
+    this.#query = parseQuery(typed)
+    this.#codes = this.#query.tokens.length === 0 ? [] : findCodeQueries(this.#query)
+  }
+
+  rank(allowsNearMatches: boolean): Ranking {
+    const { length } = this.#query.tokens
+    this.#codeHits.push({ ids: this.#sources.handleIds, match: 'full', first: 0, last: length - 1 })
+    const isDistinctive = (text: string): boolean => text.length >= distinctiveLengthMin && /\d/.test(text)
+    this.#findCodes('full', (text) => text !== '')
+    this.#findCodes('parts', (text) => text.length >= partsLengthMin)
+    this.#findCodes('substring', isDistinctive)
+    const strict = this.#attempt(this.#query, false, this.#codeHits)
+    if (strict.most === length) return this.#toRanking(strict, length, null)
+    const hasMoreCodes = this.#findCodes(
+      'substring',
+      (text) => text.length >= substringLengthMin && !isDistinctive(text),
+    )
+    const hasNumber = this.#query.tokens.some(({ kind }) => kind === 'number')
+    const relaxed = hasMoreCodes || hasNumber ? this.#attempt(this.#query, true, this.#codeHits) : strict
+    // Drafts may match although no active product does.
+    const ranking = this.#toRanking(relaxed, length, null)
+    const near = relaxed.most < length && allowsNearMatches ? this.#rankNearMatches(relaxed) : null
+    return near ?? ranking
+  }
+
+  /** Looks up the parts of the query that `accepts` selects. Returns whether any product has one. */
+  #findCodes(match: CodeMatch, accepts: (characters: string) => boolean): boolean {
+    const { index, columns } = this.#sources
+    const found = this.#codes
+      .filter(({ pattern }) => accepts(pattern.characters))
+      .map(({ pattern, first, last }) => {
+        return { ids: index.codes.find(pattern, match, columns.orders.handle.ids), match, first, last }
+      })
+    this.#codeHits.push(...found)
+    return found.some(({ ids }) => ids.length > 0)
+  }
+
+  #attempt(query: ParsedQuery, isRelaxed: boolean, codeHits: readonly CodeHits[]): Attempt {
+    const { index, thesaurus } = this.#sources
+    const clauses = toClauses(query, index.dictionary, thesaurus, isRelaxed)
+    const matches = this.#scorer.matchClauses(clauses, codeHits)
+    const tally = this.#scorer.tally(matches)
+    const highest = findActiveMax(
+      this.#sources.columns,
+      tally,
+      (value) => countClauses(value) === clauses.length,
+    )
+    return { tally, clauses, matches, most: countClauses(highest) }
+  }
+
+  /** Ranks near matches: with corrected spelling, and if need be with only some words. Returns null if there are none. */
+  #rankNearMatches(failed: Attempt): Ranking | null {
+    const q = this.#correctSpelling(failed)
+    const corrected = parseQuery(q)
+    // A word that was split in two has moved the clauses that the codes refer to.
+    const codeHits = corrected.tokens.length === failed.clauses.length ? this.#codeHits : []
+    const attempt = q === this.#query.text ? failed : this.#attempt(corrected, true, codeHits)
+    const fits = attempt.most === attempt.clauses.length ? 'all' : 'some'
+    return attempt.most === 0 ? null : this.#toRanking(attempt, attempt.most, { q, fits })
+  }
+
+  /** Returns the search text with corrections for the words that match no active product. */
+  #correctSpelling({ clauses, matches }: Attempt): string {
+    const { columns, index } = this.#sources
+    const unknown = clauses
+      .filter(
+        ({ token }, at) => token.kind === 'word' && findActiveMax(columns, matches[at]!, () => true) === 0,
+      )
+      .slice(0, correctedWordsMax)
+    return unknown.reduceRight((text, { token }) => {
+      const correction =
+        findCorrection(index.dictionary, token.text) ?? splitWord(index.dictionary, token.text)[0]?.join(' ')
+      return correction === undefined ? text : text.slice(0, token.start) + correction + text.slice(token.end)
+    }, this.#query.text)
+  }
+
+  /** Keeps the products that satisfy at least `count` clauses. */
+  #toRanking({ tally, clauses }: Attempt, count: number, nearest: SearchFallback | null): Ranking {
+    const scores = toScores(tally, count)
+    const words = clauses.map(({ alternatives }) =>
+      alternatives.flatMap((one) => one.words.flatMap((word) => this.#scorer.words.match(word))),
+    )
+    return { scores, nearest, words, codes: this.#codes.map(({ pattern }) => pattern) }
+  }
+}
+
+/** Returns the highest value of an active product, or the first positive one that `isEnough`. */
+function findActiveMax(
+  { status }: ProductColumns,
+  values: Int32Array | Uint16Array,
+  isEnough: (value: number) => boolean,
+): number {
+  const active = statusCode('active')
+  let max = 0
+  for (let id = 0; id < values.length; id += 1) {
+    if (values[id]! <= max || status[id] !== active) continue
+    max = values[id]!
+    if (isEnough(max)) break
+  }
+  return max
+}

@@ -1,0 +1,128 @@
+/** What the search knows about each language. Stemmers other than the English one are loaded on demand. */
+
+import { stemmer as stemEnglish } from '@orama/stemmers/english'
+import { fold } from './characters.ts'
+
+/** Tells which words are forms of one another: those with the same stem, and those that `inflect` lists. */
+export type Language = {
+  /** Returns the folded stem of a normalized word. Null if the language has no stemmer. */
+  readonly stem: ((word: string) => string) | null
+  /** Returns possible other forms of a folded word. */
+  readonly inflect: (word: string) => string[]
+  /** Whether the language writes compounds as one word, as German does. */
+  readonly hasCompounds: boolean
+}
+
+/** Shorter words have no other forms. */
+const inflectedLengthMin = 3
+
+type Endings = readonly (readonly [string, string])[]
+
+/** Returns the forms of a word that have the other ending of a pair. At least `rootLengthMin` letters must remain. */
+function swapEndings(word: string, endings: Endings, rootLengthMin: number): string[] {
+  const swap = (from: string, to: string): string[] => {
+    const rootLength = word.length - from.length
+    const isLongEnough = rootLength + Math.min(from.length, to.length) >= rootLengthMin
+    return isLongEnough && word.endsWith(from) ? [word.slice(0, rootLength) + to] : []
+  }
+  return endings.flatMap(([one, other]) => [...swap(one, other), ...swap(other, one)])
+}
+
+const englishEndings = ['', 's', 'es', 'e', 'y', 'ies', 'ing', 'ed']
+// prettier-ignore
+const englishIrregulars: Endings = [['f', 'ves'], ['fe', 'ves'], ['man', 'men'], ['foot', 'feet'], ['mouse', 'mice']]
+
+/** Returns the inflections that the stemmer confirms. Equal stems alone would also make "organ" a form of "organizer". */
+function inflectEnglish(word: string): string[] {
+  if (word.length < inflectedLengthMin || !/^[a-z]+$/.test(word)) return []
+  const stem = stemEnglish(word)
+  const roots = englishEndings.flatMap((ending) =>
+    word.endsWith(ending) ? [word.slice(0, word.length - ending.length)] : [],
+  )
+  // "Knitted" doubles a letter of "knit". A word like "earring" or "bedding" only seems to.
+  if (/(.)\1ed$/.test(word)) roots.push(stem)
+  const candidates = new Set(roots.flatMap((root) => englishEndings.map((ending) => root + ending)))
+  // The stem of "lenses" is "lens", whose own stem is "len".
+  const forms = [...candidates].filter((form) => form === stem || [stem, word].includes(stemEnglish(form)))
+  return [...forms, ...swapEndings(word, englishIrregulars, inflectedLengthMin)].filter(
+    (form) => form !== word && form.length >= inflectedLengthMin,
+  )
+}
+
+/** The language of a shop that has set none. */
+export const english: Language = { stem: null, inflect: inflectEnglish, hasCompounds: false }
+
+type StemmerModule = { readonly stemmer: (word: string) => string }
+const norwegian = () => import('@orama/stemmers/norwegian')
+const serbian = () => import('@orama/stemmers/serbian')
+const stemmers = new Map<string, () => Promise<StemmerModule>>(
+  Object.entries({
+    ar: () => import('@orama/stemmers/arabic'),
+    bg: () => import('@orama/stemmers/bulgarian'),
+    bs: serbian,
+    da: () => import('@orama/stemmers/danish'),
+    de: () => import('@orama/stemmers/german'),
+    el: () => import('@orama/stemmers/greek'),
+    es: () => import('@orama/stemmers/spanish'),
+    fi: () => import('@orama/stemmers/finnish'),
+    fr: () => import('@orama/stemmers/french'),
+    ga: () => import('@orama/stemmers/irish'),
+    hi: () => import('@orama/stemmers/indian'),
+    hr: serbian,
+    hu: () => import('@orama/stemmers/hungarian'),
+    hy: () => import('@orama/stemmers/armenian'),
+    id: () => import('@orama/stemmers/indonesian'),
+    it: () => import('@orama/stemmers/italian'),
+    lt: () => import('@orama/stemmers/lithuanian'),
+    nb: norwegian,
+    ne: () => import('@orama/stemmers/nepali'),
+    nl: () => import('@orama/stemmers/dutch'),
+    nn: norwegian,
+    no: norwegian,
+    pt: () => import('@orama/stemmers/portuguese'),
+    ro: () => import('@orama/stemmers/romanian'),
+    ru: () => import('@orama/stemmers/russian'),
+    sa: () => import('@orama/stemmers/sanskrit'),
+    sr: serbian,
+    sv: () => import('@orama/stemmers/swedish'),
+    ta: () => import('@orama/stemmers/tamil'),
+    tr: () => import('@orama/stemmers/turkish'),
+    uk: () => import('@orama/stemmers/ukrainian'),
+  }),
+)
+
+/** Plurals of common nouns that the stemmers miss, such as "Sofas", "tassen" and "lápices". */
+// prettier-ignore
+const plurals = new Map<string, Endings>([
+  ['de', [['', 's'], ['', 'n']]],
+  ['es', [['z', 'ces']]],
+  ['fr', [['', 'x']]],
+  ['nl', [['as', 'assen'], ['es', 'essen'], ['oos', 'ozen'], ['aas', 'azen'], ['ef', 'even']]],
+  ['pt', [['ao', 'oes'], ['m', 'ns'], ['l', 'is']]],
+])
+const compounding = new Set('af da de et fi hu is lb nb nl nn no sv'.split(' '))
+const umlauts: { readonly [letters: string]: string } = { ae: 'ä', oe: 'ö', ue: 'ü' }
+
+/** Returns the language subtag of a locale: `de` for `de-AT`. */
+export function toLanguageCode(locale: string): string {
+  return locale.toLowerCase().replace(/-.*/, '')
+}
+
+/** Loads the language with a code. One without a stemmer matches other forms of a word only as prefixes. */
+export async function loadLanguage(code: string): Promise<Language> {
+  if (code === 'en') return english
+  const { stemmer } = (await stemmers.get(code)?.()) ?? {}
+  const respell = (word: string): string =>
+    code === 'de' ? word.replaceAll(/ae|oe|(?<![aeq])ue/g, (letters) => umlauts[letters] ?? letters) : word
+  const endings = plurals.get(code) ?? []
+  return {
+    stem:
+      stemmer === undefined
+        ? null
+        : (word) => fold(word.length < inflectedLengthMin ? word : stemmer(respell(word))),
+    // Without the last letter, many short German words are other words: "Eis" and "Ei".
+    inflect: (word) =>
+      swapEndings(word, endings, code === 'de' ? inflectedLengthMin + 1 : inflectedLengthMin),
+    hasCompounds: compounding.has(code),
+  }
+}

@@ -1,0 +1,208 @@
+/** Finds the terms of the dictionary that a query word stands for. Only the words of active products steer a guess. */
+
+import { alphabetic, startLength, type TermDictionary } from './index/term-dictionary.ts'
+import { fold, listSpellings } from './text/characters.ts'
+import {
+  countBits,
+  editDistance,
+  editDistanceMax,
+  selectByLetters,
+  toLetterMask,
+} from './text/edit-distance.ts'
+
+/** A word to look up. */
+export type QueryWord = {
+  readonly text: string
+  /** Whether it also matches the words that begin with it. */
+  readonly isPrefix?: boolean
+  /** Whether it also matches the compounds that have it as a later part. */
+  readonly isPart?: boolean
+}
+
+/**
+ * How a term relates to a query word, from best to worst: it is the word as typed, has other accents, is another form, is
+ * a compound that ends with the word, may be such a compound, begins with the word, or is a compound with it elsewhere.
+ */
+export type Relation = 'typed' | 'spelling' | 'form' | 'head' | 'guessedHead' | 'prefix' | 'modifier'
+/** The ids of the terms that match a word. Each term has one relation. */
+export type WordMatch = readonly (readonly [relation: Relation, terms: readonly number[]])[]
+
+/** The minimum length of each part of a compound. */
+const partLengthMin = 3
+/** The minimum length of a word that is found in the middle of compounds. Shorter ones are there by chance. */
+const modifierLengthMin = 5
+/** The most letters that an ending adds to a stem. */
+const endingLengthMax = 3
+/** Once the words of a search have matched this many terms, further words match no parts of other words. */
+const matchedTermsMax = 3_000
+/** The most ways in which a word is split. */
+const splitsMax = 2
+
+/** Returns the terms that are the word, with any accents, and those that are its other forms. */
+function findForms(dictionary: TermDictionary, text: string): { spelled: number[]; forms: number[] } {
+  const { stem, inflect } = dictionary.language
+  const spelled = listSpellings(text).flatMap((spelling) => dictionary.findBySpelling(spelling))
+  const folded = fold(text)
+  if (!alphabetic.test(folded)) return { spelled, forms: [] }
+  const forms = inflect(folded).flatMap((form) => dictionary.findBySpelling(form))
+  if (stem === null) return { spelled, forms }
+  // Stemmers need accents, so take them from the catalog if they were not typed.
+  const accented = spelled.filter((id) => dictionary.activeCounts[id]! > 0).map((id) => dictionary.terms[id]!)
+  for (const root of new Set([folded, ...[text, ...accented].map(stem)]))
+    forms.push(...dictionary.findByStem(root), ...dictionary.findBySpelling(root))
+  return { spelled, forms }
+}
+
+/** Returns whether an active product has the word or another form of it. */
+function isKnown(dictionary: TermDictionary, text: string): boolean {
+  const { spelled, forms } = findForms(dictionary, text)
+  return [...spelled, ...forms].some((id) => dictionary.activeCounts[id]! > 0)
+}
+
+/** Returns the longest start that all words share. */
+function findCommonPrefix([first = '', ...others]: readonly string[]): string {
+  let length = first.length
+  for (const other of others) while (!other.startsWith(first.slice(0, length))) length -= 1
+  return first.slice(0, length)
+}
+
+/** Finds compounds by their last part ("Laufschuhe" for "Schuh"), or by another part, in a language that has many. */
+function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
+  const { stem, inflect } = dictionary.language
+  const spellings = listSpellings(text)
+  const forms = [...spellings, ...inflect(fold(text))]
+  const ownStem = stem?.(text) ?? fold(text)
+  const shared = findCommonPrefix([ownStem, ...forms.filter((form) => form !== spellings[1])])
+  // "Öl" is long enough only as "oel".
+  const root = [shared, ownStem, ...spellings].find(({ length }) => length >= partLengthMin)
+  if (root === undefined) return []
+  const verdicts = new Map<string, boolean>()
+  const isForm = (tail: string): boolean =>
+    forms.includes(tail) ||
+    (tail.length <= root.length + endingLengthMax &&
+      verdicts.getOrInsertComputed(tail, () => stem?.(tail) === ownStem))
+  const [heads, modifiers]: [number[], number[]] = [[], []]
+  for (const id of dictionary.findCandidates(root)) {
+    const word = dictionary.folded[id]!.includes(root) ? dictionary.folded[id]! : dictionary.expanded[id]!
+    const at = word.lastIndexOf(root)
+    if (at >= partLengthMin && isForm(word.slice(at))) heads.push(id)
+    else if (root.length >= modifierLengthMin && (at === 0 || at >= partLengthMin)) modifiers.push(id)
+  }
+  return [
+    ['head', heads],
+    ['modifier', modifiers],
+  ]
+}
+
+/** Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a word too. */
+function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
+  const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
+  const root = findCommonPrefix(forms)
+  if (root.length < partLengthMin) return []
+  const heads = dictionary.findCandidates(root).filter((id) => {
+    if (dictionary.labelCounts[id] === 0) return false
+    const word = dictionary.folded[id]!
+    const at = word.lastIndexOf(root)
+    if (at < partLengthMin || !forms.includes(word.slice(at))) return false
+    return (dictionary.activeCounts[dictionary.find(word.slice(0, at)) ?? -1] ?? 0) > 0
+  })
+  return [['guessedHead', heads]]
+}
+
+/** Returns the terms that match a word. */
+function matchWord(dictionary: TermDictionary, { text, isPrefix, isPart }: QueryWord): WordMatch {
+  const { spelled, forms } = findForms(dictionary, text)
+  const typed = dictionary.find(text)
+  const prefixes = isPrefix === true ? listSpellings(text) : []
+  const findParts = dictionary.language.hasCompounds ? findCompounds : guessCompounds
+  const parts = isPart === true ? findParts(dictionary, text) : []
+  const all: WordMatch = [
+    ['typed', typed === undefined ? [] : [typed]],
+    ['spelling', spelled],
+    ['form', forms],
+    ...parts.filter(([relation]) => relation === 'head'),
+    ['prefix', prefixes.flatMap((prefix) => dictionary.findByPrefix(prefix))],
+    ...parts.filter(([relation]) => relation !== 'head'),
+  ]
+  if (all.every(([, ids]) => ids.length === 0)) return []
+  const isTaken = new Uint8Array(dictionary.terms.length)
+  return all.flatMap(([relation, ids]) => {
+    const terms: number[] = []
+    for (const id of ids) {
+      if (isTaken[id] === 0) terms.push(id)
+      isTaken[id] = 1
+    }
+    return terms.length === 0 ? [] : [[relation, terms] as const]
+  })
+}
+
+/** Matches the words of one search, and bounds their cost. The earlier a word is matched, the less it can be limited. */
+export class WordMatcher {
+  readonly #dictionary: TermDictionary
+  readonly #matches = new Map<string, WordMatch>()
+  #termsCount = 0
+
+  constructor(dictionary: TermDictionary) {
+    this.#dictionary = dictionary
+  }
+
+  match(word: QueryWord): WordMatch {
+    return this.#matches.getOrInsertComputed(JSON.stringify(word), () => {
+      const match = matchWord(
+        this.#dictionary,
+        this.#termsCount < matchedTermsMax ? word : { text: word.text },
+      )
+      for (const [, terms] of match) this.#termsCount += terms.length
+      return match
+    })
+  }
+}
+
+/** Returns the ways to read a word as two words of active products, such as "rain" and "coat". */
+export function splitWord(dictionary: TermDictionary, text: string): [string, string][] {
+  const splits: [string, string][] = []
+  if (!alphabetic.test(text)) return splits
+  for (let at = partLengthMin; at <= text.length - partLengthMin && splits.length < splitsMax; at += 1) {
+    const [first, second] = [text.slice(0, at), text.slice(at)]
+    if (isKnown(dictionary, first) && isKnown(dictionary, second)) splits.push([first, second])
+  }
+  return splits
+}
+
+/**
+ * Returns the closest word by edit distance that an active product has outside its description, or null. Ties go to the
+ * word in more products, then alphabetically.
+ */
+export function findCorrection(dictionary: TermDictionary, text: string): string | null {
+  const typed = fold(text)
+  const edits = editDistanceMax(typed.length)
+  if (!alphabetic.test(typed)) return null
+  const [letters, firstLetters] = [toLetterMask(typed), toLetterMask(typed.slice(0, startLength - edits))]
+  const { terms, folded, labelCounts, letterMasks, startMasks } = dictionary
+  let best: { word: string; cost: number; count: number } | null = null
+  // Each typed letter that a word lacks costs at least one edit. In a short word, the first letters rule out more.
+  const candidates =
+    edits === 1
+      ? selectByLetters(startMasks, firstLetters, edits)
+      : selectByLetters(letterMasks, letters, edits)
+  for (const id of candidates) {
+    const count = labelCounts[id]!
+    const lacking = Math.max(
+      countBits(letters & ~letterMasks[id]!),
+      countBits(firstLetters & ~startMasks[id]!),
+    )
+    if (count === 0 || lacking > edits || (best !== null && 2 * lacking > best.cost)) continue
+    // Typos in the first letter are rare, so they cost more, and must be the only ones.
+    const isStartSame = typed.charCodeAt(0) === folded[id]!.charCodeAt(0)
+    if (!isStartSame && lacking > 1) continue
+    const distance = editDistance(typed, folded[id]!, isStartSame ? edits : 1)
+    if (distance === null) continue
+    const cost = Math.min(2 * distance.whole, 2 * distance.prefix + 1) + (isStartSame ? 0 : 1)
+    if (best !== null && cost > best.cost) continue
+    const word = terms[id]!
+    const isBetter =
+      best === null || cost < best.cost || count > best.count || (count === best.count && word < best.word)
+    if (isBetter) best = { word, cost, count }
+  }
+  return best?.word ?? null
+}

@@ -31,6 +31,8 @@ export type Upload = {
   readonly isDryRun: boolean
   /** Deletes the variants that the file does not name. */
   readonly deletesVariants?: boolean
+  /** Leaves images at other hosts linked, instead of copying them. */
+  readonly linksImages?: boolean
   /** The author shown in the catalog history. Null uses the node's default. */
   readonly by: string | null
 }
@@ -102,7 +104,7 @@ async function waitForImport(
 /** Uploads the file. Returns null on a network error. */
 async function send(
   url: string,
-  { path, isDryRun, deletesVariants }: Upload,
+  { path, isDryRun, deletesVariants, linksImages }: Upload,
   headers: { readonly [name: string]: string },
   sizeBytes: number,
 ): Promise<Response | null> {
@@ -111,6 +113,7 @@ async function send(
   const flags = [
     ...(isDryRun ? ['dryRun=true'] : []),
     ...(deletesVariants === true ? ['deleteVariants=true'] : []),
+    ...(linksImages === true ? ['copyImages=false'] : []),
   ]
   return await tryFetch(`${url}/api/admin/import${flags.length === 0 ? '' : '?'}${flags.join('&')}`, {
     method: 'POST',

@@ -1,5 +1,6 @@
 import { extname } from 'node:path'
 import type { ImportResponse, ImportWarning } from '../../http/common/response-schemas.ts'
+import type { CopyStatus } from '../../node/shop/remote-images/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
@@ -69,6 +70,18 @@ function formatReport(report: ImportResponse, isDryRun: boolean): string {
   ].join('\n')
 }
 
+/** Says whether images are being copied, and where to watch that. */
+async function describeCopying(client: ClusterClient): Promise<string[]> {
+  const options = { headers: client.adminHeaders() }
+  // The import has succeeded even if this request fails, as it does at a node of an older release.
+  const status = await client.getJson<CopyStatus>('/api/admin/remote-images', options).catch(() => null)
+  const page = `${client.url}/admin/images`
+  if (status === null || status.state === 'idle') return []
+  if (status.state === 'unavailable')
+    return [`images at other hosts stay linked; once all members are upgraded, copy them at ${page}`]
+  return [`images at other hosts are being copied in the background; see ${page}`]
+}
+
 /** `souk import`: imports products from a CSV or JSON Lines file. */
 export const command = defineCommand({
   summary: 'import products from a file',
@@ -83,13 +96,23 @@ export const command = defineCommand({
     format: { value: 'csv|jsonl', help: 'file format (default: from the file extension)', optional: true },
     'dry-run': { help: 'show what would change, without changing it' },
     'delete-variants': { help: 'delete the variants of its products that the file does not name' },
+    'link-images': { help: 'leave images at other hosts linked, instead of copying them' },
     by: { value: 'NAME', help: 'author shown in the catalog history', optional: true },
   },
   async run({ flags, operands: [path = ''] }) {
     const type = types[detectFormat(path, flags.format)]
-    const upload = { path, type, isDryRun: flags.dryRun, deletesVariants: flags.deleteVariants, by: flags.by }
-    const result = await importFile(ClusterClient.fromFlags(flags), upload)
+    const upload = {
+      path,
+      type,
+      isDryRun: flags.dryRun,
+      deletesVariants: flags.deleteVariants,
+      linksImages: flags.linkImages,
+      by: flags.by,
+    }
+    const client = ClusterClient.fromFlags(flags)
+    const result = await importFile(client, upload)
+    const copying = flags.dryRun || flags.linkImages ? [] : await describeCopying(client)
     const exitCode = result.rejected.length === 0 ? 0 : 1
-    return { json: result, text: formatReport(result, flags.dryRun), exitCode }
+    return { json: result, text: [formatReport(result, flags.dryRun), ...copying].join('\n'), exitCode }
   },
 })

@@ -171,6 +171,9 @@ export const historyQuery = pageQuery.extend({
 export const dryRunQuery = z.object({ dryRun: flagSchema.optional() })
 /** The query of a catalog import. */
 export const importQuery = dryRunQuery.extend({
+  copyImages: flagSchema
+    .optional()
+    .describe('`false` leaves images at other hosts linked. By default they are copied in the background'),
   deleteVariants: flagSchema
     .optional()
     .describe('Delete the variants that the file does not name, of products for which it names some'),

@@ -155,6 +155,8 @@ async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<L
 /** Sends one batch. `isFirst` means that the import has not changed anything yet. */
 type Send = (changes: readonly ProductChange[], isFirst: boolean) => Promise<Result>
 
+type SendOptions = { readonly by: string; readonly keyHash: string; readonly copiesImages?: boolean }
+
 /** Errors after which a batch can be retried with the same command id. */
 const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
 
@@ -162,7 +164,7 @@ const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', '
  * Returns a function that commits one batch. It rethrows an error of the first batch. It retries a later batch for
  * `importRetryMs` and then throws `outcome-unknown`, because earlier batches have already changed the catalog.
  */
-function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
+function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
   // The catalog version of the last committed batch. A new batch waits only for this node to apply that version.
   let ownVersion = 0
   return async (changes, isFirst) => {
@@ -172,7 +174,7 @@ function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
     const deadlineMs = performance.now() + importRetryMs
     for (;;) {
       try {
-        const result = await shop.node.catalog.change(changes, by, id, { ownVersion })
+        const result = await shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages })
         ownVersion = Math.max(ownVersion, result.version)
         return result
       } catch (error) {
@@ -194,12 +196,12 @@ function createLogSender(shop: AppContext, keyHash: string, by: string): Send {
 export async function sendAll(
   shop: AppContext,
   lines: AsyncIterable<string>,
-  { dryRun, by, keyHash }: { readonly dryRun: boolean; readonly by: string; readonly keyHash: string },
+  { dryRun, ...options }: SendOptions & { readonly dryRun: boolean },
   tally: ImportTally,
   onProgress: () => void = () => undefined,
 ): Promise<void> {
   const preview: Send = async (changes) => shop.node.catalog.preview(changes)
-  const send = dryRun ? preview : createLogSender(shop, keyHash, by)
+  const send = dryRun ? preview : createLogSender(shop, options)
   const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
   const begin = (batch: readonly LineChange[], isFirst = false): void => {
     const changes = batch.map(({ change }) => change)

@@ -12,6 +12,8 @@ type ImportOptions = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
   readonly key: string | undefined
   /** Deletes the variants that the file does not name, of products for which it names some. */
   readonly deletesVariants: boolean
+  /** Requests background copies of the products' images at other hosts. */
+  readonly copiesImages: boolean
   /** Retains the file after a dry run, so that it can be imported without another upload. */
   readonly retainsFile?: boolean
 }
@@ -54,6 +56,7 @@ async function importFile(
     dryRun,
     by,
     deletesVariants,
+    copiesImages,
     keyHash,
   }: Omit<ImportOptions, 'key' | 'retainsFile'> & { readonly keyHash: string },
   onProgress: Parameters<ImportTask['run']>[0],
@@ -66,7 +69,7 @@ async function importFile(
       read = count
       onProgress({ ...tally.counts, state: 'reading', read, products: 0 })
     })
-    await sendAll(shop, changes.lines(), { dryRun, by, keyHash }, tally, () =>
+    await sendAll(shop, changes.lines(), { dryRun, by, copiesImages, keyHash }, tally, () =>
       onProgress({ ...tally.counts, state: 'changing', read, products: read }),
     )
   } finally {

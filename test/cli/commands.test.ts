@@ -138,6 +138,16 @@ test('export and import round-trip the catalog, and a dry run lists each differe
   expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
 })
 
+test('an import says where to watch the copying of images, unless it links to them', async () => {
+  const row = 'vase,Vase,5,https://old.example/vase.jpg'
+  writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
+  const { app } = await startShop()
+  const own = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+  expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
+  expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
+  expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)
+})
+
 test('an import with an invalid line exits with 1 and reports the line', async () => {
   writeFileSync(file('bad.jsonl'), '{"handle":"x"}\n')
   const { exitCode, text } = await souk('import', file('bad.jsonl'))

@@ -15,6 +15,7 @@ import { alert, hidden, table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readMultipart, seeOther } from '../../ui/pages.ts'
 import { describeError, relativeTime } from '../components.ts'
+import { imageCopyProgress } from '../images/remote.ts'
 import { adminPage } from '../login.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
 import { lossesHtml } from './losses.ts'
@@ -42,6 +43,10 @@ function fileForm(): Html {
       ><input type="checkbox" name="deleteVariants" value="true" /> Delete variants that are not in the file
     </label>
     <small>This affects only products for which the file has at least one variant.</small>
+    <label
+      ><input type="checkbox" name="copyImages" value="false" /> Link to images instead of copying them</label
+    >
+    <small>Linked images disappear when their host closes.</small>
     <button>Preview import</button>
     <small>You can review the changes before importing.</small>
   </form>`
@@ -50,6 +55,7 @@ function fileForm(): Html {
 const importFields = z.object({
   file: z.instanceof(File),
   dryRun: z.literal('true').optional(),
+  copyImages: z.literal('false').optional(),
   deleteVariants: z.literal('true').optional(),
   key: keyField,
 })
@@ -120,6 +126,7 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
     <h1>${title}</h1>
     ${alert(message)} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
+    ${endedAt === null || job.dryRun ? '' : imageCopyProgress}
     ${answer === null ? '' : html`${rejectedTable(answer)} ${lossesHtml(answer, job.dryRun)} ${differenceTable(shop, answer)}`}
     <p><a href="/admin/products">Products</a> · <a href="${path}">All imports</a></p>
   </section>`
@@ -150,7 +157,11 @@ export const importPages = [
   adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
     const { id } = await shop.imports.start(async () => {
       const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
-      const { file, dryRun, deleteVariants, key } = check(importFields, Object.fromEntries(form), 'form')
+      const { file, dryRun, deleteVariants, copyImages, key } = check(
+        importFields,
+        Object.fromEntries(form),
+        'form',
+      )
       const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
       const isPreview = dryRun !== undefined
       const deletesVariants = deleteVariants !== undefined
@@ -159,6 +170,7 @@ export const importPages = [
         key,
         by: staff.name,
         deletesVariants,
+        copiesImages: copyImages === undefined,
         dryRun: isPreview,
         retainsFile: isPreview,
       } as const

@@ -39,7 +39,14 @@ export const importRoutes = [
       const type = requireType(context, importTypes)
       const key = idempotencyKey(context)
       const [dryRun, deletesVariants] = [query.dryRun === true, query.deleteVariants === true]
-      const options = { type, key, dryRun, deletesVariants, by: staff.name }
+      const options = {
+        type,
+        key,
+        dryRun,
+        deletesVariants,
+        copiesImages: query.copyImages !== false,
+        by: staff.name,
+      }
       const { id, ended } = await shop.imports.start(() =>
         receiveImport(shop, bodyChunks(context, importSizeBytesMax), options),
       )

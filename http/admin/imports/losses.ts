@@ -35,7 +35,7 @@ export function lossesHtml(report: ImportResponse, isDryRun: boolean): Html {
   ${
     columnRows.length === 0
       ? ''
-      : html`<h2>Columns that are not kept</h2>
+      : html`<h2>Values that are not kept</h2>
           ${table('list ignored', ['Column', 'Values'], columnRows)}`
   }`
 }

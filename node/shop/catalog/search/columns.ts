@@ -183,22 +183,29 @@ export class ProductColumns {
     return false
   }
 
-  /** Returns the JSON of the given products. */
-  getTexts(ids: readonly number[]): string[] {
+  /** Returns the JSON of the products, in order, up to the one with which it reaches `lengthMax` characters. */
+  getTexts(ids: readonly number[], lengthMax: number): string[] {
     if (this.#textsLength > textsLengthMax) {
       this.#texts.fill('')
       this.#textsLength = 0
     }
-    const missing = ids.filter((id) => this.#texts[id] === '')
-    if (missing.length > 0) {
-      const sql = `SELECT id, json FROM products WHERE ${idInList}`
-      for (const row of this.#connection.all<{ id: number; json: string }>(sql, JSON.stringify(missing))) {
-        const text = expandProductJson(row.json)
-        this.#textsLength += text.length
-        this.#texts[row.id] = text
-      }
+    const texts: string[] = []
+    let length = 0
+    for (const id of ids) {
+      const text = this.#texts[id] === '' ? this.#loadText(id) : (this.#texts[id] ?? '')
+      texts.push(text)
+      length += text.length
+      if (length >= lengthMax) break
     }
-    return ids.map((id) => this.#texts[id] ?? '')
+    return texts
+  }
+
+  #loadText(id: number): string {
+    const row = this.#connection.one<{ json: string }>('SELECT json FROM products WHERE id = ?', id)
+    const text = row === undefined ? '' : expandProductJson(row.json)
+    this.#textsLength += text.length
+    this.#texts[id] = text
+    return text
   }
 
   /** Clears the columns and starts a full load. Rows written during the load are reloaded afterwards. */

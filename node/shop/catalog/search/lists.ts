@@ -5,6 +5,8 @@ import { filtersKey, selectIds } from './filters.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK } from './sorting.ts'
 
+/** A page ends once its products reach this much JSON, because 200 of the largest products would take 400 MB. */
+export const pageLengthMax = 4 * 1024 * 1024
 /** Capacity of the list cache. */
 const cacheSizeBytesMax = 8 * 1024 * 1024
 /** Estimated overhead of a cache entry, so that empty results count toward the capacity. */
@@ -86,9 +88,9 @@ export class ProductLists {
       scores === undefined
         ? order.getPosition(id)
         : { key: toRelevanceKey(columns, scores, id), id: columns.getHandle(id) }
-    const shown = found.slice(0, query.limit)
+    const items = columns.getTexts(found.slice(0, query.limit), pageLengthMax)
+    const shown = found.slice(0, items.length)
     const last = shown.at(-1)
-    const items = columns.getTexts(shown)
     return {
       items,
       total: ids.length,

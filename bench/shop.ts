@@ -57,7 +57,10 @@ export async function timeBroadcast(cluster: Cluster, count: number): Promise<nu
   return median(timesMs)
 }
 
-/** Returns a CSV file of `count` products, from `product-FIRST` on. Each has two variants. */
+/**
+ * Returns a CSV file of `count` products, from `product-FIRST` on. Each has two variants. Their images are not remote,
+ * because the cluster would download those during the measurement.
+ */
 export function generateCatalog(first: number, count: number): string {
   const random = seededRandom(1)
   const text = (length: number): string => Array.from({ length }, () => random.pick(words)).join(' ')
@@ -65,7 +68,7 @@ export function generateCatalog(first: number, count: number): string {
     const [number, price] = [first + position, `${5 + random.below(200)}.99`]
     const product = `${text(2)} ${number},<p>${text(40)}</p>,Vendor ${random.below(200)},Category ${random.below(50)},${text(1)}`
     return [
-      `product-${number},${product},TRUE,Size,S,SKU-${number}-S,${price},https://example.com/${number}.jpg,active`,
+      `product-${number},${product},TRUE,Size,S,SKU-${number}-S,${price},/drawings/${number}.svg,active`,
       `product-${number},,,,,,,,L,SKU-${number}-L,${price},,`,
     ]
   })

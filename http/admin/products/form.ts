@@ -83,15 +83,15 @@ export function productForm(shop: AppContext, handle: Handle | null, content: Fo
   const action = handle === null ? newPath : productHref(handle)
   const currency = shop.node.catalog.currency()
   const section = { ...page, draft, errors, action, currency, summary, unapplied, canWrite }
-  // A node of release 0.9 would delete the variants that are not on the page. It refuses a form without `version`.
-  const versionInput = page.rows.length < draft.variants.length ? 'pagedVersion' : 'version'
+  // A node of release 0.9 would ignore the inputs that it doesn't know. It refuses a form without `version`.
+  const baseVersion = source.version?.toString()
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && content.draft !== source.stored
   const hint =
     'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
   const description = { name: 'description', label: 'Description', value: draft.texts.description, hint }
   return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}">
-    ${hidden({ key: randomUUID(), [versionInput]: source.version?.toString(), from: source.copyOf ?? '', state })}
+    ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
     <div class="actions">
       <button>Save</button>
       <button

@@ -4,18 +4,17 @@ import { randomUUID } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
 import { html } from 'hono/html'
 import { diffProducts } from '../../../node/shop/catalog/diff.ts'
-import type { Product, ProductChange, ProductFields } from '../../../node/shop/catalog/product.ts'
+import type { Product, ProductFields } from '../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { handleSchema } from '../../../node/util/id-schemas.ts'
 import type { Handle } from '../../../node/util/ids.ts'
-import { commitProductChange } from '../../api/admin/products.ts'
-import { computeCommandId, pathHandle } from '../../common/input.ts'
+import { pathHandle } from '../../common/input.ts'
 import { problemKinds } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 import { hasPermission } from '../../security/roles.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
-import type { Errors, FormValues } from '../../ui/fields.ts'
+import type { Errors } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { readForm, seeOther } from '../../ui/pages.ts'
@@ -36,6 +35,7 @@ import { newPath, productForm, type FormContent } from './form.ts'
 import { productHistory, productHref, findProductVersion } from './history.ts'
 import { showErrors } from './paging.ts'
 import { applyPatch } from './patch.ts'
+import { save } from './saving.ts'
 
 const backToList = breadcrumb('/admin/products', 'Products')
 const scripts = ['product-form.js']
@@ -96,14 +96,6 @@ async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
     <h1>${handle} <small>does not exist or was deleted</small></h1>
     ${await productHistory(shop, handle, null)}`
   return { title: handle, body, status: 404 }
-}
-
-/** Commits a product change. The command id derives from the form and its idempotency key, so a resubmission applies once. */
-async function save({ shop, staff }: AdminVisit, form: FormValues, change: ProductChange): Promise<void> {
-  const id = computeCommandId('office', [change.op, change.handle, form])
-  // Validation, the commit and the page that follows a failure each get their own turn of the event loop.
-  await setImmediate()
-  await commitProductChange(shop, change, staff.name, id).finally(setImmediate)
 }
 
 function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {

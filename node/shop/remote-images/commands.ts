@@ -10,7 +10,7 @@ import { parseProduct } from '../catalog/canonical.ts'
 import { findRemoteUrls } from '../catalog/image-urls.ts'
 import { catalogChangeItemsMax, type ImageCopy } from '../catalog/product.ts'
 import { parseImageUrl } from '../images/image.ts'
-import { reasonLengthMax } from './status.ts'
+import { copyAuthor, reasonLengthMax } from './status.ts'
 import type { RemoteImage, RemoteImageRows } from './table.ts'
 
 /** One command reads no further product after this much JSON. */
@@ -19,8 +19,6 @@ const productsLengthMax = 256 * 1024
 const imagesPerCommandMax = 400
 /** Maximum results in one command. */
 export const resultsMax = 100
-/** The author of the rewrites in the catalog history. */
-const author = 'image copy'
 
 const reasonSchema = text().max(reasonLengthMax)
 const keySchema = text().length(16)
@@ -177,7 +175,7 @@ export const rewriteProducts = command('remote-images.rewrite', {
       for (const { key, copy } of rows.remoteImages.listImages(handle))
         if (json !== null && copy !== null) imageCopies.getOrInsert(handle, []).push([key, copy])
     const changes = [...imageCopies.keys()].map((handle) => ({ op: 'merge', handle, fields: {} }) as const)
-    const outcome = applyCatalogChange(rows, { changes, imageCopies, by: author }, atMs)
+    const outcome = applyCatalogChange(rows, { changes, imageCopies, by: copyAuthor }, atMs)
     assert(outcome.result.ok, 'the cluster exists')
     // A product that did not fit into this version gets another chance in the next, unless it had this one to itself.
     const deferred = outcome.result.value.outcomes.filter(

@@ -133,7 +133,7 @@ test('concurrent edits on two nodes get a conflict instead of a lost update', as
   expect(await product('lamp')).toMatchObject({ title: 'Lamp of one', vendor: '' })
   // The input is preserved, and saving again overwrites deliberately.
   const again = readFormFields(late.text)
-  expect(again).toMatchObject({ vendor: 'Other', title: 'Brass Lamp', version: '4' })
+  expect(again).toMatchObject({ vendor: 'Other', title: 'Brass Lamp', baseVersion: '4' })
   expect((await post('/admin/products/lamp', again, other)).status).toBe(303)
   expect(await product('lamp')).toMatchObject({ title: 'Brass Lamp', vendor: 'Other' })
   const stale = await post('/admin/products/lamp/delete', { version: '4', key: 'k' })
@@ -174,7 +174,7 @@ test('validation errors appear in the form, with the input preserved', async () 
     const typed = 'status' in wrong || 'title' in wrong ? {} : wrong
     expect(readFormFields(response.text)).toMatchObject({ vendor: 'Typed Vendor', ...typed })
   }
-  expect((await post('/admin/products/lamp', { ...fields, version: 'x' })).status).toBe(400)
+  expect((await post('/admin/products/lamp', { ...fields, baseVersion: 'x' })).status).toBe(400)
   expect(app.node.catalog.version()).toBe(3)
 })
 

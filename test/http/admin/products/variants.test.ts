@@ -243,6 +243,11 @@ test('a sale keeps the regular price as the compare-at price, until it ends', as
   expect(read().variants).toEqual(before.variants)
 })
 
+test('a node of release 0.9, which would ignore the new inputs, finds no version in the form', async () => {
+  const { open } = await setUp()
+  expect((await open()).fields).not.toHaveProperty('version')
+})
+
 test('release 0.9 can take an ordinary edit, but not one of a new field', async () => {
   const variants = ['S', 'M'].map((size) => variant('Red', size, { id: size, sku: size }))
   const { catalog, open, read } = await setUp({ title: 'Tee', variants })

@@ -105,12 +105,14 @@ function remove(batch: Batch, handle: Handle, before: Row | null): ProductOutcom
   return { handle, outcome: 'deleted' }
 }
 
-/** Returns an unused variant id. Only an id that a client chose can be in the way. */
-function createVariantId(batch: Batch): VariantId {
+/** Returns an unused variant id, and adds it to `created`. Only an id that a client chose can be in the way. */
+function createVariantId(batch: Batch, created: Set<VariantId>): VariantId {
   for (;;) {
     batch.idsCount += 1
     const id = formatVariantId(batch.atMs, batch.version, batch.idsCount)
-    if (batch.tables.variants.findOwner(id) === null) return id
+    if (batch.tables.variants.findOwner(id) !== null) continue
+    created.add(id)
+    return id
   }
 }
 
@@ -121,13 +123,16 @@ function put(
 ): ProductOutcome {
   const { handle } = change
   const { products, variants } = batch.tables
-  const context = { createId: () => createVariantId(batch), isLegacy: batch.body.isLegacy === true }
+  const created = new Set<VariantId>()
+  const context = { createId: () => createVariantId(batch, created), isLegacy: batch.body.isLegacy === true }
   const merged = mergeFields(change, before?.product ?? null, context)
   if ('reason' in merged) return rejected(handle, merged)
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
   const { fields, copies } = applyImageCopies(merged.fields, before?.stored.imageCopies, added)
-  const rejection = validateFields(handle, fields, batch.currency, (id) => variants.findOwner(id))
+  const rejection = validateFields(handle, fields, batch.currency, (id) =>
+    created.has(id) ? null : variants.findOwner(id),
+  )
   if (rejection !== null) return rejected(handle, rejection)
   if (batch.body.copiesImages === true && hasRemoteImages(fields)) batch.toCopy.add(handle)
   const stored = encodeProduct(

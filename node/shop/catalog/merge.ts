@@ -1,6 +1,5 @@
 /** Computes a product's fields after a change. */
 
-import { omitUndefined } from '../../util/id-schemas.ts'
 import type { VariantId } from '../../util/ids.ts'
 import { productDefaults, type ProductChange, type ProductFields } from './product.ts'
 import { invalid, type Rejection } from './validation.ts'
@@ -69,6 +68,37 @@ function checkFits(patch: VariantPatch, match: Variant | undefined, other: Varia
   )
 }
 
+const newVariant = { sku: null, options: {}, ...variantDefaults }
+
+/** Names each field, because spreading objects of many shapes is several times slower. */
+function patchVariant(
+  base: Omit<Variant, 'id' | 'title' | 'price'>,
+  patch: VariantPatch,
+  { id, title, price }: Pick<Variant, 'id' | 'title' | 'price'>,
+): Variant {
+  const {
+    sku = base.sku,
+    options = base.options,
+    compareAtPrice = base.compareAtPrice,
+    image = base.image,
+  } = patch
+  const { barcode = base.barcode, weightGrams = base.weightGrams } = patch
+  const { taxable = base.taxable, requiresShipping = base.requiresShipping } = patch
+  return {
+    id,
+    sku,
+    title,
+    options,
+    price,
+    compareAtPrice,
+    image,
+    barcode,
+    weightGrams,
+    taxable,
+    requiresShipping,
+  }
+}
+
 function mergeVariants(
   change: Upsert,
   before: readonly Variant[],
@@ -87,16 +117,8 @@ function mergeVariants(
     const price = patch.price ?? base?.price
     if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
     const id = patch.id ?? match?.id ?? createId()
-    named.push({
-      sku: null,
-      title: isLegacy ? '' : variantTitle(patch.options ?? {}),
-      options: {},
-      ...variantDefaults,
-      ...base,
-      ...omitUndefined(patch),
-      id,
-      price,
-    })
+    const title = patch.title ?? base?.title ?? (isLegacy ? '' : variantTitle(patch.options ?? {}))
+    named.push(patchVariant(base ?? newVariant, patch, { id, title, price }))
   }
   if (kept === undefined) return { variants: named, others }
   // Existing variants keep their positions, and new ones follow.

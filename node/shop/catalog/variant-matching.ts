@@ -34,6 +34,7 @@ export function matchVariants(
   patches: readonly VariantPatch[],
   variants: readonly Variant[],
 ): (Variant | undefined)[] {
+  if (variants.length === 0) return patches.map(() => undefined)
   const byId = new Map(variants.map((variant) => [variant.id, variant]))
   const matches = patches.map(({ id }) => (id === undefined ? undefined : byId.get(id)))
   const unmatched = new Set(variants).difference(new Set(matches))

@@ -43,6 +43,21 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
   return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
 }
 
+/** Does not wait for a search index that is being built, so that the orders appear at once. */
+async function productsSection(shop: AppContext, q: string): Promise<Html> {
+  const { catalog } = shop.node
+  const href = `/admin/products${toQueryString({ q })}`
+  await catalog.preparingLists(q, true)
+  if (catalog.preparingLists(q) !== null)
+    return html`<section>
+      <h2>Products</h2>
+      <p class="empty-state">The search index is being built. <a href="${href}">Wait for the results</a></p>
+    </section>`
+  const { items, next } = catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
+  const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
+  return section('Products', href, rows, next !== null)
+}
+
 async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
   const q = context.req.query('q')?.trim() ?? ''
   checkQuery({ q }, adminProductsQuery)
@@ -50,11 +65,8 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
   const mayReadOrders = hasPermission(staff, 'orders:read')
   const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
   if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
-  const products = shop.node.catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
-  const productRows = products.items.map((text) => productRow(shop, JSON.parse(text) as Product))
   const body = html`<h1>“${q}”</h1>
-    ${mayReadOrders ? await ordersSection(shop, q) : ''}
-    ${section('Products', `/admin/products${toQueryString({ q })}`, productRows, products.next !== null)}`
+    ${mayReadOrders ? await ordersSection(shop, q) : ''} ${await productsSection(shop, q)}`
   return { title: q, body, q }
 }
 

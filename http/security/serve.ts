@@ -1,6 +1,7 @@
 import type { Context } from 'hono'
 import { readHeader, invalidRequest, type Incoming } from '../common/input.ts'
 import type { Route } from '../common/metrics.ts'
+import { flagSchema } from '../common/request-schemas.ts'
 import { requireVersion } from '../common/versions.ts'
 import type { AppContext } from '../context.ts'
 import { metered, admit, type Handler } from './metering.ts'
@@ -20,7 +21,7 @@ export function serve(shop: AppContext, method: string, path: string, handler: H
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
   // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in memory.
   const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
-  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, charged) : charged)
+  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, route, charged) : charged)
   app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
     return respond(context)
@@ -40,8 +41,24 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
   }
 }
 
+/** The paths whose `q` searches products, and whether they ask for near matches: always, never, or if the request does. */
+const productSearches = new Map<string, boolean | 'optional'>([
+  ['/', true],
+  ['/suggestions', true],
+  ['/api/suggestions', true],
+  ['/api/products', 'optional'],
+  ['/api/admin/products', 'optional'],
+  ['/admin/products', false],
+])
+
 /** Delays a handler that may list products while the node loads its product lists, or its search index, into memory. */
-function afterListsPrepared({ node }: AppContext, handler: Handler): Handler {
-  return (context) =>
-    node.catalog.preparingLists(context.req.query('q'))?.then(() => handler(context)) ?? handler(context)
+function afterListsPrepared({ node }: AppContext, { path }: Route, handler: Handler): Handler {
+  const nearest = productSearches.get(path)
+  return (context) => {
+    // All values of a repeated parameter count, whichever of them the handler uses.
+    const read = (name: string): string | undefined => context.req.queries(name)?.join()
+    const q = nearest === undefined ? '' : read('q')
+    const isNearest = nearest === 'optional' ? flagSchema.optional().safeParse(read('nearest')).data : nearest
+    return node.catalog.preparingLists(q, isNearest)?.then(() => handler(context)) ?? handler(context)
+  }
 }

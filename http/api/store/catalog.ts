@@ -38,7 +38,11 @@ const categoriesResponse = z.object({ items: facetSchema }).openapi('Categories'
 const nearestSchema = z
   .object({
     q: z.string().describe('The query that was used instead'),
-    fits: z.enum(['all', 'some']).describe('`some`: only some of its terms match'),
+    fits: z
+      .enum(['all', 'some', 'partial'])
+      .describe(
+        '`some`: only some of its terms match. `partial`: the search index is being built, so products may be missing',
+      ),
   })
   .openapi('Nearest', { description: 'Only with `nearest=true`; null if `q` itself has results' })
 

@@ -161,7 +161,7 @@ function browse({ shop, context }: Visit): View {
     </section>
     ${activeFilters(panel)}
     ${correction === '' ? '' : html`<p class="notice" role="status">${correction}</p>`}
-    ${found.total === 0 ? noResults(shop, wanted, filter) : ''}
+    ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, filter) : ''}
     <ul class="grid-cards">
       ${found.items.map((text, index) => html`<li id="product-${index}">${card(i18n, found, JSON.parse(text) as Product)}</li>`)}
     </ul>

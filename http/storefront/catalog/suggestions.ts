@@ -18,9 +18,10 @@ export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPr
   return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
 }
 
-/** Returns a notice that the search results are for a corrected query, or an empty string if `q` was not corrected. */
+/** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
 export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {
   if (nearest === null) return ''
+  if (nearest.fits === 'partial') return i18n.t('catalog.partial')
   return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
 }
 
@@ -33,7 +34,7 @@ function list(i18n: I18n, q: string, found: Suggestions): Html {
   const { products, categories, total, nearest } = found
   const searched = nearest?.q ?? q
   const note = describeCorrection(i18n, q, nearest)
-  return html`<p class="note">${total === 0 ? i18n.t('suggestions.none') : note}</p>
+  return html`<p class="note">${total === 0 && nearest === null ? i18n.t('suggestions.none') : note}</p>
     <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
       ${products.map((product) =>
         option(
@@ -56,6 +57,8 @@ function list(i18n: I18n, q: string, found: Suggestions): Html {
 /** Responds with the suggestions as an HTML fragment. */
 export async function suggestionsList({ shop, context }: Visit): Promise<Response> {
   const { q } = readQuery(context, suggestionsQuery)
-  const text = await list(shop.i18n, q.trim(), suggest(shop.node.catalog, q))
-  return shop.responses.html(text.toString(), 200, { 'Cache-Control': `private, max-age=${maxAgeSeconds}` })
+  const found = suggest(shop.node.catalog, q)
+  const text = await list(shop.i18n, q.trim(), found)
+  const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
+  return shop.responses.html(text.toString(), 200, { 'Cache-Control': caching })
 }

@@ -117,10 +117,11 @@ export class CatalogService {
   /**
    * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
    * `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a search text `q`, it also
-   * covers the text index, which takes longer.
+   * covers the text index, which takes longer. A search with `nearest` waits only briefly for that.
    */
-  preparingLists(q = ''): Promise<void> | null {
-    return q.trim() === '' ? this.#loader.loadingLists() : this.#loader.load()
+  preparingLists(q = '', nearest = false): Promise<void> | null {
+    if (q.trim() === '') return this.#loader.loadingLists()
+    return nearest ? this.#loader.loadBriefly() : this.#loader.load()
   }
 
   version(): number {

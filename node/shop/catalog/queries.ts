@@ -7,7 +7,7 @@ export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest'
 export type ProductQuery = {
   /** The search text. Empty matches all products. */
   q?: string
-  /** If true, and no active product contains all words of `q`, returns near matches instead. */
+  /** If true, and no active product contains all words of `q`, returns near matches instead. It also accepts partial results. */
   nearest?: boolean
   category?: string
   tag?: string
@@ -23,9 +23,10 @@ export type ProductQuery = {
 }
 /**
  * Describes the substitute search that ran because the original matched nothing. `q` is its text, and `fits` says whether
- * the results match all words of `q` or only some.
+ * the results match all words of `q` or only some. `partial` means that the text index is still being built, so products
+ * may be missing.
  */
-export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' }
+export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' | 'partial' }
 /** A page of products. `items` holds their JSON, so the hot path does no parsing. */
 export type ProductPage = {
   items: string[]

@@ -143,6 +143,23 @@ const german = shop(
 export const smallShops: readonly JudgedShop[] = [
   english,
   sizes,
+  shop('en', {
+    '1/2"|½ inch|1/2': ['Copper pipe 1/2 inch', 'Pipe 1 1/2"'],
+    '0.5 oz|.5oz': ['Tin .5 oz'],
+    '5 oz': ['Jar 5 oz'],
+    '925': ['Chain, .925 silver'],
+  }),
+  shop(
+    'en',
+    {
+      'chair red': [{ title: 'Chair', values: ['Red', 'Blue'] }],
+      'shirt s': [{ title: 'Shirt', values: ['S', 'M'] }],
+      'brush|brushes': ['Toothbrush'],
+      'hook ab-cd': [{ title: 'Hook', skus: ['Ab-Cd.77'] }],
+    },
+    ['Chair in oak', { title: 'Shirt in linen', category: 'Shirts' }],
+  ),
+  shop('de', { 'hose s': [{ title: 'Hose', values: ['S', 'M'] }] }, ['Hose aus Leinen']),
   variants,
   scripts,
   german,

@@ -1,7 +1,7 @@
 import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from '../queries.ts'
 import type { ListColumn } from './arrays.ts'
 import type { StringPool, ProductColumns } from './columns.ts'
-import { filtersKey, filterBits, computeFilterMisses, selectIds } from './filters.ts'
+import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK, compareTexts } from './sorting.ts'
 
@@ -11,6 +11,9 @@ const namesMax = 50
 const bandsMax = 5
 /** Maximum facet results cached until the catalog changes. Each has at most about 150 values. */
 const cacheEntriesMax = 256
+
+/** The filters that each product fails, and the result of `selectFound` for them. */
+type Found = { readonly misses: Uint8Array; readonly ids: Int32Array }
 
 /** Computes and caches the facets of product queries. */
 export class ProductFacetCounts {
@@ -30,7 +33,7 @@ export class ProductFacetCounts {
       this.#cache.clear()
       this.#generation = this.#columns.generation
     }
-    const key = JSON.stringify([query.q?.trim() ?? '', query.nearest, filtersKey(query)])
+    const key = JSON.stringify([this.#ranking.getKey(query), filtersKey(query)])
     return this.#cache.getOrInsertComputed(key, () => this.#count(query))
   }
 
@@ -39,7 +42,7 @@ export class ProductFacetCounts {
     this.#columns.refresh()
     const { categories, category } = this.#columns
     const misses = computeFilterMisses(this.#columns, { status: 'active' }, null)
-    const counts = countValues(categories, category, misses, 0)
+    const counts = countValues(categories, category, { misses, ids: selectFound(misses) }, 0)
     return categories.texts
       .map((name, code) => ({ name, count: counts[code] ?? 0 }))
       .filter(({ name, count }) => name !== '' && count > 0)
@@ -51,13 +54,14 @@ export class ProductFacetCounts {
     const columns = this.#columns
     const { category, categories, vendor, vendors, tagNames } = columns
     const misses = this.#ranking.filter(query)
-    const byCategory = countValues(categories, category, misses, filterBits.category)
-    const byVendor = countValues(vendors, vendor, misses, filterBits.vendor)
+    const found = { misses, ids: selectFound(misses) }
+    const byCategory = countValues(categories, category, found, filterBits.category)
+    const byVendor = countValues(vendors, vendor, found, filterBits.vendor)
     return {
       category: listFacetValues(categories, byCategory, query.category),
       vendor: listFacetValues(vendors, byVendor, query.vendor),
-      tag: listFacetValues(tagNames, countTags(columns, misses), query.tag),
-      price: computePriceFacet(columns, misses),
+      tag: listFacetValues(tagNames, countTags(columns, found), query.tag),
+      price: computePriceFacet(columns, found),
     }
   }
 }
@@ -65,19 +69,22 @@ export class ProductFacetCounts {
 function countValues(
   { texts }: StringPool,
   column: Int32Array,
-  misses: Uint8Array,
+  { misses, ids }: Found,
   ownBit: number,
 ): Int32Array {
   const counts = new Int32Array(texts.length)
-  for (let id = 0; id < misses.length; id += 1) if ((misses[id]! & ~ownBit) === 0) counts[column[id]!]! += 1
+  for (let at = 0; at < ids.length; at += 1)
+    if ((misses[ids[at]!]! & ~ownBit) === 0) counts[column[ids[at]!]!]! += 1
   return counts
 }
 
-function countTags({ tags, tagNames }: ProductColumns, misses: Uint8Array): Int32Array {
+function countTags({ tags, tagNames }: ProductColumns, { misses, ids }: Found): Int32Array {
   const counts = new Int32Array(tagNames.texts.length)
   const { starts, ends, values } = tags
-  for (let id = 0; id < misses.length; id += 1) {
-    if ((misses[id]! & ~filterBits.tag) !== 0) continue
+  const others = ~filterBits.tag
+  for (let index = 0; index < ids.length; index += 1) {
+    const id = ids[index]!
+    if ((misses[id]! & others) !== 0) continue
     for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) counts[values[at]! | 0]! += 1
   }
   return counts
@@ -101,15 +108,15 @@ function roundPrice(amount: number): number {
 }
 
 /** Splits the prices into bands with rounded bounds, so that about as many products have their lowest price in each. */
-function computePriceFacet(columns: ProductColumns, misses: Uint8Array): ProductFacets['price'] {
-  const ids = selectIds(columns.orders.price.ids, misses, filterBits.price)
+function computePriceFacet(columns: ProductColumns, found: Found): ProductFacets['price'] {
+  const ids = selectIds(columns.orders.price.ids, found.misses, filterBits.price)
   if (ids.length === 0) return null
   const min = columns.price[ids[0]!]!
   const starts = Array.from({ length: bandsMax }, (_, band) => {
     const price = columns.price[ids[Math.floor((ids.length * band) / bandsMax)]!]!
     return band === 0 ? min : Math.max(min, roundPrice(price))
   })
-  const { counts, max } = countBands(columns.prices, misses, Float64Array.from(starts))
+  const { counts, max } = countBands(columns.prices, found, Float64Array.from(starts))
   const bands = starts.map((minPrice, band): PriceBand => {
     const count = counts.reduce((sum, one, bits) => ((bits >> band) % 2 === 1 ? sum + one : sum), 0)
     return { minPrice, maxPrice: Math.min(max, (starts[band + 1] ?? Infinity) - 1), count }
@@ -118,12 +125,14 @@ function computePriceFacet(columns: ProductColumns, misses: Uint8Array): Product
 }
 
 /** Counts the products by the set of bands that they have variants in, which is a bit mask. Also finds the highest price. */
-function countBands({ starts, ends, values }: ListColumn, misses: Uint8Array, bandStarts: Float64Array) {
+function countBands({ starts, ends, values }: ListColumn, { misses, ids }: Found, bandStarts: Float64Array) {
   const counts = new Int32Array(1 << bandsMax)
   const [second, third, fourth, fifth] = [bandStarts[1]!, bandStarts[2]!, bandStarts[3]!, bandStarts[4]!]
   let max = 0
-  for (let id = 0; id < misses.length; id += 1) {
-    if ((misses[id]! & ~filterBits.price) !== 0) continue
+  const others = ~filterBits.price
+  for (let index = 0; index < ids.length; index += 1) {
+    const id = ids[index]!
+    if ((misses[id]! & others) !== 0) continue
     let bits = 0
     for (let at = starts[id]!, end = ends[id]!; at < end; at += 1) {
       const price = values[at]!

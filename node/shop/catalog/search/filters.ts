@@ -49,6 +49,18 @@ function markOutside(misses: Uint8Array, bit: number, column: ListColumn, min: n
     if (misses[id] !== filterBits.status && !column.hasBetween(id, min, max)) misses[id]! |= bit
 }
 
+/** Returns the ids, in ascending order, that do not fail `status`. Only they can count toward a facet. */
+export function selectFound(misses: Uint8Array): Int32Array {
+  const ids = new Int32Array(misses.length)
+  const { status } = filterBits
+  let count = 0
+  for (let id = 0; id < misses.length; id += 1) {
+    ids[count] = id
+    count += +((misses[id]! & status) === 0)
+  }
+  return ids.subarray(0, count)
+}
+
 /** Returns the `ids` that pass all filters, except perhaps the one with `ignoredBit`. */
 export function selectIds(ids: Int32Array, misses: Uint8Array, ignoredBit = 0): Int32Array {
   const selected = new Int32Array(ids.length)

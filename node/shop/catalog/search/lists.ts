@@ -116,7 +116,7 @@ export class ProductLists {
       this.#cacheSizeBytes = 0
       this.#generation = columns.generation
     }
-    const key = JSON.stringify([sorts[sort].key, query.q ?? '', query.nearest, filtersKey(query)])
+    const key = JSON.stringify([sorts[sort].key, this.#ranking.getKey(query), filtersKey(query)])
     return this.#lists.getOrInsertComputed(key, () => {
       const ids = selectIds(columns.orders[sorts[sort].key].ids, this.#ranking.filter(query)).slice()
       this.#cacheSizeBytes += emptyListSizeBytes + key.length + ids.byteLength

@@ -3,6 +3,9 @@ import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
 import { loadLanguage, toLanguageCode } from './text/languages.ts'
 
+/** How long the text index may be behind before searches that accept partial results stop waiting for it. */
+const indexWaitMs = 1_000
+
 /** Runs `step` once per event loop tick, until it returns false. */
 class SteppedTask {
   readonly #clock: Clock
@@ -32,14 +35,18 @@ class SteppedTask {
 
 /** Loads changed products into memory in steps: first the columns, which all lists need, and then the text index. */
 export class ProductLoader {
+  readonly #clock: Clock
   readonly #index: TextIndex
   readonly #logger: Logger
   readonly #lists: SteppedTask
   readonly #texts: SteppedTask
   #languageCode = 'en'
   #loadingLanguage: Promise<void> | null = null
+  /** Resolve when all is loaded, and when that has happened or is overdue. Null while nothing is being loaded. */
+  #loading: { readonly done: Promise<void>; readonly doneOrOverdue: Promise<void> } | null = null
 
   constructor(clock: Clock, logger: Logger, lists: ProductLists, index: TextIndex) {
+    this.#clock = clock
     this.#index = index
     this.#logger = logger
     this.#lists = new SteppedTask(clock, () => lists.prepare())
@@ -53,8 +60,37 @@ export class ProductLoader {
 
   /** Starts to load what has changed. Returns null if that took one step, and otherwise a promise of being up to date. */
   load(): Promise<void> | null {
-    const pending = this.#lists.start() ?? this.#loadingLanguage ?? this.#texts.start()
-    return pending?.then(async () => (await this.load()) ?? undefined) ?? null
+    const pending = this.#start()
+    if (pending === null) return null
+    this.#loading ??= this.#follow(pending)
+    return this.#loading.done
+  }
+
+  /** Like `load`, but stops waiting for the text index once it is overdue. */
+  loadBriefly(): Promise<void> | null {
+    if (this.load() === null) return null
+    const loadingOthers = (): Promise<void> | undefined =>
+      (this.#lists.start() ?? this.#loadingLanguage)?.then(loadingOthers)
+    return this.#loading!.doneOrOverdue.then(loadingOthers)
+  }
+
+  #start(): Promise<void> | null {
+    return this.#lists.start() ?? this.#loadingLanguage ?? this.#texts.start()
+  }
+
+  #follow(first: Promise<void>) {
+    const overdue = Promise.withResolvers<void>()
+    const cancel = this.#clock.timer(indexWaitMs, () => {
+      this.#index.markOverdue()
+      overdue.resolve()
+    })
+    const finish = async (): Promise<void> => {
+      for (let pending: Promise<void> | null = first; pending !== null; pending = this.#start()) await pending
+      cancel()
+      this.#loading = null
+    }
+    const done = finish()
+    return { done, doneOrOverdue: Promise.race([done, overdue.promise]) }
   }
 
   /** Loads the stemmer for a locale, and rebuilds the text index if its language is another. */

@@ -2,7 +2,8 @@
 
 import type { TermDictionary } from './index/term-dictionary.ts'
 import { isMeasure, joinTokens, tokenize, visitChains, type Token } from './text/analyzer.ts'
-import { normalize } from './text/characters.ts'
+import { fold, normalize } from './text/characters.ts'
+import type { Language } from './text/languages.ts'
 import type { Thesaurus } from './thesaurus.ts'
 import { splitWord, type QueryWord } from './word-matching.ts'
 
@@ -60,7 +61,16 @@ function isPrefix(tokens: readonly Token[], at: number, isLongest: boolean): boo
   return isLast ? text.length >= prefixLengthMin - 1 : isLongest && text.length >= prefixLengthMin
 }
 
-function addJoinedTokens(clauses: readonly Clause[], tokens: readonly Token[]): void {
+/** Returns whether a separate word only looks like an ending. Joined, "shirt s" and "chair red" would find all shirts and chairs. */
+function isFalseEnding({ stem, inflect }: Language, before: Token, token: Token): boolean {
+  if (token.isLinked || before.kind !== 'word' || token.kind !== 'word') return false
+  const joined = joinTokens(before, token)
+  return (
+    inflect(fold(joined)).includes(fold(before.text)) || (stem !== null && stem(joined) === stem(before.text))
+  )
+}
+
+function addJoinedTokens(clauses: readonly Clause[], tokens: readonly Token[], language: Language): void {
   const add = (word: QueryWord, first: number, last: number): void => {
     for (let at = first; at <= last; at += 1)
       clauses[at]!.alternatives.push({ origin: at === first ? 'joinedRight' : 'joinedLeft', words: [word] })
@@ -68,7 +78,7 @@ function addJoinedTokens(clauses: readonly Clause[], tokens: readonly Token[]): 
   for (const [at, token] of tokens.entries()) {
     if (token.whole !== token.text) add({ text: token.whole }, at, at)
     const before = tokens[at - 1]
-    if (before === undefined) continue
+    if (before === undefined || isFalseEnding(language, before, token)) continue
     add(
       { text: joinTokens(before, token), isPrefix: at === tokens.length - 1 && before.kind === 'word' },
       at - 1,
@@ -127,7 +137,7 @@ export function toClauses(
     const word = { text: token.text, isPrefix: isPrefix(tokens, at, isPart), isPart }
     return { token, alternatives: [{ origin: 'token', words: [word] }, ...splits] }
   })
-  addJoinedTokens(clauses, tokens)
+  addJoinedTokens(clauses, tokens, dictionary.language)
   addSynonyms(clauses, tokens, thesaurus)
   return clauses
 }

@@ -37,16 +37,23 @@ export class ProductRanking {
     this.#synonyms = synonyms
   }
 
+  /** Returns the cache key of a query's search, which holds for one generation of the columns. */
+  getKey({ q, nearest = false }: Pick<ProductQuery, 'q' | 'nearest'>): string {
+    const typed = q?.trim() ?? ''
+    if (typed === '') return ''
+    this.#index.refresh(nearest)
+    return `${this.#index.version} ${this.#index.isOverdue} ${nearest} ${typed}`
+  }
+
   /** Returns the matches, or null for a blank query. The caller must refresh the columns first. */
   search({ q, nearest = false }: Pick<ProductQuery, 'q' | 'nearest'>): Ranking | null {
     const typed = q?.trim() ?? ''
     if (typed === '') return null
-    this.#index.refresh()
     if (this.#generation !== this.#columns.generation) {
       this.#rankings.clear()
       this.#generation = this.#columns.generation
     }
-    const key = `${nearest} ${typed}`
+    const key = this.getKey({ q: typed, nearest })
     const ranking = this.#rankings.get(key) ?? this.#rank(typed, nearest)
     this.#rankings.set(key, ranking)
     return ranking
@@ -54,7 +61,7 @@ export class ProductRanking {
 
   /** Returns the filters, including the search, that each product fails. The caller must refresh the columns first. */
   filter(query: ProductQuery): Uint8Array {
-    const key = JSON.stringify([this.#columns.generation, query.q, query.nearest, filtersKey(query)])
+    const key = JSON.stringify([this.#columns.generation, this.getKey(query), filtersKey(query)])
     if (key !== this.#filtered.key)
       this.#filtered = {
         key,
@@ -89,6 +96,9 @@ export class ProductRanking {
       typed.toLowerCase(),
     )
     const sources = { columns: this.#columns, index: this.#index, thesaurus: this.#thesaurus, handleIds }
-    return new Search(sources, typed).rank(allowsNearMatches)
+    const search = new Search(sources, typed)
+    // A word that is not indexed yet must not be corrected.
+    if (this.#index.isOverdue) return { ...search.rank(false), nearest: { q: typed, fits: 'partial' } }
+    return search.rank(allowsNearMatches)
   }
 }

@@ -44,11 +44,11 @@ const allFlags = (1 << flagsCount) - 1
 export type Tally = Int32Array
 const clauseUnit = 1 << 24
 const variantUnit = 1 << 16
-/** What each combination of flags adds to a tally. */
-const flagValues = Int32Array.from(
-  { length: allFlags + 1 },
-  (_, bits) => (bits & flags.variant) * variantUnit + countBits(bits & ~flags.variant),
-)
+/** What each match adds to a tally. */
+const matchValues = new Int32Array((codeScores.full + 1) << flagsCount).map((_, match) => {
+  const score = (match >> flagsCount) + countBits(match & allFlags & ~flags.variant)
+  return match === 0 ? 0 : clauseUnit + (match & flags.variant) * variantUnit + score
+})
 
 /** Returns the number of clauses in an item of a tally. */
 export function countClauses(value: number): number {
@@ -61,8 +61,8 @@ export function toScores(tally: Tally, count: number): Uint16Array {
   const least = count * clauseUnit
   for (let id = 0; id < tally.length; id += 1) {
     const value = tally[id]!
-    if (value >= least)
-      scores[id] = 2 * (value & (variantUnit - 1)) + Number((value & (clauseUnit - 1)) >= variantUnit)
+    // Without a branch, which the CPU would mispredict for every other product.
+    scores[id] = +(value >= least) * (2 * (value & 0xffff) + +((value & 0xff0000) !== 0))
   }
   return scores
 }
@@ -102,14 +102,8 @@ function addCodeHits(matches: Uint16Array, { ids, match }: CodeHits): void {
 }
 
 function addToTally(tally: Tally, matches: Uint16Array, sign: 1 | -1): void {
-  for (let id = 0; id < matches.length; id += 1) {
-    const match = matches[id]!
-    // Without a branch, which the CPU would mispredict for every other product.
-    tally[id]! += Math.imul(
-      sign,
-      ((-match >> 31) & clauseUnit) + (match >> flagsCount) + flagValues[match & allFlags]!,
-    )
-  }
+  const values = matchValues
+  for (let id = 0; id < matches.length; id += 1) tally[id]! += Math.imul(sign, values[matches[id]!]!)
 }
 
 function keepLower(matches: Uint16Array, others: Uint16Array): void {

@@ -45,12 +45,11 @@ type Attempt = {
   readonly most: number
 }
 
-/** Returns the whole query as a code, and its longest word with a digit, as in "jumper 88214". */
+/** Returns the whole query as a code, and its longest word with a digit or else a separator, as in "jumper 88214". */
 function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
   const whole = { pattern: new CodePattern(text), first: 0, last: tokens.length - 1 }
-  const [longest] = [...text.matchAll(/\S{3,}/g)]
-    .filter(([word]) => /\d/.test(word))
-    .sort(([one], [other]) => other.length - one.length)
+  const words = [...text.matchAll(/\S{3,}/g)].sort(([one], [other]) => other.length - one.length)
+  const longest = words.find(([word]) => /\d/.test(word)) ?? words.find(([word]) => /.[-_./]./.test(word))
   if (longest === undefined || longest[0] === text) return [whole]
   const first = tokens.findIndex(({ start }) => start >= longest.index)
   const last = tokens.findLastIndex(({ start }) => start < longest.index + longest[0].length)

@@ -94,16 +94,23 @@ function findCompounds(dictionary: TermDictionary, text: string): WordMatch {
   ]
 }
 
-/** Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a word too. */
+/**
+ * Finds words such as "smartwatch" for "watch" in a language with few compounds. Their first part must be a word too,
+ * or be long if no product has the word itself.
+ */
 function guessCompounds(dictionary: TermDictionary, text: string): WordMatch {
   const forms = [fold(text), ...dictionary.language.inflect(fold(text))]
   const root = findCommonPrefix(forms)
   if (root.length < partLengthMin) return []
+  // "Adjustable" is no table, and "applicable" no cable.
+  const isOnlyInCompounds =
+    text.length >= modifierLengthMin && !/[ai]bles?$/.test(text) && !isKnown(dictionary, text)
   const heads = dictionary.findCandidates(root).filter((id) => {
     if (dictionary.labelCounts[id] === 0) return false
     const word = dictionary.folded[id]!
     const at = word.lastIndexOf(root)
     if (at < partLengthMin || !forms.includes(word.slice(at))) return false
+    if (isOnlyInCompounds && at > partLengthMin) return true
     return (dictionary.activeCounts[dictionary.find(word.slice(0, at)) ?? -1] ?? 0) > 0
   })
   return [['guessedHead', heads]]
@@ -195,7 +202,11 @@ export function findCorrection(dictionary: TermDictionary, text: string): string
     // Typos in the first letter are rare, so they cost more, and must be the only ones.
     const isStartSame = typed.charCodeAt(0) === folded[id]!.charCodeAt(0)
     if (!isStartSame && lacking > 1) continue
-    const distance = editDistance(typed, folded[id]!, isStartSame ? edits : 1)
+    const distance = editDistance(
+      typed,
+      folded[id]!,
+      Math.min(isStartSame ? edits : 1, (best?.cost ?? 2 * edits) >> 1),
+    )
     if (distance === null) continue
     const cost = Math.min(2 * distance.whole, 2 * distance.prefix + 1) + (isStartSame ? 0 : 1)
     if (best !== null && cost > best.cost) continue

@@ -2,8 +2,10 @@
 
 import { expect, test, vi } from 'vitest'
 import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
+import { segmentRows } from '../../../../node/shop/catalog/search/index/segment.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { product, put, variant } from '../../../fixtures/stores.ts'
+import { AdminClient } from '../../admin/admin-client.ts'
 
 test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
   const { app } = await startShop()
@@ -48,10 +50,55 @@ test('a search waits for the text index, and a plain list does not', async () =>
   const refresh = vi.spyOn(shop.textIndex, 'refresh').mockImplementation(() => undefined)
   put(shop, product('lamp', 1))
   const spy = vi.spyOn(app.node.catalog, 'preparingLists')
-  const searches = Promise.all([get('/api/products?q=lamp'), get('/api/suggestions?q=lamp')])
-  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  const searches = Promise.all([get('/api/products?q=lamp'), get('/api/products?q=lamps')])
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(4)
   expect(await get('/api/products')).toMatchObject({ total: 1 })
   expect(refresh).not.toHaveBeenCalled()
   indexing.mockRestore()
   expect(await searches).toMatchObject([{ total: 1 }, { total: 1 }])
+})
+
+test('during a long build, shoppers get partial results that say so and are not cached, and staff find orders', async () => {
+  const { app } = await startShop()
+  const { shop, clock } = app.host.parts
+  const get = (path: string) => fetchFrom(app, path, { headers: asAdmin })
+  const clerk = await AdminClient.at(app)
+  const count = segmentRows + 50
+  // Hold the build once it has indexed the first segment. Each row takes one version.
+  const prepare = shop.textIndex.prepare.bind(shop.textIndex)
+  const defer = clock.defer.bind(clock)
+  const held = Promise.withResolvers<() => void>()
+  const { version } = shop.textIndex
+  const indexing = vi.spyOn(shop.textIndex, 'prepare').mockImplementation(() => {
+    const hasMore = prepare()
+    if (shop.textIndex.version < version + segmentRows + 10) return hasMore
+    vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
+    return hasMore
+  })
+  const pins = Array.from({ length: count }, (_, number) => {
+    const [title, description] = number < segmentRows - 1 ? ['Pin', ''] : ['Needle pin', 'x '.repeat(5_000)]
+    return product(`p${number}`, 1, {
+      title,
+      description,
+      vendor: 'Acme',
+      variants: [variant(`s${number}`, 1)],
+    })
+  })
+  put(shop, ...pins)
+  const step = await held.promise
+  indexing.mockRestore()
+  const path = '/api/products?q=pin&nearest=true&facets=true'
+  const withTotal = (total: number) => ({ total, facets: { vendor: [{ count: total }] } })
+  expect((await get(path)).json).toMatchObject({
+    ...withTotal(segmentRows - 1),
+    nearest: { fits: 'partial' },
+  })
+  expect((await get('/?q=needle')).text).toContain('some products may be missing')
+  expect((await get('/suggestions?q=needle')).headers.get('cache-control')).toBe('no-store')
+  expect((await get('/api/admin/orders?q=ada')).status).toBe(200)
+  expect((await clerk.get('/admin/search?q=ada')).text).toContain('The search index is being built')
+  const exact = get('/api/products?q=pin')
+  defer(step)
+  expect((await exact).json).toMatchObject({ total: count })
+  expect((await get(path)).json).toMatchObject({ ...withTotal(count), nearest: null })
 })

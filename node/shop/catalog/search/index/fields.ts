@@ -28,7 +28,7 @@ export function listVariantTexts({ options, title }: Variant): string[] {
 /** Calls `add` with each term of a product and the bit of its field. A term may be repeated. */
 export function visitProductTerms(product: Product, add: (term: string, field: number) => void): void {
   const visit = (text: string, field: number): void =>
-    visitTerms(text, (term) => add(term, field), field === fieldBits.title)
+    visitTerms(text, (term, isWeak) => add(term, isWeak === true ? 0 : field), field === fieldBits.title)
   const join = (texts: Iterable<string>): string => [...texts].join('; ').slice(0, listLengthMax)
   const values = new Set(product.variants.flatMap(listVariantTexts))
   visit(product.title, fieldBits.title)

@@ -37,6 +37,9 @@ export class TextIndex {
   #isActive = new Uint8Array(0)
   /** For each term of the product that is being indexed, its field bits plus `allFields + 1`. Otherwise 0. */
   #seen = new Uint8Array(0)
+  #isOverdue = false
+  /** Increases whenever the content changes. */
+  version = 0
   dictionary = new TermDictionary(english)
   codes = new CodeIndex()
 
@@ -58,8 +61,19 @@ export class TextIndex {
     this.#products.generation += 1
   }
 
-  /** Indexes all pending changes synchronously. */
-  refresh(): void {
+  /** Whether indexing has taken too long to wait for. It stays so until the index is up to date. */
+  get isOverdue(): boolean {
+    return this.#isOverdue
+  }
+
+  markOverdue(): void {
+    this.#isOverdue = true
+  }
+
+  /** Indexes all pending changes synchronously, unless the index is overdue and the caller accepts partial results. */
+  refresh(acceptsPartial = false): void {
+    if (this.#database !== this.#connection.database) this.#reset()
+    if (acceptsPartial && this.#isOverdue) return
     while (this.prepare()) continue
     // An open transaction may still roll back the rows just indexed, so make the next refresh start over.
     if (this.#connection.database.inTransaction) this.#database = null
@@ -71,12 +85,14 @@ export class TextIndex {
     // A generator that has thrown can't continue, so a failed step must start the index over.
     this.#database = null
     for (let work = 0; work < stepWork && this.#isBehind();) {
+      this.version += 1
       this.#job ??= this.#replaceSegment()
       const { done, value } = this.#job.next()
       if (done === true) this.#job = null
       work += done === true ? segmentWork : value
     }
     this.#database = this.#connection.database
+    this.#isOverdue &&= this.#isBehind()
     return this.#isBehind()
   }
 
@@ -102,6 +118,7 @@ export class TextIndex {
   }
 
   #reset(): void {
+    this.version += 1
     this.#segments = []
     this.#job = null
     this.#seen = new Uint8Array(0)
@@ -111,6 +128,7 @@ export class TextIndex {
     const [last = -1] = this.#connection.numbers('SELECT ifnull(max(id), -1) FROM products')
     for (let number = 0; number * segmentRows <= last; number += 1)
       this.#dirty.set(number, new Uint8Array(segmentRows).fill(1))
+    this.#database = this.#connection.database
   }
 
   /** Indexes the changed rows of a segment, and yields the work done. A row that changes meanwhile becomes dirty again. */

@@ -68,7 +68,8 @@ class Tokenizer {
       this.#push('word', text.slice(start, end), start, end)
       return end
     }
-    if (end === start && next < 0x80 && !isAsciiDigit(next)) return start + 1
+    const mayBeNumber = isAsciiDigit(next === 0x2e ? text.charCodeAt(start + 1) : next)
+    if (end === start && next < 0x80 && !mayBeNumber) return start + 1
     tokenPattern.lastIndex = start
     const match = tokenPattern.exec(text)
     // A pattern with the flag `v` would move back from the middle of a surrogate pair.
@@ -153,15 +154,22 @@ export function visitChains(
 /**
  * Calls `add` with each term of a product's text: its tokens, and the joined form of linked tokens. Of a run of characters,
  * only the last is a term by itself, because the others begin a pair. With `joinsLetters`, "T Shirt" counts as "T-Shirt".
+ * A term `isWeak` if it has only the fraction of a number such as "1 1/2".
  */
-export function visitTerms(text: string, add: (term: string) => void, joinsLetters = false): void {
+export function visitTerms(
+  text: string,
+  add: (term: string, isWeak?: boolean) => void,
+  joinsLetters = false,
+): void {
   const tokens = tokenize(normalize(text))
   for (let at = 0; at < tokens.length; at += 1) {
     const [token, next] = [tokens[at]!, tokens[at + 1]]
     const isLetter = joinsLetters && next?.kind === 'word' && /^[b-z]$/.test(token.text)
-    if (next !== undefined && (next.isLinked || isLetter)) add(joinTokens(token, next))
-    if (token.kind !== 'character' || next?.isLinked !== true || next.kind !== 'character') add(token.text)
-    if (token.whole !== token.text) add(token.whole)
+    const isWeak = token.isLinked && token.text.includes('/') && /^\d{1,2}$/.test(tokens[at - 1]!.text)
+    if (next !== undefined && (next.isLinked || isLetter)) add(joinTokens(token, next), isWeak)
+    if (token.kind !== 'character' || next?.isLinked !== true || next.kind !== 'character')
+      add(token.text, isWeak)
+    if (token.whole !== token.text) add(token.whole, isWeak)
   }
-  visitChains(tokens, add)
+  visitChains(tokens, (term) => add(term))
 }

@@ -6,13 +6,10 @@ const decimal = String.raw`(?<!\d[.,])\d+[.,]\d+(?![.,]?\d)`
 const fraction = String.raw`\d/\d{1,2}(?![\d\/])`
 const hasThousands = new RegExp(`^${thousands}`)
 
-/** The source of a pattern that matches one number. */
-export const numberSource = String.raw`${fraction}|${thousands}|${decimal}|\d+`
-
 /** Returns the canonical form of a number: "1,50" becomes "1.5", and "1,000" becomes "1000". */
 export function toCanonicalNumber(text: string): string {
   if (hasThousands.test(text)) return text.replaceAll(/[.,]/g, '')
-  const [whole = '', decimals] = text.split(/[.,]/)
+  const [whole = '', decimals] = (text.startsWith('.') ? `0${text}` : text).split(/[.,]/)
   const significant = decimals?.replace(/0+$/, '') ?? ''
   return significant === '' ? whole : `${whole}.${significant}`
 }
@@ -41,3 +38,9 @@ const unitNames = [
 export const unitSymbols: ReadonlyMap<string, string> = new Map(
   unitNames.flatMap((line) => line.split(' ').map((name, _, [symbol = name]) => [name, symbol] as const)),
 )
+
+/** As in ".5 oz". Without a unit, the point may be no part of the number, as in ".925 silver". */
+const withoutZero = String.raw`(?<![\p{L}\p{N}.])\.\d+(?="| ?(?:${[...unitSymbols.keys()].join('|')})(?!\p{L}))`
+
+/** The source of a pattern that matches one number. */
+export const numberSource = String.raw`${fraction}|${thousands}|${decimal}|\d+|${withoutZero}`

@@ -6,6 +6,7 @@ import { productChangeSchema } from '../../node/shop/catalog/product.ts'
 import type { Currency } from '../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { compiled } from '../../node/util/id-schemas.ts'
+import type { Sku } from '../../node/util/ids.ts'
 import { listFieldErrors, parseJson } from '../common/input.ts'
 import { importProductsMax, productSizeBytesMax } from '../common/limits.ts'
 import { productLine } from '../common/request-schemas.ts'
@@ -35,9 +36,10 @@ async function* readChanges(
   if (type === 'application/jsonl')
     return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
   const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
+  const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
   const rows = await Spool.open()
   try {
-    const options = { currency, current, deletesVariants, nowMs: shop.now() }
+    const options = { currency, current, findBySku, deletesVariants, nowMs: shop.now() }
     yield* readCsvProducts(() => file.chunks(), rows, options, tally)
   } finally {
     await rows.close()

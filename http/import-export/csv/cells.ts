@@ -31,6 +31,15 @@ export function parseCode(cell: string): string | null {
   return /^\d(?:[.,]\d+)?E\+\d+$/i.test(text) ? null : text
 }
 
+const errorValue = /^(?:#[\p{L}¿¡/ ]{2,12}[?!]|#N\/[AD]|#NV|Err:5\d\d)$/u
+const shortDate =
+  /^(?:\d\d?(?:-|\. )(?:jan|f[eé][bv]|m[aä]r|mrz|a[pbv]r|ma[iy]|jun|jul|jui|aug|ago|aoû|sep|o[ck]t|nov|d[eéi][cz])(?:r|v|s|n|l|t)?\.?|\d\d?月\d\d?日)$/iu
+
+/** Returns whether a cell is what a spreadsheet program makes of text: #NAME? of "- soft", or 4-Mar of the size "3-4". */
+export function looksConverted(cell: string | null | undefined): boolean {
+  return typeof cell === 'string' && cell.length < 16 && (errorValue.test(cell) || shortDate.test(cell))
+}
+
 /** TRUE and FALSE in the languages of spreadsheet programs, and what people type instead. */
 const booleanWords = [
   'true wahr vrai verdadero vero verdadeiro waar sant sand sann tosi prawda pravda igaz adevărat doğru истина істина αληθες αληθές 1 yes y ja oui si sí sim',

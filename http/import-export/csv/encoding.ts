@@ -32,14 +32,27 @@ export async function readHead(read: ByteSource): Promise<Buffer> {
   return Buffer.concat(chunks).subarray(0, headSizeBytes)
 }
 
-/** Matches a word of a language that adds a few letters to the Latin alphabet. */
+/** Matches a word of a language that adds a few letters to the Latin alphabet. No capital of those follows a small letter. */
 function latin(letters: string): RegExp {
   const all = `${letters}${letters.toUpperCase()}`
-  return new RegExp(`^(?!.*[${all}]{5})(?![${all}]{3,}$)[a-zA-Z${all}]+$`)
+  return new RegExp(`^(?!.*[${all}]{5})(?!.*[a-z][^\\P{Lu}A-Z])(?![${all}]{3,}$)[a-zA-Z${all}]+$`, 'u')
+}
+
+/**
+ * Matches a word of the common ideographs of a Chinese code page, which are those in a range of bytes. With the rare ones,
+ * almost any text in another code page would look Chinese.
+ */
+function chinese(encoding: string, leadMin: number, leadMax: number, trailMin: number): RegExp {
+  const bytes: number[] = []
+  for (let lead = leadMin; lead <= leadMax; lead += 1)
+    for (let trail = trailMin; trail < 0xff; trail += 1)
+      if (trail < 0x7f || trail > 0xa0) bytes.push(lead, trail)
+  const ideographs = new TextDecoder(encoding).decode(Uint8Array.from(bytes)).replace(/[^\u4e00-\u9fff]/g, '')
+  return new RegExp(`^[a-zA-Z${ideographs}]+$`)
 }
 
 /** Code pages with the words of a language that uses them. Of equally good ones, the first is chosen. */
-const languages: readonly (readonly [encoding: string, word: RegExp])[] = [
+const listLanguages = (): (readonly [encoding: string, word: RegExp])[] => [
   ['windows-1252', latin('äöüßé')],
   ['windows-1252', latin('àâæçéèêëîïôœùûü')],
   ['windows-1252', latin('áéíóúñüºª')],
@@ -60,17 +73,18 @@ const languages: readonly (readonly [encoding: string, word: RegExp])[] = [
   ['windows-1256', /^[\u0621-\u0652]+$/],
   ['euc-kr', /^[a-zA-Z가-힣]+$/],
   ['windows-874', /^[\u0e01-\u0e4d]+$/],
-  ['shift_jis', /^[a-zA-Z\u3041-\u30ff\u4e00-\u9fff]+$/],
-  ['gbk', /^[a-zA-Z\u4e00-\u9fff]+$/],
-  ['big5', /^[a-zA-Z\u4e00-\u9fff]+$/],
+  ['gbk', chinese('gbk', 0xb0, 0xf7, 0xa1)],
+  ['big5', chinese('big5', 0xa4, 0xc6, 0x40)],
+  ['shift_jis', /^(?:[a-zA-Z々〆\u3041-\u30ff\u4e00-\u9fff]+|[\uff65-\uff9f]+)$/],
 ]
-/** What separates words in any language. */
-const punctuation = /[^a-zA-Z\u0080-\uffff]|[\s€£°®©™–—‘’“”„…•×½²«»¿¡´、。「」，：（）！]/
+/** What separates words in any language, including the symbols and full-width forms of East Asian code pages. */
+const punctuation =
+  /[^a-zA-Z\u0080-\uffff]|[\s€£°®©™–—‘’“”„…•×½²«»¿¡´※℃\u2160-\u27bf\u3001-\u3004\u3008-\u301f\u3200-\u33ff\uff01-\uff5e\uffe0-\uffe6]/
 
 /** Returns the code page in which the largest share of the words looks like one language. */
 function guessCodePage(sample: Buffer): NonNullable<DecodedFile['guess']> {
   let best = { encoding: 'windows-1252', example: '', share: -1 }
-  for (const [encoding, pattern] of languages) {
+  for (const [encoding, pattern] of listLanguages()) {
     const text = new TextDecoder(encoding).decode(sample)
     const words = text.split(punctuation).filter((word) => /[\u0080-\uffff]/.test(word))
     const plausible = words.filter((word) => pattern.test(word))

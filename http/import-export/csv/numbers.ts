@@ -22,7 +22,8 @@ const plainNumber = /^(\d+)(?:\.(\d\d?))?$/
 const signedNumber = /^((?:[^\d.,]*\p{L}\.)?[^\d.,]*)([.,]?\d(?:[\d.,'’ ]*\d)?)(?:[.,][-–—]{0,2})?(\D*)$/u
 /** Digits in groups of three, or of two and three as in India. */
 const groupedDigits = /^(?:\d*|[1-9]\d{0,2}([.,'’ ])(?:\d{2,3}\1)*\d{3})$/
-const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
+/** The Japanese and Korean code pages write their currency's sign with the byte of the backslash. */
+const currencySign = /^(?:[A-Z]{0,3}\p{Sc}|\\|kr|zł|kč|ft|lei|лв|руб|р|грн|rs|rp|rm|r|s?fr|tl|円|元|원)$/iu
 
 function parseNumeral(cell: string): Numeral | null {
   if (cell.length > cellLengthMax) return null
@@ -50,13 +51,13 @@ function parseNumeral(cell: string): Numeral | null {
 
 /** The number notation of one file. Its prices that can be read in only one way decide how the others are read. */
 export class NumberReader {
-  readonly #currency: Currency
+  readonly currency: Currency
   /** The decimal mark of the locales that use the file's delimiter. */
   readonly #usualMark: Mark | null
   readonly #seenMarks = new Set<Mark>()
 
   constructor(currency: Currency, delimiter: string) {
-    this.#currency = currency
+    this.currency = currency
     this.#usualMark = delimiter === ',' ? '.' : delimiter === ';' ? ',' : null
   }
 
@@ -70,7 +71,7 @@ export class NumberReader {
   #decideMark({ mark }: Numeral): Mark | null {
     const [seen, other] = this.#seenMarks
     if (seen !== undefined) return other === undefined ? seen : null
-    const { digits } = this.#currency
+    const { digits } = this.currency
     if (digits === 0) return mark === '.' ? ',' : '.'
     // Only a currency with three decimal places has prices in which three digits follow the decimal mark.
     return (mark === this.#usualMark) === digits >= 3 ? this.#usualMark : null
@@ -78,7 +79,7 @@ export class NumberReader {
 
   /** Returns a price, or why the cell is not one. If `rounds` is set, it accepts more decimal places than the currency has. */
   readPrice(cell: string, warn: Warn, rounds = false): Money | string {
-    const { code, digits } = this.#currency
+    const { code, digits } = this.currency
     const numeral = parseNumeral(cell)
     const isCurrency = (sign: string): boolean => currencySign.test(sign) || findIsoCurrency(sign) !== null
     if (numeral === null || (numeral.sign !== '' && !isCurrency(numeral.sign)))

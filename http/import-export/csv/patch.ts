@@ -12,9 +12,10 @@ import {
   type Variant,
   type VariantPatch,
 } from '../../../node/shop/catalog/variant.ts'
-import type { FileProduct } from '../formats/format.ts'
+import type { FileProduct, FileVariant } from '../formats/format.ts'
 import { deriveOptions } from '../product-input.ts'
 import type { Warn } from '../warnings.ts'
+import { looksConverted } from './cells.ts'
 import { LineError } from './table.ts'
 
 /** The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole product. */
@@ -65,6 +66,19 @@ function fitFields(given: FileProduct['fields'], warn: Warn): ProductPatch {
   if (tags !== undefined)
     fields.tags = fitList([...new Set(tags)], 'tags', warn).map((tag) => shorten(tag, 255, 'Tags', warn))
   return fields
+}
+
+function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void {
+  const isConverted = ({ patch }: FileVariant): boolean =>
+    looksConverted(patch.sku) || Object.values(patch.options ?? {}).some(looksConverted)
+  if (
+    [fields.title, fields.description, fields.seoDescription].some(looksConverted) ||
+    variants.some(isConverted)
+  )
+    warn(
+      'assumption',
+      'Values such as "#NAME?" or "4-Mar" were kept. A spreadsheet program has probably taken text for a formula or a date.',
+    )
 }
 
 /** Returns a variant's title if it is more than its option values, and otherwise an empty string. */
@@ -141,6 +155,7 @@ export function toPatch(
     variants.map(({ patch }) => patch),
     known,
   )
+  warnOfConversions(product, warn)
   const patch = fitFields(fields, warn)
   const keepsVariants =
     variants.length > 0 && !deletesVariants && matches.filter(Boolean).length < known.length

@@ -9,7 +9,7 @@ import { isCleanText, type Handle } from '../../../node/util/ids.ts'
 import { ignoredColumnsMax, importProductsMax } from '../../common/limits.ts'
 import type { ImportTally, LineChange } from '../batches.ts'
 import { checkFileType, openFormat } from '../formats/detect.ts'
-import type { FormatContext, FormatReader, RowOwner } from '../formats/format.ts'
+import type { FormatContext, FormatReader, ParentReference, RowOwner } from '../formats/format.ts'
 import type { Spool } from '../spool.ts'
 import { quote, type Warn } from '../warnings.ts'
 import { readHead, type ByteSource } from './encoding.ts'
@@ -64,7 +64,7 @@ class CsvImport {
 
   /** Pass 1: spools all rows, learns the number notation, and returns the number of rows per product. */
   async countRows(spool: RowSpool): Promise<Map<Handle, number>> {
-    const { header, priceColumns, identify, findParent } = this.#reader
+    const { header, priceColumns, identify } = this.#reader
     const unread = [...header.titles.keys()].filter((column) => !header.isKept(column))
     const counts = new Map<Handle, number>()
     const references = new Map<string, number>()
@@ -74,14 +74,17 @@ class CsvImport {
       const owner = this.#orReject(() => identify(row))
       if (owner === null) continue
       if (typeof owner === 'string') counts.set(owner, (counts.get(owner) ?? 0) + 1)
-      else references.set(owner.parent, (references.get(owner.parent) ?? 0) + 1)
+      else {
+        const key = JSON.stringify(owner)
+        references.set(key, (references.get(key) ?? 0) + 1)
+      }
       if (Math.max(counts.size, references.size) > importProductsMax)
         throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
       await spool.appendLine(JSON.stringify([owner, row.line, row.cells]))
     }
     let resolved = 0
     for (const [reference, count] of references) {
-      const handle = findParent?.(reference)
+      const handle = this.#resolve(JSON.parse(reference) as ParentReference)
       if (handle !== undefined) counts.set(handle, (counts.get(handle) ?? 0) + count)
       resolved += 1
       if (resolved % referencesPerTick === 0) await setImmediate()
@@ -95,7 +98,7 @@ class CsvImport {
     let bufferedLength = 0
     for await (const text of spool.lines()) {
       const [owner, line, cells] = JSON.parse(text) as [RowOwner, number, string[]]
-      const handle = typeof owner === 'string' ? owner : this.#findParent(owner.parent, line)
+      const handle = typeof owner === 'string' ? owner : this.#findParent(owner, line)
       if (handle === undefined) continue
       const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
       group.rows.push(new Row(line, cells))
@@ -111,10 +114,17 @@ class CsvImport {
     }
   }
 
-  #findParent(reference: string, line: number): Handle | undefined {
-    const handle = this.#reader.findParent?.(reference)
+  #resolve({ parent, fallback }: ParentReference): Handle | undefined {
+    return this.#reader.findParent?.(parent) ?? fallback
+  }
+
+  #findParent(reference: ParentReference, line: number): Handle | undefined {
+    const handle = this.#resolve(reference)
     if (handle === undefined)
-      this.#tally.reject({ line, reason: `the variation's parent ${quote(reference)} is not in the file` })
+      this.#tally.reject({
+        line,
+        reason: `the variation's parent ${quote(reference.parent)} is not in the file`,
+      })
     return handle
   }
 
@@ -190,6 +200,11 @@ export async function* readCsvProducts(
       `The file is not UTF-8, and was read as ${encoding}, as in ${quote(example)}. ${advice}`,
     )
   }
+  if (file.wasWrapped)
+    tally.warnings.add(
+      'assumption',
+      'A spreadsheet program had put each line into its first column. The columns were restored, but texts may have lost quotes and semicolons.',
+    )
   const csv = new CsvImport(file, options, tally)
   yield* csv.readProducts(spool, await csv.countRows(spool))
   csv.reportIgnored()

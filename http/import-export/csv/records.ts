@@ -10,6 +10,8 @@ import { Header, Row, unreadable } from './table.ts'
 export type CsvFile = Pick<DecodedFile, 'guess'> & {
   readonly header: Header
   readonly delimiter: string
+  /** True if a spreadsheet program had saved each line as one cell, and the lines were restored. */
+  readonly wasWrapped: boolean
   readonly rows: AsyncIterable<Row>
   /** Returns whether a row that has been read is the last one, and no line break ends it. */
   readonly isUnterminated: (line: number) => boolean
@@ -135,13 +137,41 @@ class RowParser {
 }
 
 /**
+ * Returns whether a program that expects semicolons has opened a comma-separated file and saved it. It then pads the lines
+ * with semicolons, and encloses in quotes those that have any.
+ */
+function isWrapped(head: string): boolean {
+  const lines = head.split(/\r\n|\n|\r/)
+  const [header = ''] = lines
+  if (!/^[^,;\t|]*,[^;\t]*;*$/.test(header)) return false
+  const isEnclosed = (line: string): boolean =>
+    /^"[^",]+,/.test(line) && /^"[^"]*"(?:;|$)/.test(`"${line.slice(1).replaceAll('""', '')}`)
+  return header.endsWith(';') || lines.some(isEnclosed)
+}
+
+/** Restores the lines of a file for which `isWrapped` holds, each at its line number. */
+function unwrap(file: DecodedFile): DecodedFile {
+  async function* read(): AsyncGenerator<Buffer> {
+    let next = 1
+    for await (const { line, cells } of new RowParser(file, { delimiter: ';', headerLine: 1 }).rows()) {
+      const text = cells.slice(0, cells.findLastIndex(Boolean) + 1).join(';')
+      yield Buffer.from(`${'\n'.repeat(line - next)}${text}\n`)
+      next = line + countLines(cells)
+    }
+  }
+  return { ...file, read }
+}
+
+/**
  * Reads the header, and returns it with an iterator over the other rows.
  * @throws `invalid-request` for a malformed file, here or during iteration
  */
 export async function readCsv(source: ByteSource): Promise<CsvFile> {
   const file = await decodeFile(source)
-  const dialect = detectDialect(new TextDecoder().decode(await readHead(file.read)))
-  const parser = new RowParser(file, dialect)
+  const head = new TextDecoder().decode(await readHead(file.read))
+  const wasWrapped = isWrapped(head)
+  const dialect = wasWrapped ? { delimiter: ',', headerLine: 1 } : detectDialect(head)
+  const parser = new RowParser(wasWrapped ? unwrap(file) : file, dialect)
   const rows = parser.rows()
   const first = await rows.next()
   if (first.done === true) throw unreadable('it is empty')
@@ -149,6 +179,7 @@ export async function readCsv(source: ByteSource): Promise<CsvFile> {
     header: new Header(first.value.cells, first.value.line),
     delimiter: dialect.delimiter,
     guess: file.guess,
+    wasWrapped,
     rows,
     isUnterminated: (line) => line === parser.unterminatedLine,
   }

@@ -53,6 +53,10 @@ export class ValueReader {
     return price
   }
 
+  zeroPrice(): Money {
+    return { amount: 0, currency: this.#numbers.currency.code }
+  }
+
   optionalPrice(row: Row, column: Column): Money | null | undefined {
     const text = row.text(column)
     if (!text) return text === '' ? null : undefined

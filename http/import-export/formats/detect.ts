@@ -52,6 +52,9 @@ const otherFormats: { readonly [description: string]: readonly string[] } = {
   'an Amazon listing report': ['item-name|seller-sku', 'item_sku|item_name'],
   'an eBay listing report': ['Item number|Title|Start price', 'Title|StartPrice'],
   'a Shopware export': ['product_number|price_gross', 'ordernumber|mainnumber'],
+  'an OpenCart export': ['product_id|model'],
+  'an Odoo export': ['list_price|default_code', 'Internal Reference|Sales Price'],
+  'Souk’s order export': ['Number|Line SKU|Line total'],
   'an Ecwid export': ['product_internal_id|product_name'],
   'a Lightspeed export': ['handle|supply_price|retail_price'],
   'a WordPress plugin’s export; use Products > Export in WooCommerce': [

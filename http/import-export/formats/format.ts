@@ -2,7 +2,7 @@
 
 import type { ProductFields, ProductPatch } from '../../../node/shop/catalog/product.ts'
 import type { VariantPatch } from '../../../node/shop/catalog/variant.ts'
-import type { Handle } from '../../../node/util/ids.ts'
+import type { Handle, Sku } from '../../../node/util/ids.ts'
 import type { Column, Header, Row } from '../csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'
 
@@ -22,8 +22,11 @@ export type FileProduct = {
   readonly isContinuation?: boolean
 }
 
-/** A row's product: its handle, or a reference to a row that may come later. */
-export type RowOwner = Handle | { readonly parent: string }
+/** A reference to a row that may come later. If the file lacks that row, the product is `fallback`. */
+export type ParentReference = { readonly parent: string; readonly fallback?: Handle | undefined }
+
+/** A row's product. */
+export type RowOwner = Handle | ParentReference
 
 /** Reads the rows of one file. Its methods throw `LineError` to reject a product. */
 export type FormatReader = {
@@ -43,7 +46,12 @@ export type FormatReader = {
 }
 
 /** What a reader may know about the shop. */
-export type FormatContext = { readonly current: ProductLookup; readonly nowMs: number }
+export type FormatContext = {
+  readonly current: ProductLookup
+  /** Returns the products of up to two variants with this SKU. */
+  readonly findBySku: (sku: Sku) => readonly Handle[]
+  readonly nowMs: number
+}
 
 /** A CSV format. Returns null if the header is not of this format. */
 export type CsvFormat = (header: Header, context: FormatContext) => FormatReader | null

@@ -1,8 +1,10 @@
 /** Handles, option names and categories, which all formats derive in the same way. */
 
-import type { Handle } from '../../../node/util/ids.ts'
-import { LineError, type Row } from '../csv/table.ts'
+import type { Handle, Sku } from '../../../node/util/ids.ts'
+import { parseCode } from '../csv/cells.ts'
+import { LineError, type Column, type Row } from '../csv/table.ts'
 import { quote, type Warn } from '../warnings.ts'
+import type { FormatContext } from './format.ts'
 
 /** Derives a handle from a title as Shopify and WordPress do, so that most products keep their old URL's last part. */
 export function deriveHandle(title: string): Handle {
@@ -39,6 +41,21 @@ export class UniqueHandles {
     this.#taken.set(handle, 1)
     return handle
   }
+}
+
+/** Returns the products of up to two variants that have the row's SKU. */
+export function listSkuOwners(context: FormatContext, row: Row, column: Column): readonly Handle[] {
+  const sku = parseCode(row.cell(column) ?? '')
+  return sku ? context.findBySku(sku as Sku) : []
+}
+
+/** Returns the product of a row that has only a SKU to go by. @throws LineError unless exactly one variant has it */
+export function identifyBySku(context: FormatContext, row: Row, column: Column): Handle {
+  const [handle, other] = listSkuOwners(context, row, column)
+  const sku = quote(row.text(column) ?? '')
+  if (handle === undefined) throw new LineError(row.line, `no variant has the SKU ${sku}`)
+  if (other === undefined) return handle
+  throw new LineError(row.line, `several variants have the SKU ${sku}; change them in an export instead`)
 }
 
 /** @throws LineError if an option name is repeated, or can't be a key of an object */

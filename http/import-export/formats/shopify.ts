@@ -4,11 +4,11 @@ import type { ProductFields, ProductStatus } from '../../../node/shop/catalog/pr
 import { singleVariantTitle, type VariantPatch } from '../../../node/shop/catalog/variant.ts'
 import { parseHandle, type Handle } from '../../../node/util/ids.ts'
 import { parseBoolean } from '../csv/cells.ts'
-import { LineError, type Row } from '../csv/table.ts'
+import { LineError, type Header, type Row } from '../csv/table.ts'
 import { findGramsPerUnit, type ValueReader } from '../csv/values.ts'
 import { quote } from '../warnings.ts'
 import type { CsvFormat, FileProduct } from './format.ts'
-import { UniqueHandles, checkOptionNames, deriveHandle, readCategoryPath } from './names.ts'
+import { UniqueHandles, checkOptionNames, deriveHandle, identifyBySku, readCategoryPath } from './names.ts'
 import { findShopifyColumns, shopifyTitles, type ShopifyColumns } from './shopify-columns.ts'
 
 type Rows = readonly [Row, ...Row[]]
@@ -238,15 +238,23 @@ function readProduct(
   }
 }
 
+/** Many formats have `SKU` and `Price`, so beside `SKU` only a price list's other columns are accepted. */
+function namesVariantsBySku(header: Header): boolean {
+  const { sku, price, compareAtPrice, barcode } = shopifyTitles
+  const count = [sku, price, compareAtPrice, barcode].filter((titles) => header.has(...titles)).length
+  return header.has('Variant SKU') || (header.has(...sku) && count === header.titles.filter(Boolean).length)
+}
+
 /** Shopify's product CSV, in its classic and current editions. It is also the format of Souk's export. */
-export const shopify: CsvFormat = (header) => {
+export const shopify: CsvFormat = (header, context) => {
   const { handle, title, price } = shopifyTitles
-  if (!header.has(...handle) && !(header.has(...title) && header.has(...price))) return null
+  const isPriceList = !header.has(...handle, ...title) && namesVariantsBySku(header)
+  if (!isPriceList && !header.has(...handle) && !(header.has(...title) && header.has(...price))) return null
   const columns = findShopifyColumns(header)
   return {
     header,
     priceColumns: [columns.price, columns.compareAtPrice],
-    identify: createIdentifier(columns),
+    identify: isPriceList ? (row) => identifyBySku(context, row, columns.sku) : createIdentifier(columns),
     read: (rows, values, before) => readProduct(columns, rows, values, before),
   }
 }

@@ -124,6 +124,19 @@ function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch
   return { ...patch, image }
 }
 
+/** Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is. */
+export function readKnownVariants(reading: WooReading, rows: readonly Row[]): FileVariant[] {
+  const { columns, values } = reading
+  const { published, description, shortDescription, categories, tags, brands, images } = columns
+  const unread = [published, description, shortDescription, categories, tags, brands, images]
+  unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
+  return rows.map((row) => {
+    for (const column of unread) if (row.isFilled(column)) values.ignore(column)
+    const { options: _options, weightGrams, ...patch } = readVariant(reading, row)
+    return { line: row.line, patch: { ...patch, weightGrams: weightGrams ?? undefined } }
+  })
+}
+
 function tooManyVariants({ line }: Row): LineError {
   return new LineError(line, `the variations make more than ${variantsMax} variants; split the product`)
 }

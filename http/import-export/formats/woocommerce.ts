@@ -5,8 +5,8 @@ import type { Handle } from '../../../node/util/ids.ts'
 import { parseBoolean, parseCode } from '../csv/cells.ts'
 import { LineError, unreadable, type Column, type Row } from '../csv/table.ts'
 import { quote } from '../warnings.ts'
-import type { CsvFormat, FileProduct, ProductLookup, RowOwner } from './format.ts'
-import { UniqueHandles, deriveHandle, readCategoryPath } from './names.ts'
+import type { CsvFormat, FileProduct, FormatContext, RowOwner } from './format.ts'
+import { UniqueHandles, deriveHandle, identifyBySku, listSkuOwners, readCategoryPath } from './names.ts'
 import { findWooColumns, type WooColumns } from './woocommerce-columns.ts'
 import {
   addParagraphs,
@@ -17,6 +17,7 @@ import {
 } from './woocommerce-text.ts'
 import {
   readAttributes,
+  readKnownVariants,
   readVariant,
   readVariations,
   type Attribute,
@@ -34,22 +35,26 @@ function isVariation(columns: WooColumns, row: Row): boolean {
   return readType(columns, row).endsWith('variation')
 }
 
-/** The export has no handles, so they are derived from the names. Variations find them by their parent's ID or SKU. */
+/** The export has no handles, so they are derived from the names. Variations find them by their parent's ID or SKU, or else by their own SKU. */
 class Parents {
   readonly #columns: WooColumns
-  readonly #current: ProductLookup
+  readonly #context: FormatContext
   readonly #handles = new UniqueHandles()
   readonly #byReference = new Map<string, Handle>()
 
-  constructor(columns: WooColumns, current: ProductLookup) {
+  constructor(columns: WooColumns, context: FormatContext) {
     this.#columns = columns
-    this.#current = current
+    this.#context = context
   }
 
   identify(row: Row): RowOwner {
     const columns = this.#columns
     const readReference = (column: Column): string => parseCode(row.cell(column)?.slice(0, 300) ?? '') ?? ''
-    if (isVariation(columns, row)) return { parent: readReference(columns.parent) }
+    if (isVariation(columns, row)) {
+      const [handle, other] = listSkuOwners(this.#context, row, columns.sku)
+      return { parent: readReference(columns.parent), fallback: other === undefined ? handle : undefined }
+    }
+    if (columns.name === undefined) return identifyBySku(this.#context, row, columns.sku)
     const name = row.text(columns.name)
     if (!name) throw new LineError(row.line, 'the name is empty')
     const id = /^\d{1,20}$/.exec(row.text(columns.id) ?? '')?.[0]
@@ -57,7 +62,8 @@ class Parents {
     // A repeated name gets the ID appended. The product keeps that handle even if a later file has it alone.
     const withId = `${plain}-${id}` as Handle
     const needsId =
-      id !== undefined && (this.#handles.has(plain) || this.#current(withId)?.title === decodeName(name))
+      id !== undefined &&
+      (this.#handles.has(plain) || this.#context.current(withId)?.title === decodeName(name))
     const handle = this.#handles.claim(needsId ? withId : plain)
     if (columns.parent === undefined) return handle
     for (const reference of [id && `id:${id}`, readReference(columns.sku)])
@@ -154,13 +160,52 @@ function readFields(reading: WooReading, row: Row, before: ProductFields | null)
   }
 }
 
+/** WooCommerce shows a product without a price, but does not sell it. It stays a draft for as long as it has none. */
+function draftIfUnpriced(
+  { columns, values }: WooReading,
+  product: FileProduct,
+  before: ProductFields | null,
+): FileProduct {
+  const [variant] = product.variants
+  const hadPrice = before?.variants.some(({ price }) => price.amount > 0) === true
+  if (variant === undefined || variant.patch.price !== undefined) return product
+  if (columns.regularPrice === undefined || hadPrice) return product
+  values.warn(
+    'unsupported',
+    'Products without a price are drafts with the price 0. Set one before you publish them.',
+  )
+  const variants = [{ ...variant, patch: { ...variant.patch, price: values.zeroPrice() } }]
+  return { ...product, fields: { ...product.fields, status: 'draft' }, variants }
+}
+
+/** Reads the variants of a product that has its own row in the file. */
+function readVariants(
+  reading: WooReading,
+  row: Row,
+  variations: readonly Row[],
+  before: ProductFields | null,
+  attributes: readonly Attribute[],
+): Pick<FileProduct, 'variants' | 'optionNames'> {
+  const { columns, values } = reading
+  const isVariable = readType(columns, row).startsWith('variable') && !row.isFilled(columns.regularPrice)
+  if (variations.length === 0 && !isVariable)
+    return { variants: [{ line: row.line, patch: readVariant(reading, row) }], optionNames: [] }
+  for (const column of [columns.sku, columns.barcode, columns.regularPrice, columns.salePrice])
+    if (row.isFilled(column)) values.ignore(column)
+  if (columns.attributes.length === 0 && before !== null && before.options.length > 0)
+    return { variants: readKnownVariants(reading, variations), optionNames: [] }
+  return readVariations(reading, row, attributes, variations)
+}
+
 function readProduct(
   reading: WooReading,
   rows: readonly [Row, ...Row[]],
   before: ProductFields | null,
 ): FileProduct {
-  const { columns, values } = reading
-  const row = rows.find((one) => !isVariation(columns, one)) ?? rows[0]
+  const { columns } = reading
+  const row = rows.find((one) => !isVariation(columns, one))
+  if (row === undefined || columns.name === undefined)
+    return { fields: {}, images: [], optionNames: [], variants: readKnownVariants(reading, rows) }
   const variations = rows.filter((one) => one !== row)
   const type = readType(columns, row)
   if (type === 'grouped')
@@ -169,17 +214,9 @@ function readProduct(
       'Souk has no grouped products; the products in the group are imported separately',
     )
   const attributes = readAttributes(reading, row).filter(({ values: all }) => all.length > 0)
-  const isSingle =
-    variations.length === 0 && (!type.startsWith('variable') || row.isFilled(columns.regularPrice))
-  const { variants, optionNames } = isSingle
-    ? { variants: [{ line: row.line, patch: readVariant(reading, row) }], optionNames: [] as string[] }
-    : readVariations(reading, row, attributes, variations)
+  const { variants, optionNames } = readVariants(reading, row, variations, before, attributes)
   if (variants.length === 0 && before === null)
     throw new LineError(row.line, 'the file has no variation of this product that is enabled and has a price')
-  for (const column of isSingle
-    ? []
-    : [columns.sku, columns.barcode, columns.regularPrice, columns.salePrice])
-    if (row.isFilled(column)) values.ignore(column)
   const options = [
     ...optionNames,
     ...(variants.length === 0 ? (before?.options ?? []).map(({ name }) => name) : []),
@@ -190,21 +227,24 @@ function readProduct(
   // Image URLs may contain commas, so only a comma before a space or another URL separates them.
   const sources = (row.text(columns.images) ?? '').split(/(?<!\\),(?=\s|https?:|$)/)
   const images = sources.map((src) => ({ src: src.trim().replaceAll('\\,', ','), alt: '' }))
-  return { fields, images: images.filter(({ src }) => src !== ''), optionNames, variants }
+  const product = { fields, images: images.filter(({ src }) => src !== ''), optionNames, variants }
+  return variations.length === 0 ? draftIfUnpriced(reading, product, before) : product
 }
 
 /** The export of WooCommerce 3.1 and later. */
-export const woocommerce: CsvFormat = (given, { current, nowMs }) => {
+export const woocommerce: CsvFormat = (given, context) => {
   const columns = findWooColumns(given)
   if (columns === null) return null
-  if (columns.name === undefined)
-    throw unreadable('it is a WooCommerce export without the Name column; export it again with all columns')
-  const parents = new Parents(columns, current)
+  if (columns.name === undefined && columns.sku === undefined)
+    throw unreadable(
+      'it is a WooCommerce export without the columns Name and SKU; export it again with all columns',
+    )
+  const parents = new Parents(columns, context)
   return {
     header: columns.header,
     priceColumns: [columns.regularPrice, columns.salePrice],
     identify: (row) => parents.identify(row),
     findParent: (reference) => parents.find(reference),
-    read: (rows, values, before) => readProduct({ columns, values, nowMs }, rows, before),
+    read: (rows, values, before) => readProduct({ columns, values, nowMs: context.nowMs }, rows, before),
   }
 }

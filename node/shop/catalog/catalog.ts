@@ -6,7 +6,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
-import type { CommandId, Handle, VariantId } from '../../util/ids.ts'
+import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
@@ -154,6 +154,11 @@ export class CatalogService {
 
   variant(id: VariantId): VariantInfo | null {
     return this.#options.shop.variants.get(id)
+  }
+
+  /** Returns up to `limit` variants with this SKU. */
+  variantsBySku(sku: Sku, limit: number): VariantInfo[] {
+    return this.#options.shop.variants.findBySku(sku, limit)
   }
 
   /** Returns a variant's SKU and full title, even if it was deleted. */

@@ -49,6 +49,11 @@ test('a code page is recognized by its words, and named', async () => {
     ['macintosh', 'Größe Übertopf', '47729aa7652086626572746f7066'],
     ['shift_jis', '抹茶のカップ', '9695928382cc834a83628376'],
     ['gbk', '有机茉莉绿茶', 'd3d0bbfadcd4c0f2c2ccb2e8'],
+    ['shift_jis', '色々なカップ', '9046815882c8834a83628376'],
+    ['shift_jis', 'シャツ① 綿100％', '83568383836387402096c83130308193'],
+    ['shift_jis', 'ﾀｵﾙ 今治 ギフト', 'c0b5d9208da18ea120834d83748367'],
+    ['big5', '有機茉莉綠茶 茶杯', 'a6b3bef7ad5bb2fabaf1aff920aff9aa4d'],
+    ['gbk', '【新品】纯棉衬衫 100％', 'a1bed0c2c6b7a1bfb4bfc3deb3c4c9c020313030a3a5'],
     ['euc-kr', '녹차 컵', 'b3ecc2f720c4c5'],
   ] as const
   for (const [encoding, title, hex] of titles) {
@@ -77,6 +82,7 @@ test.each([
   ['USD', ',', ['1,500'], [150_000], 1],
   ['USD', '\t', ['1,500'], [null], 0],
   ['JPY', ',', ['1,500'], [1_500], 1],
+  ['JPY', ',', ['\\980', '\\1,500'], [980, 1_500], 3],
   ['BHD', ',', ['1.500', '1,500'], [1_500, null], 0],
 ])('%s prices, delimiter %j: %j', (code, delimiter, cells, amounts, warningsCount) => {
   const numbers = new NumberReader(initialCurrency(code), delimiter)
@@ -97,6 +103,30 @@ test('a rounded SKU or barcode is named, and does not replace the stored one', a
     { sku: '007', barcode: '4006381333931', price: { amount: 200 } },
   ])
   expect(listWarnings(report)).toMatch(/rounded values in "SKU".* a\n.*"Barcode".* a/)
+})
+
+test('lines that a program has saved in one column are restored, with their numbers', async () => {
+  const { load, product } = await startImportingShop()
+  const padded =
+    'Handle,Title,Description,Price;\r\n"a,A,""x, y&amp";" z";\r\n;\r\n"end"",1";\r\nb,B,,none;\r\n'
+  const report = await load(padded)
+  expect(product('a').description).toBe('x, y&amp; z\n\nend')
+  expect(report).toMatchObject({ created: 1, rejected: [{ line: 5 }] })
+  expect(listWarnings(report)).toContain('first column')
+  await load('Handle,Title,Price\r\n"c,""C, large"",1"\r\n')
+  await load('"Name,""Regular price"""\r\nD,1\r\n')
+  expect([product('c').title, product('d').title]).toEqual(['C, large', 'D'])
+  for (const file of ['Title,Price\n"E, ""F""",1\n', 'Title;Price\n"G, H";1\n'])
+    expect(await load(file)).toEqual(expect.not.objectContaining({ warnings: expect.anything() }))
+})
+
+test('text that became an error value or a date is named', async () => {
+  const { load } = await startImportingShop()
+  const rows = ['a,#NAME?,S', 'b,B,4-Mar', 'c,C,03. Apr', 'd,#1 Dad,3-4', 'e,E,2-Decks']
+  const report = await load(
+    `Price,Option1 Name,Handle,Title,Option1 Value\n1,Size,${rows.join('\n1,Size,')}\n`,
+  )
+  expect(listWarnings(report)).toMatch(/formula or a date\. a,b,c$/)
 })
 
 test('a row may lack its last cells, unless the file was cut off in it', async () => {

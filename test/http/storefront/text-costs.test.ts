@@ -54,6 +54,7 @@ async function readProducts(csv: string): Promise<void> {
   const options = {
     currency: { code: 'USD', digits: 2 },
     current: () => null,
+    findBySku: () => [],
     nowMs: 0,
     deletesVariants: false,
   }

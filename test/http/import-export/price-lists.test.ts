@@ -1,0 +1,50 @@
+/** Files that name variants by SKU alone, and products that have no price. */
+
+import { expect, test } from 'vitest'
+import { listWarnings, startImportingShop } from './importing-shop.ts'
+
+const catalog = `ID,Type,SKU,Name,Regular price,Weight (g),Parent,Attribute 1 name,Attribute 1 value(s)
+1,variable,JAR,Jar,,300,,Size,"S, M"
+2,variation,JAR-S,Jar - S,1,,JAR,Size,S
+3,variation,007,Jar - M,2,,JAR,Size,M
+4,simple,TWICE,Lid,3,,,,
+5,simple,TWICE,Cork,4,,,,
+`
+
+test.each([
+  "Variant SKU,Variant Price\n'007,9\n",
+  'SKU;Price\n007;9,00\n',
+  'SKU,Regular price\n007,9\n',
+  'Type,SKU,Name,Regular price,Weight (g),Parent\nvariation,007,Jar - M,9,,JAR\n',
+  'Type,SKU,Name,Regular price\nvariable,JAR,Jar,\nvariation,007,Jar - M,9\n',
+  'Type,SKU,Name,Regular price,Parent\nvariable,JAR,Jar,,\nvariation,007,Jar - M,9,JAR\n',
+])('%j changes one price and nothing else', async (file) => {
+  const { load, exported } = await startImportingShop()
+  await load(catalog)
+  const before = await exported()
+  expect(await load(file)).toMatchObject({ created: 0, updated: 1, rejected: [], variantsKept: 1 })
+  expect(await exported()).toBe(before.replace(',2.00,', ',9.00,'))
+})
+
+test('an unknown or repeated SKU is rejected', async () => {
+  const { load } = await startImportingShop()
+  await load(catalog)
+  const { rejected, updated } = await load('SKU,Price\nTWICE,9\nNONE,9\nJAR-S,9\n')
+  expect(updated).toBe(1)
+  expect(await load('Item,SKU,Price\nJar,JAR-S,1\n')).toMatchObject({ status: 400 })
+  expect(rejected).toEqual([
+    { line: 2, reason: expect.stringContaining('several variants') },
+    { line: 3, reason: 'no variant has the SKU "NONE"' },
+  ])
+})
+
+test('a WooCommerce product without a price is a draft until it has one', async () => {
+  const { load, product, prices } = await startImportingShop()
+  const file = (price: string): string => `Name,Published,Regular price\nVase,1,${price}\n`
+  expect(listWarnings(await load(file('')))).toMatch(/without a price.* vase/)
+  expect(await load(file(''))).toMatchObject({ unchanged: 1 })
+  expect([product('vase').status, prices('vase')]).toEqual(['draft', [0]])
+  await load(file('5'))
+  await load(file(''))
+  expect([product('vase').status, prices('vase')]).toEqual(['active', [500]])
+})

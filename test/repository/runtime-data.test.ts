@@ -45,7 +45,6 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/catalog/search/ranking.ts',
       'node/shop/catalog/search/text/analyzer.ts',
       'node/shop/catalog/search/text/characters.ts',
-      'node/shop/catalog/search/text/measures.ts',
       'node/shop/catalog/search/text/html-text.ts',
       'node/shop/catalog/search/text/languages.ts',
       'node/shop/catalog/search/text/measures.ts',

@@ -155,6 +155,7 @@ export const smallShops: readonly JudgedShop[] = [
       'chair red': [{ title: 'Chair', values: ['Red', 'Blue'] }],
       'shirt s': [{ title: 'Shirt', values: ['S', 'M'] }],
       'brush|brushes': ['Toothbrush'],
+      'salt and pepper|salt & pepper': ['Salt & Pepper Mill'],
       'hook ab-cd': [{ title: 'Hook', skus: ['Ab-Cd.77'] }],
     },
     ['Chair in oak', { title: 'Shirt in linen', category: 'Shirts' }],

@@ -29,10 +29,16 @@ export type Clause = { readonly token: Token; readonly alternatives: Alternative
 /** A normalized search text and its tokens. */
 export type ParsedQuery = { readonly text: string; readonly tokens: readonly Token[] }
 
+/** Returns whether a token is an "and" between two words. A product may have "&" there, which is no term. */
+function isConjunction({ text, isLinked }: Token, at: number, tokens: readonly Token[]): boolean {
+  return ['and', 'und'].includes(text) && at > 0 && !isLinked && tokens[at + 1]?.isLinked === false
+}
+
 /** Passes a search text through the analyzer. */
 export function parseQuery(typed: string): ParsedQuery {
   const text = normalize(typed.slice(0, queryLengthMax))
-  return { text, tokens: tokenize(text).slice(0, tokensMax) }
+  const tokens = tokenize(text).filter((token, at, all) => !isConjunction(token, at, all))
+  return { text, tokens: tokens.slice(0, tokensMax) }
 }
 
 /** Returns whether the token at a position is a character with a neighbor. The index has such characters only in pairs. */

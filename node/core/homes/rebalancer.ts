@@ -98,7 +98,9 @@ export class Rebalancer {
     const { loads } = this.#homes
     const { selfId } = this.#context
     let left = Math.min(movesMax, Math.max(balancedUsersMin, loads.get(selfId).users * balancedShare))
-    for (const user of users) {
+    // Those who have moved least go first, so that a member that got too many users does not send the same ones back.
+    const epochs = new Map(users.map((user) => [user, this.#homes.record(user)?.epoch ?? 0]))
+    for (const [user] of [...epochs].sort(([, one], [, other]) => one - other)) {
       if (left <= 0) return
       const own = loads.get(selfId)
       const all = this.#candidates(user).filter((id) => this.#shouldMove(own, id, shouldContinueRebalancing))

@@ -137,8 +137,11 @@ export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): s
   // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its role without
   // recording a transfer.
   if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
-    const cause = isEligible ? 'an operator asked for it' : 'it is no longer eligible to vote'
-    return `${node} handed over, because ${trouble ?? (isDraining ? 'it is draining' : cause)}`
+    const ineligible = isEligible ? null : 'it is no longer eligible to vote'
+    const cause = trouble ?? (isDraining ? 'it is draining' : ineligible)
+    // The entry that caused the transfer may be applied here only after the election.
+    if (cause === null && !isFinal) return null
+    return `${node} handed over, because ${cause ?? 'an operator asked for it'}`
   }
   if (absence === 'dead' || absence === 'stopped') return `${node} ${departures[absence]}`
   if (hasStalled && report !== null) return describeStall(node, report)

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { text } from 'node:stream/consumers'
+import { buffer, text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterEach, expect, test, vi } from 'vitest'
 import { defaultTimeouts } from '../../../http/common/limits.ts'
@@ -77,10 +77,10 @@ async function untilMetric(name: string, wanted: number): Promise<void> {
   await vi.waitFor(async () => expect([name, await metric(name)]).toEqual([name, wanted]), 10_000)
 }
 
-/** Creates a product of 100 kB. */
-async function putLarge(number: number): Promise<void> {
+/** Creates a product whose description has 100,000 characters. */
+async function putLarge(number: number, character = 'x'): Promise<void> {
   const variants = lamp.variants.map((variant) => ({ ...variant, sku: `LARGE-${number}` }))
-  const json = { ...lamp, variants, description: 'x'.repeat(100_000) }
+  const json = { ...lamp, variants, description: character.repeat(100_000) }
   const path = `/api/admin/products/large-${number}`
   expect((await fetchFrom(app(), path, { method: 'PUT', headers: asAdmin, json })).status).toBe(200)
 }
@@ -207,14 +207,14 @@ test('a client that never reads its responses is disconnected', async () => {
 test('a slow reader gets the whole response, even if it is a single write', async () => {
   // Allows 10 s for 10 MB, and 0.1 s for a small response.
   await open({ timeouts: { ...quick, responseMs: 100, responseBytesPerSecondMin: 1_000_000 } })
-  // More than the kernel's socket buffers hold.
-  for (let number = 0; number < 100; number += 1) await putLarge(number)
+  // More than the kernel's socket buffers hold. A page is limited in characters, so each takes three bytes.
+  for (let number = 0; number < 34; number += 1) await putLarge(number, '€')
   const socket = connect(server.port, '127.0.0.1')
   sockets.push(socket)
   socket.write('GET /api/products?limit=200 HTTP/1.1\r\nHost: shop.example\r\nConnection: close\r\n\r\n')
   await once(socket, 'readable')
   await sleep(4 * quick.checkIntervalMs + 100)
-  expect((await text(socket)).length).toBeGreaterThan(10_000_000)
+  expect((await buffer(socket)).length).toBeGreaterThan(10_000_000)
 })
 
 test('connections are limited per IP address, except for a trusted proxy', async () => {

@@ -9,8 +9,8 @@ RUN install -d -o node -g node -m 700 /var/lib/souk /etc/souk /var/cache/souk
 USER node
 # Loading the code fills Node's compile cache. With the cache in the image, a node starts faster and takes less memory.
 ENV NODE_COMPILE_CACHE=/var/cache/souk
-# The cache is valid only for the V8 flags that scripts/souk passes.
-RUN scripts/with-node node --no-memory-reducer --heap-growing-percent=50 --max-semi-space-size=8 node/main.ts
+# The cache is valid only for the flags that scripts/souk passes.
+RUN scripts/with-node node --no-memory-reducer --heap-growing-percent=50 --max-semi-space-size=8 --preserve-symlinks node/main.ts
 VOLUME /var/lib/souk
 EXPOSE 8080 9080
 # [::] is every interface, over IPv4 and IPv6, or whichever of the two the machine has.

@@ -73,6 +73,8 @@ export type AppContext = Services & {
   readonly app: OpenAPIHono
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
+  /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
+  readonly openApiDocument: () => object
 }
 
 /** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */

@@ -34,10 +34,8 @@ function lastValidDay({ ends }: ApiKey): string {
   return ends === null ? '' : new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
 }
 
-const day = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeZone: 'UTC' })
-
 function dayText(iso: string): string {
-  return day.format(new Date(iso))
+  return new Date(iso).toLocaleDateString('en', { dateStyle: 'medium', timeZone: 'UTC' })
 }
 
 function expiryText({ apiKeys }: AppContext, key: ApiKey): Html | string {

@@ -135,7 +135,7 @@ function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
 }
 
 /** Adds an endpoint to the document. */
-export function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
+function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
   const { method, path, summary, query, headers } = endpoint
   const schemes = toSecurity(endpoint)
   shop.app.openAPIRegistry.registerPath({
@@ -170,15 +170,15 @@ function registerPage(shop: AppContext, path: string, summary: string): void {
 const description =
   'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
 
-/** Caches each app's OpenAPI document, which is built on first use. */
-const documents = new WeakMap<AppContext, object>()
-
-/** Returns the app's OpenAPI document. */
-export function openApiDocument(shop: AppContext): object {
-  return documents.getOrInsertComputed(shop, build)
-}
-
-function build(shop: AppContext): object {
+/**
+ * Returns the OpenAPI document of `endpoints`, which are grouped by tag. Call it at most once per app, because it fills the
+ * app's registry.
+ */
+export function buildOpenApiDocument(
+  shop: AppContext,
+  endpoints: ReadonlyMap<string, readonly EndpointMetadata[]>,
+): object {
+  for (const [tag, tagged] of endpoints) for (const endpoint of tagged) registerEndpoint(shop, tag, endpoint)
   const registry = shop.app.openAPIRegistry
   const bearer = { type: 'http', scheme: 'bearer' } as const
   registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })

@@ -1,5 +1,4 @@
 import { html } from 'hono/html'
-import { openApiDocument } from '../api/openapi.ts'
 import type { AppContext } from '../context.ts'
 import { table } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
@@ -83,7 +82,7 @@ function operationHtml(path: string, method: string, operation: Operation): Html
 
 /** Renders the OpenAPI document as an API reference that needs no scripts. */
 export function docsView(shop: AppContext): View {
-  const document: Document = openApiDocument(shop)
+  const document: Document = shop.openApiDocument()
   const operations = Object.entries(document.paths ?? {}).flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
   )

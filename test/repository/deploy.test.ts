@@ -9,7 +9,7 @@ import { clusterFlags } from '../../cli/client.ts'
 import { systemRoutes } from '../../http/api/cluster/system.ts'
 import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
-import { v8Flags } from '../../node/process/v8-flags.ts'
+import { runtimeFlags } from '../../node/process/runtime-flags.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
 import { analyzeSource, repositoryFiles, root } from './sources.ts'
 
@@ -31,8 +31,8 @@ test.each(files)('%s has only flags that exist', (file) => {
   expect(used.filter((name) => !flags.has(name))).toEqual([])
 })
 
-test.each([image, 'scripts/souk'])('%s runs Node.js with the V8 flags of a node', (file) => {
-  expect(/with-node"? node ((?:--\S+ )*)/.exec(read(file))?.[1]).toBe(`${v8Flags.join(' ')} `)
+test.each([image, 'scripts/souk'])('%s runs Node.js with the flags of a node', (file) => {
+  expect(/with-node"? node ((?:--\S+ )*)/.exec(read(file))?.[1]).toBe(`${runtimeFlags.join(' ')} `)
 })
 
 test('a node inherits the malloc settings, and the operator can override them', () => {

@@ -12,26 +12,27 @@ export const euCountries: ReadonlySet<string> = new Set(
   'AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK'.split(' '),
 )
 
-const names = new Intl.DisplayNames('en', { type: 'region' })
-const { compare } = new Intl.Collator('en')
+/** Created on first use, so that a node loads its locale data only if it serves the admin. */
+let names: Intl.DisplayNames | undefined
 /** How many countries a summary names before it counts the rest. */
 const namedMax = 5
 
 /** Returns the English name of a country. */
 export function englishName(country: string): string {
+  names ??= new Intl.DisplayNames('en', { type: 'region' })
   return names.of(country) ?? country
 }
 
 /** Returns countries by their codes and names, in alphabetical order. */
 export function listCountryChoices(countries: Iterable<string> = countryCodes): Choice[] {
   const choices = [...countries].map((code): Choice => [code, englishName(code)])
-  return choices.sort((one, other) => compare(one[1], other[1]))
+  return choices.sort((one, other) => one[1].localeCompare(other[1], 'en'))
 }
 
 /** Returns a country's regions by their codes and names, in alphabetical order. */
 export function listRegionChoices(country: string): Choice[] {
   const choices = listRegions(country).map(({ code, name }): Choice => [code, name])
-  return choices.sort((one, other) => compare(one[1], other[1]))
+  return choices.sort((one, other) => one[1].localeCompare(other[1], 'en'))
 }
 
 /** Returns the name of a region. */

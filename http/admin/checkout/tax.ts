@@ -18,7 +18,6 @@ import { taxTablePages } from './tax-table.ts'
 import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
 const pageSize = 100
-const { compare } = new Intl.Collator('en')
 const shippingLabels = { goods: 'Like the goods', taxed: 'At this rate', untaxed: 'Not taxed' } as const
 
 function countryRow({ i18n }: AppContext, country: string, rates: readonly TaxRate[]): Html[] {
@@ -80,7 +79,10 @@ function countryView(visit: AdminVisit, message: Html | ''): View {
     .filter(({ rate, place, taxClass }) =>
       `${place} ${rate.region ?? ''} ${taxClass}`.toLowerCase().includes(words),
     )
-    .sort((one, other) => compare(one.place, other.place) || compare(one.taxClass, other.taxClass))
+    .sort(
+      (one, other) =>
+        one.place.localeCompare(other.place, 'en') || one.taxClass.localeCompare(other.taxClass, 'en'),
+    )
   const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
   const rows = found
     .slice(start, start + pageSize)

@@ -9,15 +9,10 @@ const heightMin = 1.5
 
 type Bar = { readonly day: string; readonly value: number; readonly text: string }
 
-const dayText = new Intl.DateTimeFormat('en', {
-  weekday: 'short',
-  month: 'short',
-  day: 'numeric',
-  timeZone: 'UTC',
-})
+const dayStyle = { weekday: 'short', month: 'short', day: 'numeric', timeZone: 'UTC' } as const
 
 function formatDay(day: string): string {
-  return dayText.format(Date.parse(day))
+  return new Date(day).toLocaleDateString('en', dayStyle)
 }
 
 /** Renders an SVG bar chart with one bar per day, the last bar being today. */

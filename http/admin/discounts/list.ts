@@ -19,7 +19,7 @@ import { toLastDay } from './days.ts'
 /** The path of the list of discounts. */
 export const discountsPath = '/admin/discounts'
 const pageSize = 100
-const dayFormat = new Intl.DateTimeFormat('en', { dateStyle: 'medium', timeZone: 'UTC' })
+const dayStyle = { dateStyle: 'medium', timeZone: 'UTC' } as const
 const badges: { readonly [status in DiscountStatus]: readonly [style: string, label: string] } = {
   active: ['active', 'Active'],
   scheduled: ['pending', 'Scheduled'],
@@ -49,7 +49,7 @@ function describeConditions(
   { subtotalMin, isOncePerCustomer, startsAt, endsAt }: Discount,
 ): string {
   const { timeZone } = shop.node.quotes.settings().value
-  const format = (day: string): string => dayFormat.format(new Date(day))
+  const format = (day: string): string => new Date(day).toLocaleDateString('en', dayStyle)
   const parts = [
     subtotalMin === null ? [] : `minimum ${formatMoney(shop, subtotalMin)}`,
     isOncePerCustomer ? 'once per customer' : [],

@@ -4,7 +4,6 @@ import type { Collector } from '../../../node/util/metrics.ts'
 import { logLevelBody } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator, anybody } from '../endpoint.ts'
-import { openApiDocument } from '../openapi.ts'
 
 const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),
@@ -73,6 +72,6 @@ export const systemRoutes = [
   anybody.get('/openapi.json', {
     summary: 'Get this document',
     responses: { 200: z.looseObject({ openapi: z.string() }) },
-    handler: ({ shop }) => shop.responses.json(openApiDocument(shop)),
+    handler: ({ shop }) => shop.responses.json(shop.openApiDocument()),
   }),
 ]

@@ -15,7 +15,7 @@ import {
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { v8Flags } from '../../../node/process/v8-flags.ts'
+import { runtimeFlags } from '../../../node/process/runtime-flags.ts'
 import type { NodeCondition } from '../history.ts'
 import type { Recorder } from '../recorder.ts'
 import { sendRequest } from '../workload/http.ts'
@@ -116,7 +116,14 @@ export class Host {
     // All clients share one IP address, and exceed the rate limits.
     flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
     flags.push('--join', join.join(','), '--expect', String(join.length))
-    const [program = '', ...args] = [...spot.prefix, process.execPath, ...v8Flags, entry, 'start', ...flags]
+    const [program = '', ...args] = [
+      ...spot.prefix,
+      process.execPath,
+      ...runtimeFlags,
+      entry,
+      'start',
+      ...flags,
+    ]
     this.set('starting')
     this.#isEnding = false
     const log = openSync(this.logFile, 'a', 0o600)

@@ -1,0 +1,11 @@
+/**
+ * The Node.js and V8 flags of a node's process, which shorten its start, keep it fast after a rest and limit its garbage
+ * (see README.md). They must be on the command line: `NODE_OPTIONS` rejects some, and V8 creates its heap before any code
+ * runs. `scripts/souk` and the Dockerfile repeat them.
+ */
+export const runtimeFlags = [
+  '--no-memory-reducer',
+  '--heap-growing-percent=50',
+  '--max-semi-space-size=8',
+  '--preserve-symlinks',
+] as const

@@ -178,7 +178,7 @@ export async function recordBooks(
   cluster: ChaosCluster,
   manager: StoreManager,
   cashier: Cashier,
-  refundRequests: ReadonlyMap<string, number>,
+  refundTokens: ReadonlyMap<string, string | undefined>,
 ): Promise<void> {
   const { recorder } = cluster
   const host = cluster.hosts[0] as Host
@@ -188,7 +188,7 @@ export async function recordBooks(
     const levels = await allPages<{ sku: string; quantity: number }>(cluster, host, '/api/admin/stock?')
     const discounts = await allPages<{ code: string; uses: number }>(cluster, host, '/api/admin/discounts?')
     const books = {
-      orders: orders.map((order) => toBookedOrder(order, cashier.restocks, refundRequests)),
+      orders: orders.map((order) => toBookedOrder(order, cashier.restocks, refundTokens)),
       stock: [...manager.supplied].map(([variant, supplied]) => {
         return { variant, supplied, quantity: levels.find(({ sku }) => sku === variant)?.quantity ?? -1 }
       }),

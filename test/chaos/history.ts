@@ -52,6 +52,8 @@ export type CartSeen = {
   readonly complete: boolean
   readonly hash: string
   readonly items: readonly Line[]
+  /** The estimate with shipping and tax, to which `hash` agrees. */
+  readonly total: number
 }
 export type OrderSeen = {
   readonly id: string

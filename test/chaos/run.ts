@@ -170,7 +170,7 @@ class Run {
     this.#mailboxes.heal()
     await this.#stripe.settle()
     await recordEnd(this.#cluster, this.#shoppers)
-    await recordBooks(this.#cluster, this.#manager, this.#cashier, this.#stripe.listRequests())
+    await recordBooks(this.#cluster, this.#manager, this.#cashier, this.#stripe.listRefundTokens())
     await this.#mailboxes.record()
     await this.#stripe.record()
     await this.#images.record()

@@ -176,6 +176,7 @@ describe('carts accessed through any node', () => {
     complete,
     hash: '',
     items: quantity === 0 ? [] : [{ sku: 'A', quantity, unitPrice: 1 }],
+    total: quantity,
   })
   let operations = 0
   const done = (kind: Attempt['kind'], atMs: number, cart: CartSeen): Attempt => ({

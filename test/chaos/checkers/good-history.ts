@@ -182,7 +182,8 @@ export class PerfectShop {
       items.map((item) => ({ ...item, variant: item.sku })),
       'USD',
     )
-    return { user, home: 'n1', complete: true, hash, items }
+    const total = items.reduce((sum, { quantity, unitPrice }) => sum + quantity * unitPrice, 0)
+    return { user, home: 'n1', complete: true, hash, items, total }
   }
 
   #readCart(shopper: Shopper): PlannedOperation {

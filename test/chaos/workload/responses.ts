@@ -1,5 +1,6 @@
 /** Extracts the fields that the checkers need from HTTP responses. */
 
+import { hash as digest } from 'node:crypto'
 import type { BookedDocument, BookedOrder, BookedTax } from '../../sim/checkers/books.ts'
 import type { RecordedResponse, CartSeen, Line, OrderSeen, ProductSeen } from '../history.ts'
 import type { HttpResponse } from './http.ts'
@@ -9,6 +10,7 @@ type LineDocument = { sku: string; quantity: number; unitPrice: Money }
 export type CartDocument = {
   user: string
   items: LineDocument[]
+  total: Money
   hash: string
   complete: boolean
   home: { node: string }
@@ -53,8 +55,8 @@ function toLines(items: readonly LineDocument[]): Line[] {
   return items.map(({ sku, quantity, unitPrice }) => ({ sku, quantity, unitPrice: unitPrice.amount }))
 }
 
-export function cartSeen({ user, items, hash, complete, home }: CartDocument): CartSeen {
-  return { user, home: home.node, complete, hash, items: toLines(items) }
+export function cartSeen({ user, items, total, hash, complete, home }: CartDocument): CartSeen {
+  return { user, home: home.node, complete, hash, items: toLines(items), total: total.amount }
 }
 
 export function orderSeen({ id, number, user, status, reason, lines, total }: OrderDocument): OrderSeen {
@@ -70,16 +72,28 @@ function toTaxes(taxes: readonly TaxDocument[]): BookedTax[] {
   return taxes.map(({ rate, net, tax }) => ({ rate, net: net.amount, tax: tax.amount }))
 }
 
+/** Returns the reference of the request that a refund's token was derived from. Throws if the order has no such request. */
+function findRequest({ id, history }: BookedOrderDocument, token: string): string {
+  const references = history.flatMap(({ reference }) => reference ?? [])
+  const found = references.find((reference) => token.startsWith(digest('sha256', reference).slice(0, 16)))
+  if (found === undefined) throw new Error(`order ${id} has no request for the refund token ${token}`)
+  return found
+}
+
 /**
- * Converts a placed order. `restocks` has the `restock` field of the request with each reference, and `refundRequests` the
- * index of the history entry that requested each refund at Stripe.
+ * Converts a placed order. `restocks` has the `restock` field of the request with each reference, and `refundTokens` the
+ * token of each refund at Stripe.
  */
 export function toBookedOrder(
   order: BookedOrderDocument,
   restocks: ReadonlyMap<string, boolean | undefined>,
-  refundRequests: ReadonlyMap<string, number>,
+  refundTokens: ReadonlyMap<string, string | undefined>,
 ): BookedOrder {
   const { id, status, pricesIncludeTax, history } = order
+  const getRestock = (reference: string): boolean | undefined => {
+    const token = refundTokens.get(reference)
+    return restocks.get(token === undefined ? reference : findRequest(order, token))
+  }
   return {
     id,
     status,
@@ -93,7 +107,7 @@ export function toBookedOrder(
     history: history.map(({ status, reference = '', amount, credit }) => ({
       status,
       amount: amount?.amount,
-      restock: restocks.get(history[refundRequests.get(reference) ?? -1]?.reference ?? reference),
+      restock: getRestock(reference),
       credit: credit && { lines: credit.lines, taxes: toTaxes(credit.taxes) },
     })),
   }

@@ -251,10 +251,7 @@ export class ChaosShopper {
     const quote = response.json as { hash: string; total: { amount: number } }
     if (outcome === 'ok' && quote.hash.startsWith(seen.hash))
       return { hash: quote.hash, total: quote.total.amount }
-    return {
-      hash: seen.hash,
-      total: seen.items.reduce((sum, line) => sum + line.quantity * line.unitPrice, 0),
-    }
+    return { hash: seen.hash, total: seen.total }
   }
 
   async #place(ordered: Ordered, chases: boolean): Promise<void> {

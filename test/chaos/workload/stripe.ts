@@ -91,10 +91,9 @@ export class ChaosStripe {
     )
   }
 
-  /** Returns the index of the history entry that requested each refund, by the refund's id. */
-  listRequests(): Map<string, number> {
-    const { refunds } = this.account
-    return new Map(refunds.map(({ id, metadata }) => [id, Number.parseInt(metadata?.['souk_request'] ?? '')]))
+  /** Returns the token of each refund that the shop requested, by the refund's id. */
+  listRefundTokens(): Map<string, string | undefined> {
+    return new Map(this.account.refunds.map(({ id, metadata }) => [id, metadata?.['souk_request']]))
   }
 
   async #read(): Promise<PaymentRecord> {

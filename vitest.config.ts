@@ -26,6 +26,9 @@ export default defineConfig({
         name,
         include: files,
         setupFiles: ['test/harness/setup.ts'],
+        tags: [
+          { name: 'scale', description: 'Needs a second of CPU time or more. `npm test` leaves it out.' },
+        ],
         isolate: isIsolated,
         server: { deps: { external: isIsolated ? [] : external } },
         maxWorkers: workers,

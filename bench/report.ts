@@ -10,8 +10,8 @@ export type Row = Pair<number> & {
   readonly aim: { readonly text: string; readonly isMet: boolean } | null
 }
 
-/** The names of release 0.5.0, as a commit and as a directory. */
-const release050 = ['fd7d9a9', '0.5.0']
+/** The commit against which some figures must show a gain. */
+const fixedBase = 'fd7d9a9'
 
 const numberFormat = new Intl.NumberFormat('en-US', { maximumSignificantDigits: 3 })
 
@@ -39,7 +39,7 @@ export function evaluate(
     const combine = figure.isCount === true ? sum : median
     const [base, head] = [combine(samples.base.map(pick)), combine(samples.head.map(pick))]
     const ratios = samples.head.map((sample, round) => pick(sample) / pick(samples.base[round]))
-    const ratio = (release050.includes(baseName) ? figure.ratioTo050 : undefined) ?? figure.ratio
+    const ratio = (baseName === fixedBase ? figure.ratioToFixedBase : undefined) ?? figure.ratio
     if (ratio !== undefined)
       return { figure, base, head, ratios, aim: judge(ratio, median(ratios), 'ratio ', '') }
     const aim = figure.value === undefined ? null : judge(figure.value, head, '', figure.unit)

@@ -16,8 +16,8 @@ export type Figure = {
   readonly unit: string
   /** The aim for head / base. */
   readonly ratio?: Bound
-  /** Replaces `ratio` if the base is release 0.5.0. */
-  readonly ratioTo050?: Bound
+  /** Replaces `ratio` if the base is `fixedBase` in `report.ts`. */
+  readonly ratioToFixedBase?: Bound
   /** The aim for head's own value: a ratio to a reference in the same run, a count, or a protocol timeout. */
   readonly value?: Bound
   /** Whether the rounds are added up. Otherwise their median counts. */

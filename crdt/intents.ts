@@ -3,6 +3,7 @@
 import {
   isCleanText,
   parseOrderId,
+  parseSku,
   parseVariantId,
   parseUserId,
   type OrderId,
@@ -55,18 +56,19 @@ function parseMatching(raw: unknown, what: string, pattern: RegExp): string {
 function parseLine(value: unknown): IntentLine {
   const raw = parseObject(value, 'intent line')
   return {
-    sku: parseVariantId(raw['sku']),
+    variant: parseVariantId(raw['variant']),
+    sku: raw['sku'] === null ? null : parseSku(raw['sku']),
+    title: parseText(raw['title'], 'intent title', titleLengthMax),
     quantity: parseCount(raw['quantity'], 'intent quantity'),
     unitPrice: parseCount(raw['unitPrice'], 'intent price'),
-    ...(raw['title'] === undefined ? {} : { title: parseText(raw['title'], 'intent title', titleLengthMax) }),
   }
 }
 
 /** The fields of a contact, in canonical order. */
-const contactFields = new Set(['name', 'email', ...contactSchema.keyof().options])
+const contactFields = contactSchema.keyof().options
 
 /** Parses the named checkout fields, skipping absent ones. All are strings, except for `contact`. */
-function parseDetails(raw: Raw, fields: Iterable<string>): OrderDetails {
+function parseDetails(raw: Raw, fields: readonly string[]): OrderDetails {
   const details: { [field: string]: unknown } = {}
   for (const field of fields) {
     if (raw[field] === undefined) continue
@@ -108,7 +110,7 @@ function canonicalFields(raw: Raw): OrderIntent {
     catalogVersion: parseCount(raw['catalogVersion'], 'catalog version'),
     verdict: parseVerdict(raw['verdict']),
     createdAtMs: parseCount(raw['createdAtMs'], 'time'),
-    ...(raw['terms'] === undefined ? {} : { terms: parseTerms(raw['terms']) }),
+    terms: parseTerms(raw['terms']),
   }
 }
 

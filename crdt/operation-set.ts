@@ -235,7 +235,7 @@ export class OperationSet {
     const ordering = new Map<OrderId, CartLine[]>()
     for (const intent of this.pendingIntents()) {
       if (intent.verdict !== 'agreed' || ordering.has(intent.id)) continue
-      const lines = intent.lines.map(({ sku: variant, quantity }) => ({ variant, quantity }))
+      const lines = intent.lines.map(({ variant, quantity }) => ({ variant, quantity }))
       ordering.set(intent.id, lines.sort(byVariant))
     }
     return {

@@ -1,4 +1,4 @@
-import type { OrderId, VariantId, Tag, UserId } from '../node/util/ids.ts'
+import type { OrderId, Sku, VariantId, Tag, UserId } from '../node/util/ids.ts'
 import type { OrderDetails } from './order-details.ts'
 
 /** A shopper's change. `set` with quantity 0 removes. Quantities are integers up to `quantityMax`. */
@@ -16,14 +16,14 @@ export type CartLine = { readonly variant: VariantId; readonly quantity: number 
 
 /** A priced line of an order intent. `unitPrice` is in minor units of the intent's currency. */
 export type IntentLine = {
-  /** The variant's id. Carts and the log store it under this name, from the time when a variant was its SKU. */
-  readonly sku: VariantId
+  readonly variant: VariantId
+  readonly sku: Sku | null
+  readonly title: string
   readonly quantity: number
   readonly unitPrice: number
-  readonly title?: string | undefined
 }
 
-/** What an order depends on besides its lines. An intent without terms agrees to the sum of its lines. */
+/** What an order depends on besides its lines. */
 export type OrderTerms = {
   /** The total that the shopper saw, in minor units. Without it, any total is accepted. */
   readonly total?: number | undefined
@@ -50,8 +50,7 @@ export type OrderIntent = Readonly<OrderDetails> & {
   /** Whether the cart matched what the shopper saw. Unless `agreed`, nothing is reserved and the order is refused. */
   readonly verdict: 'agreed' | 'cart-changed' | 'empty-cart'
   readonly createdAtMs: number
-  /** Release 0.10 rejects a cart with terms, so they are set only once a shop has rates, codes or stock. */
-  readonly terms?: OrderTerms | undefined
+  readonly terms: OrderTerms
 }
 
 /**

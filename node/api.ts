@@ -1,11 +1,20 @@
+import type { Combined } from './core/module.ts'
 import type { ClusterNode } from './core/node.ts'
+import type { FeedEvent } from './shop/events/event.ts'
 import type { ShopTimeline } from './shop/events/timeline.ts'
-import type { application } from './shop/modules.ts'
+import { application } from './shop/modules.ts'
 import type { ClusterTime } from './util/clock.ts'
 import type { NodeName, UserId } from './util/ids.ts'
 
 /** What `http/` may call: the services of all modules, and a few values from the core. Expected errors are SoukErrors. */
 export type NodeApi = ReturnType<typeof createApi>
+
+/** A type of event that a module declares. */
+export type EventType = keyof Combined<typeof application.modules, 'eventTypes'>
+/** The types of events that the shop publishes to integrations. */
+export const eventTypes = [...new Set(application.events.flatMap(({ types }) => types))] as EventType[]
+/** An event of the feed, with the fields that the modules load for its type. */
+export type ShopEvent = FeedEvent & Combined<typeof application.modules, 'eventFields'>
 
 /** Creates the API of a node. */
 export function createApi({ parts, services }: ClusterNode<typeof application.modules>) {
@@ -18,8 +27,6 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     clusterTime: parts.clusterTime as ClusterTime,
     /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,
-    /** Returns whether every member runs a release with this feature level. */
-    supportsLevel: (level: number) => parts.log.supports({ level }),
     /** Returns the address of the user's home server as far as this node knows it, or null. */
     getHomeAddress: (user: UserId) => parts.homes.getHomeAddress(user),
     /** Passes on the home server that the user's session names, which saves this node a lookup. */

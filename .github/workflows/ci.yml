@@ -26,12 +26,10 @@ jobs:
     steps:
       - uses: actions/checkout@v7
         with:
-          # The upgrade test checks out the previous release.
-          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          # The oldest version that the README allows. npm then installs the pinned Node.js 26.
+          # The oldest version that the README allows. scripts/with-node then installs Node.js 26.
           node-version: 20
           cache: npm
       - run: .ci/run

@@ -10,7 +10,6 @@ import { accountText } from '../../node/shop/accounts/digest.ts'
 import { applyCatalogChange } from '../../node/shop/catalog/apply.ts'
 import { catalogChangeItemsMax } from '../../node/shop/catalog/product.ts'
 import { application, type ShopStores } from '../../node/shop/modules.ts'
-import { orderText } from '../../node/shop/orders/digest.ts'
 import { closing } from '../../node/util/closing.ts'
 import { RunningDigest } from '../../node/util/digest.ts'
 import { createIncarnationId, dayMs, type Tag } from '../../node/util/ids.ts'
@@ -56,21 +55,16 @@ function addAccounts({ shop }: ShopStores, { size, nowMs }: BuiltShop): void {
 
 /** Stores each order in its final status. Applying every transition would take three times as long. */
 function addOrders({ shop: { orders } }: ShopStores, { size, nowMs }: BuiltShop): void {
-  const digest = new RunningDigest()
   for (let number = 0; number < size.orders; number += 1) {
     const order = createOrder(number, size, nowMs)
     const index = firstIndex + 2 * number
     const sold = order.status === 'refused' ? [] : order.lines
     const tags = sold.map((_, position) => `k:${order.id.slice(1, 24)}${position}` as Tag)
     for (const tag of tags) orders.insertSold(tag, index)
-    // The hourly sales would miss an order that is inserted as paid.
-    orders.insert(order.status === 'paid' ? { ...order, status: 'placed' } : order, index, tags)
-    if (order.status === 'paid') orders.update(order, index + 1)
+    orders.insert(order, index, tags)
     if (order.shipment !== undefined) orders.setShipment(order)
-    digest.add(orderText(order))
   }
   orders.skipTo(size.orders)
-  orders.setState({ count: size.orders, digest: digest.toDigest() })
 }
 
 function addCarts({ local }: ShopStores, { size, nowMs }: BuiltShop): void {
@@ -102,8 +96,8 @@ function build(built: BuiltShop): void {
     database.unsafeMode().exec('PRAGMA journal_mode = OFF; PRAGMA cache_size = -1000000')
   const durability = { isFlushed: false }
   stores.shop.transaction(() => {
-    stores.shop.currency.set('USD', 2)
-    stores.shop.setLogTimeMs(built.nowMs)
+    stores.shop.currency.set({ code: 'USD', digits: 2 })
+    stores.shop.setClusterTimeMs(built.nowMs)
   }, durability)
   for (const add of [addProducts, addAccounts, addOrders, addCarts]) {
     const startedMs = performance.now()

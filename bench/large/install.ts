@@ -6,7 +6,7 @@ import Database from 'better-sqlite3'
 import type { Placement } from '../../node/core/cluster/members-table.ts'
 import { connect, createStores } from '../../node/core/state/databases.ts'
 import { DirectoryStorage } from '../../node/core/state/storage.ts'
-import type { WatermarkRow } from '../../node/shop/carts/carts-table.ts'
+import type { StoredCursors } from '../../node/shop/carts/carts-table.ts'
 import { application } from '../../node/shop/modules.ts'
 import { closing } from '../../node/util/closing.ts'
 import { dayMs, guestDay, isGuest } from '../../node/util/ids.ts'
@@ -24,7 +24,7 @@ function openNode(directory: string) {
   )
 }
 
-/** Returns whether a running node has forgotten the server sets of the bootstrap, and has a watermark under the current ones. */
+/** Returns whether a running node has forgotten the server sets of the bootstrap, and has finished its hand-off to the current ones. */
 export function isSettled(directory: string): boolean {
   const read = (file: string, key: string): unknown => {
     using database = closing(new Database(join(directory, file), { readonly: true }))
@@ -32,8 +32,9 @@ export function isSettled(directory: string): boolean {
     return JSON.parse(value ?? 'null')
   }
   const [placement, ...earlier] = read('shop.db', 'placements') as Placement[]
-  const watermark = read('local.db', 'cart_watermark') as WatermarkRow | null
-  return earlier.length === 0 && watermark?.placement === placement?.since
+  const cursors = read('local.db', 'cart_cursors') as StoredCursors | null
+  const isHandedOff = Object.values(cursors?.members ?? {}).every(({ handOff }) => handOff === null)
+  return earlier.length === 0 && cursors?.placement === placement?.since && isHandedOff
 }
 
 /** Replaces `target` by a copy of `source`, and runs `sql` on it with the replaced database attached as `own`. */
@@ -62,7 +63,7 @@ function adopt(directory: string, { index, nowMs }: BuiltShop) {
     for (; users.length > 0; users = local.carts.users(users.at(-1) ?? null, usersPerPage))
       for (const [number, user] of users.entries()) {
         const lastActiveAtMs = isGuest(user) ? guestDay(user) * dayMs : nowMs - (1 + (number % 28)) * dayMs
-        local.records.put({ user, record: { epoch: 1, home: cycle(homes, number) }, lastActiveAtMs })
+        local.assignments.put({ user, assignment: { epoch: 1, home: cycle(homes, number) }, lastActiveAtMs })
       }
   })
   shop.setApplied({ ...shop.applied(), index })

@@ -3,9 +3,11 @@
 import { hash } from 'node:crypto'
 import type { AccountRecord } from '../../node/shop/accounts/account.ts'
 import type { ProductChange } from '../../node/shop/catalog/product.ts'
+import { getQuote } from '../../node/shop/orders/ledger.ts'
 import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
 import type { OrderRecord, OrderStatus } from '../../node/shop/orders/order.ts'
 import { computeStatus } from '../../node/shop/orders/state-machine.ts'
+import { computeCredit, computeRemainder, requestAll, type Credit } from '../../node/shop/quotes/totals.ts'
 import {
   dayMs,
   type Handle,
@@ -78,9 +80,9 @@ export function toSku(product: number): Sku {
   return `SKU-${product}-S` as Sku
 }
 
-/** Returns the id of a product's small variant, which is its SKU as in a shop that was upgraded from release 0.9. */
+/** Returns the id of a product's small variant. */
 export function toVariantId(product: number): VariantId {
-  return toSku(product) as string as VariantId
+  return `var_${product}_S` as VariantId
 }
 
 /** Returns the change that creates `product-NUMBER`, which has two variants. */
@@ -101,7 +103,7 @@ export function createProduct(number: number): ProductChange {
       status: 'active',
       options: [{ name: 'Size', values: sizes }],
       variants: sizes.map((Size) => ({
-        id: `SKU-${number}-${Size}` as VariantId,
+        id: `var_${number}_${Size}` as VariantId,
         sku: `SKU-${number}-${Size}` as Sku,
         title: Size,
         options: { Size },
@@ -117,6 +119,12 @@ export function createAccount(number: number, createdAt: string): AccountRecord 
   return { id: toAccountId(number), ...toPerson(number), passwordHash, createdAt }
 }
 
+function creditAll(lines: OrderRecord['lines']): Credit {
+  const quote = getQuote({ lines })
+  const whole = computeRemainder(quote, [])
+  return computeCredit(quote, whole, requestAll(whole))
+}
+
 /** Returns an order in its final status. The orders span the year before `nowMs`, and guests placed every other one. */
 export function createOrder(number: number, size: Size, nowMs: number): OrderRecord {
   const atMs = nowMs - Math.ceil(365 * dayMs * (1 - number / size.orders))
@@ -126,15 +134,29 @@ export function createOrder(number: number, size: Size, nowMs: number): OrderRec
   const { name, email } = toPerson(person)
   const lines = Array.from({ length: number % 3 === 0 ? 2 : 1 }, (_, position) => {
     const product = scatter(2 * number + position, size.products)
-    return { sku: toSku(product), title: `${toTitle(product)} – S`, quantity: 1, unitPrice: toPrice(product) }
+    const title = `${toTitle(product)} – S`
+    return {
+      variant: toVariantId(product),
+      sku: toSku(product),
+      title,
+      quantity: 1,
+      unitPrice: toPrice(product),
+    }
   })
+  const total = lines.reduce((sum, { unitPrice }) => sum + unitPrice, 0)
   const steps = cycle(paths, number)
   const history: OrderRecord['history'] = [{ status: 'pending', at, by: 'user' }]
   for (const status of steps)
     if (status === 'paid' || status === 'refunded')
-      history.push({ status, at, by: 'admin', reference: `${status}-${number}` })
+      history.push({
+        status,
+        at,
+        by: 'admin',
+        reference: `${status}-${number}`,
+        amount: total,
+        ...(status === 'refunded' && { credit: creditAll(lines) }),
+      })
     else history.push({ status, at, by: history.length === 1 ? 'system' : 'admin' })
-  const total = lines.reduce((sum, { unitPrice }) => sum + unitPrice, 0)
   const address = `${1 + (person % 200)} ${cycle(words, person)} Street`
   return {
     id: `o${toHex('order', number)}` as OrderId,

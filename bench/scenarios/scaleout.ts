@@ -78,7 +78,7 @@ export const scaleout = defineScenario({
       name: 'the primary’s cost of a visit that no server can take over',
       unit: 'ms',
       ratio: noise.latency,
-      ratioTo050: { max: 0.25 },
+      ratioToFixedBase: { max: 0.25 },
     },
     skew: { name: 'processor time of the busiest of 12 nodes / mean', unit: '×', value: { max: 1.25 } },
     joinSkew: {

@@ -55,12 +55,17 @@ async function timeSearches(cluster: Cluster, texts: readonly string[], paramete
 export const search = defineScenario({
   cluster: { nodes: 1, disablesBudgets: true },
   figures: {
-    imported: { name: 'products imported', unit: '/s', ratio: noise.throughput, ratioTo050: { min: 1 } },
+    imported: {
+      name: 'products imported',
+      unit: '/s',
+      ratio: noise.throughput,
+      ratioToFixedBase: { min: 1 },
+    },
     commonMs: {
       name: 'first search for a common word',
       unit: 'ms',
       ratio: noise.cost,
-      ratioTo050: { max: 0.33 },
+      ratioToFixedBase: { max: 0.33 },
     },
     slowestMs: { name: 'slowest search, with near matches', unit: 'ms', value: { max: 25 } },
     withFacetsMs: { name: 'slowest search, with facets too', unit: 'ms' },

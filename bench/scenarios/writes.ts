@@ -16,9 +16,9 @@ const guestsPerCheck = 50
 
 function createFigures(aims: { perSecond: Bound; cpuMs: Bound; p99Ms: Bound }) {
   return {
-    perSecond: { name: 'throughput', unit: '/s', ratio: noise.throughput, ratioTo050: aims.perSecond },
-    cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost, ratioTo050: aims.cpuMs },
-    p99Ms: { name: 'p99 latency', unit: 'ms', ratio: noise.latency, ratioTo050: aims.p99Ms },
+    perSecond: { name: 'throughput', unit: '/s', ratio: noise.throughput, ratioToFixedBase: aims.perSecond },
+    cpuMs: { name: 'CPU time of one', unit: 'ms', ratio: noise.cost, ratioToFixedBase: aims.cpuMs },
+    p99Ms: { name: 'p99 latency', unit: 'ms', ratio: noise.latency, ratioToFixedBase: aims.p99Ms },
     writtenKb: { name: 'written to disk for one', unit: 'kB', ratio: noise.cost },
   }
 }

@@ -19,7 +19,7 @@ import { commonWords, createProductGenerator, hardSearches } from './catalog.ts'
 
 const usage = 'usage: npm run bench:search -- quality|souk|minisearch [--against COMMIT] [--products COUNT]'
 
-/** Returns a function that opens an empty in-memory `shop.db` of a tree, which must be release 0.9.0 or later. */
+/** Returns a function that opens an empty in-memory `shop.db` of a tree. */
 async function loadShop({ root }: Tree): Promise<() => ShopStores['shop']> {
   const load = async <T>(path: string): Promise<T> => (await import(join(root, path))) as T
   const { openStores } = await load<typeof import('../../node/core/state/databases.ts')>(

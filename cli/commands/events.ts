@@ -1,4 +1,5 @@
 import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
+import { Temporal } from '../../node/util/temporal.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { followEvents } from '../follow.ts'

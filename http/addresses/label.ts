@@ -42,7 +42,7 @@ export function formatLabel(given: Address): string[] {
     postalCode: normalizePostalCode(country, postalCode) ?? postalCode,
   }
   const format = isLatin ? latinFormat : localFormat
-  // Earlier releases stored postal codes for countries whose format has none.
+  // The format for an address without a country has no postal code, but the API accepts one.
   const lines = `${format}${fields.includes('postalCode') ? '' : '%n%Z'}`.split('%n')
   return lines
     .flatMap((line) => fillLine(line, values, isLatin ? ' ' : '').split('\n'))

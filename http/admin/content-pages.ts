@@ -7,7 +7,6 @@ import {
   contentPagesMax,
   contentPagesSchema,
   titleLengthMax,
-  writeContentPages,
   type ContentPage,
 } from '../brand/content-page.ts'
 import { legalPageKinds, legalSetting, type LegalPageKind } from '../brand/legal.ts'
@@ -121,7 +120,7 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
   if (page === null && fields['remove'] === 'true') return saved()
   try {
     const next = applyForm(shop.branding.pages, page?.name ?? null, fields)
-    await writeContentPages(shop.node, next, Number(fields['revision']))
+    await shop.node.settings.write(contentPagesSetting, next, Number(fields['revision']))
     if (legal === undefined) return saved()
     const name = slugify(fields['title'] ?? '')
     await settings.update(legalSetting, (current) => ({

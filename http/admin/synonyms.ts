@@ -54,7 +54,6 @@ function synonymsView(text: string, revision: number, message: string | null, is
 const errorMessages: { readonly [code: string]: string } = {
   'precondition-failed':
     'Not saved. Someone else changed the synonyms while you were editing. Review their changes in a new tab, or save again to overwrite them.',
-  conflict: 'Some servers are running an older release. Upgrade them first.',
 }
 
 /** The admin page that edits the search synonyms. */

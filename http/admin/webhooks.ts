@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
+import { eventTypes, type EventType } from '../../node/api.ts'
 import type { ReaderState } from '../../node/shop/events/delivery/delivery.ts'
-import { eventTypes, type EventType } from '../../node/shop/events/event.ts'
 import { webhookNamePattern, type WebhookView } from '../../node/shop/webhooks/webhook.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import { parseFeedCursor, feedCursorSchema } from '../api/admin/event-serializer.ts'
@@ -76,16 +76,16 @@ function fieldsHtml({ url, events }: Form): Html {
 const failingMaxMs = 3_600_000
 
 /** Returns whether a webhook needs attention: it was disabled automatically, or has been failing for over an hour. */
-export function isFailing({ off, state }: WebhookView, nowMs: number): boolean {
-  if (off !== null) return off.why !== null
+export function isFailing({ disabled, state }: WebhookView, nowMs: number): boolean {
+  if (disabled !== null) return disabled.why !== null
   const since = state?.failingSince ?? null
   return since !== null && nowMs - Date.parse(since) > failingMaxMs
 }
 
-function stateHtml(shop: AppContext, { off, state }: Pick<WebhookView, 'off' | 'state'>): Html {
-  if (off !== null)
-    return html`<span class="badge ${off.why === null ? '' : 'dead'}">disabled</span> since
-      ${relativeTime(shop, off.at)}`
+function stateHtml(shop: AppContext, { disabled, state }: Pick<WebhookView, 'disabled' | 'state'>): Html {
+  if (disabled !== null)
+    return html`<span class="badge ${disabled.why === null ? '' : 'dead'}">disabled</span> since
+      ${relativeTime(shop, disabled.at)}`
   return readerStateHtml(shop, state, 'event')
 }
 
@@ -171,13 +171,14 @@ function secretHtml(secret: string): Html {
 }
 
 /** Renders a webhook's action buttons and edit form. `typed` is the input of a failed edit, which is shown again. */
-function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): Html {
+function actionsHtml({ name, disabled, url, events }: WebhookDetails, typed?: Form): Html {
   const button = (action: string, label: string): Html =>
     html`<form method="post" action="${webhookHref(name)}/${action}">
       <button class="secondary">${label}</button>
     </form>`
   return html`<div class="webhook-actions">
-      ${button('test', 'Send test event')} ${off === null ? button('off', 'Disable') : button('on', 'Enable')}
+      ${button('test', 'Send test event')}
+      ${disabled === null ? button('off', 'Disable') : button('on', 'Enable')}
       ${button('secret', 'Rotate secret')}
     </div>
     <details ${raw(typed === undefined ? '' : 'open')}>
@@ -211,14 +212,14 @@ function actionsHtml({ name, off, url, events }: WebhookDetails, typed?: Form): 
 }
 
 function detailView(shop: AppContext, found: WebhookDetails, top: Html | '' = '', typed?: Form): View {
-  const { name, url, off, state, deliveries } = found
+  const { name, url, disabled, state, deliveries } = found
   const body = html`${breadcrumb('/admin/webhooks', 'Webhooks')}
     <header class="page-head">
       <h1>${name} <small class="receiver">${url}</small></h1>
     </header>
     ${top}
     <p>${stateHtml(shop, found)}</p>
-    ${off === null ? '' : html`<p>${off.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
+    ${disabled === null ? '' : html`<p>${disabled.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
     ${actionsHtml(found, typed)} ${state === null ? '' : failedEventsHtml(shop, name, state)}
     <h2>Recent deliveries</h2>
     ${deliveriesHtml(shop, deliveries, (event) => replayForm(name, event - 1))}`
@@ -280,9 +281,9 @@ export const webhookPages = [
   adminPage('system').post('/admin/webhooks/:name', async (visit) => {
     const form = parseForm(await readForm(visit.context))
     const change = async (): Promise<Response> => {
-      const { name, off } = await loadWebhook(visit)
+      const { name, disabled } = await loadWebhook(visit)
       const { url, events } = check(webhookBody, { url: form.url, events: form.events }, 'webhook')
-      await visit.shop.node.webhooks.save(name, { url, events, isOn: off === null })
+      await visit.shop.node.webhooks.save(name, { url, events, isOn: disabled === null })
       return seeOther(visit.shop, `${webhookHref(name)}?done=saved`)
     }
     return await withErrorNotice(visit, change, form)

@@ -81,14 +81,10 @@ export const brandBody = defineBrand(z.strictObject as typeof z.object)
 /** Branding overrides; every field is optional. */
 export type Brand = z.output<typeof brandSchema>
 
-function findFeature({ darkLogo }: Brand): { kind: string; level: number } | null {
-  return darkLogo === undefined ? null : { kind: 'a logo for dark mode', level: 11 }
-}
-
 /** The setting that holds the brand edited in the admin UI. */
-export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {}, findFeature }
+export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
 /** The setting that holds the brand last read from the `--theme` directory. */
-export const themeSetting: Setting<Brand> = { name: 'theme', schema: brandSchema, initial: {}, findFeature }
+export const themeSetting: Setting<Brand> = { name: 'theme', schema: brandSchema, initial: {} }
 
 const defaultBrand = { name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', texts: {} } as const
 /** A brand with the defaults applied. */

@@ -1,9 +1,7 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 
 import { z } from '@hono/zod-openapi'
-import type { NodeApi } from '../../node/api.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
-import { SoukError } from '../../node/util/errors.ts'
 import { isCleanText } from '../../node/util/ids.ts'
 
 /** The maximum number of content pages. */
@@ -12,8 +10,6 @@ export const contentPagesMax = 20
 export const titleLengthMax = 100
 /** The maximum length of a page's HTML, enough for a privacy policy. All pages together must fit into one setting. */
 const contentLengthMax = 60_000
-/** Release 0.10 shows no page at all if one is longer than this. */
-const compatibleLengthMax = 18_000
 
 const contentPageSchema = z.strictObject({
   name: z
@@ -46,20 +42,6 @@ export const contentPagesSetting: Setting<ContentPage[]> = {
   name: 'pages',
   schema: storedPagesSchema,
   initial: [],
-}
-
-/** Replaces all content pages, and returns the new revision. Throws like `SettingsService.write`. */
-export async function writeContentPages(
-  node: NodeApi,
-  pages: ContentPage[],
-  revision: number,
-): Promise<number> {
-  if (!node.withdrawals.isSupported() && pages.some(({ text }) => text.length > compatibleLengthMax))
-    throw new SoukError(
-      'conflict',
-      `not every member's release supports pages of more than ${compatibleLengthMax} characters yet`,
-    )
-  return await node.settings.write(contentPagesSetting, pages, revision)
 }
 
 /** Returns the storefront path of a content page. */

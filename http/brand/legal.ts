@@ -70,9 +70,8 @@ export function sellsInEea({ quotes }: Sources): boolean {
   })
 }
 
-/** Returns whether pages and mails link to the withdrawal function. They don't while a member runs release 0.10, which lacks it. */
-export function offersWithdrawal(node: Sources & Pick<NodeApi, 'withdrawals'>): boolean {
-  if (!node.withdrawals.isSupported()) return false
+/** Returns whether pages and mails link to the withdrawal function. */
+export function offersWithdrawal(node: Sources): boolean {
   const { withdrawalFunction } = node.settings.read(legalSetting).value
   return withdrawalFunction === 'auto' ? sellsInEea(node) : withdrawalFunction === 'on'
 }

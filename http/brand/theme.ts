@@ -13,7 +13,7 @@ import { logoExtensions, logoSizeBytesMax, themeSetting, checkBrand, type Brand 
 
 /**
  * The backoff range for retrying to store the theme in the replicated settings. An election can block that write for
- * seconds, and members on an older release can block it for a day.
+ * seconds, and a lost quorum for much longer.
  */
 const retryMinMs = 1_000
 const retryMaxMs = 60_000

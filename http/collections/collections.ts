@@ -12,11 +12,7 @@ import {
   showcaseSetting,
   type Collection,
   type HomePage,
-  type Showcase,
 } from './collection.ts'
-
-/** The feature level of release 0.11, the first that serves `/products` and `/collections`. */
-const featureLevel = 11
 
 const revisions = new WeakMap<object, number>()
 
@@ -52,16 +48,6 @@ export class Collections {
 
   constructor(node: NodeApi) {
     this.#node = node
-  }
-
-  /** False during the upgrade to 0.11, because any node may get the next request, and an older one lacks the new pages. */
-  get isEnabled(): boolean {
-    return this.#node.settings.read(showcaseSetting).revision > 0 || this.#node.supportsLevel(featureLevel)
-  }
-
-  /** The path of the list of all products. */
-  get productsPath(): string {
-    return this.isEnabled ? '/products' : '/'
   }
 
   /** All collections, in menu order. */
@@ -102,22 +88,25 @@ export class Collections {
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
-    const { collections: saved } = await this.#update(({ collections, home }) => {
-      const index = collections.findIndex((collection) => collection.handle === handle)
-      const current = collections[index] ?? null
-      const next = collectionSchema.parse(this.#validate(change(current), current))
-      const others = collections.filter((collection) => collection !== current)
-      if (others.length >= collectionsMax)
-        throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
-      const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
-      return { collections: others.toSpliced(at, 0, next), home }
-    })
+    const { collections: saved } = await this.#node.settings.update(
+      showcaseSetting,
+      ({ collections, home }) => {
+        const index = collections.findIndex((collection) => collection.handle === handle)
+        const current = collections[index] ?? null
+        const next = collectionSchema.parse(this.#validate(change(current), current))
+        const others = collections.filter((collection) => collection !== current)
+        if (others.length >= collectionsMax)
+          throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
+        const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
+        return { collections: others.toSpliced(at, 0, next), home }
+      },
+    )
     return requireFound(saved.find((collection) => collection.handle === handle) ?? null)
   }
 
   /** Deletes a collection, and takes it off the home page. Its products stay. @throws `not-found`, `precondition-failed` */
   async delete(handle: string, revision: number | null = null): Promise<void> {
-    await this.#update(({ collections, home }) => {
+    await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
       const current = requireFound(collections.find((collection) => collection.handle === handle) ?? null)
       requireRevision(current, null, revision)
       return {
@@ -129,19 +118,13 @@ export class Collections {
 
   /** Replaces the home page. A null `revision` overwrites any. @throws `invalid-request`, `precondition-failed` */
   async putHome(next: HomePage, revision: number | null = null): Promise<HomePage> {
-    const saved = await this.#update(({ collections, home }) => {
+    const saved = await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
       const exists = (handle: string): boolean => collections.some((one) => one.handle === handle)
       requireValid(checkHandles('collections', next.collections, exists, 'collection'))
       requireRevision(home, next, revision)
       return { collections, home: next }
     })
     return saved.home
-  }
-
-  async #update(change: (current: Showcase) => Showcase): Promise<Showcase> {
-    if (!this.isEnabled)
-      throw new SoukError('conflict', "not every member's release supports collections and the home page yet")
-    return await this.#node.settings.update(showcaseSetting, change)
   }
 
   #validate(next: Collection, current: Collection | null): Collection {

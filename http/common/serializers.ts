@@ -1,7 +1,6 @@
 import type { z } from 'zod'
 import type { CartItemView, CartView } from '../../node/shop/carts/cart.ts'
 import type { Measurement } from '../../node/shop/catalog/unit-price.ts'
-import { getVariantId } from '../../node/shop/catalog/variant.ts'
 import { countReturned, getLedger, getQuote } from '../../node/shop/orders/ledger.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../node/shop/orders/order.ts'
 import type { Quote, ShippingOption } from '../../node/shop/quotes/quote.ts'
@@ -123,12 +122,10 @@ export function serializeCredit({ lines, shipping, fee, taxes, total }: Credit, 
   }
 }
 
-function serializeHistory({ history, total }: OrderRecord, currency: Currency): object[] {
-  return history.map(({ amount = total, credit, wasPending: _wasPending, ...entry }) => ({
+function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
+  return history.map(({ amount, credit, wasPending: _wasPending, ...entry }) => ({
     ...entry,
-    ...(entry.status === 'paid' || entry.status.startsWith('refund')
-      ? { amount: serializeMoney(amount, currency) }
-      : {}),
+    ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
     ...(credit === undefined ? {} : { credit: serializeCredit(credit, currency) }),
   }))
 }
@@ -187,7 +184,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency): object {
   const quote = getQuote(order)
   const [taxes, returned] = [allocateTaxes(quote).lines, countReturned(order)]
   const lines = order.lines.map((line, index) => ({
-    variant: getVariantId(line),
+    variant: line.variant,
     sku: line.sku,
     title: line.title,
     quantity: line.quantity,
@@ -274,14 +271,10 @@ export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize
 /** Serializes the price changes for which an order or a cart change was refused. */
 export function serializePriceChanges({ node }: AppContext, changes: OrderRecord['changes'] = []): object[] {
   const currency = node.catalog.currency()
-  return changes.map((change) => {
-    const variant = getVariantId(change)
-    return {
-      variant,
-      // The state machine does not know the SKU of a deleted variant.
-      sku: change.sku ?? node.catalog.variantLabel(variant).sku,
-      old: serializeMoney(change.old, currency),
-      new: change.new === null ? null : serializeMoney(change.new, currency),
-    }
-  })
+  return changes.map((change) => ({
+    variant: change.variant,
+    sku: change.sku,
+    old: serializeMoney(change.old, currency),
+    new: change.new === null ? null : serializeMoney(change.new, currency),
+  }))
 }

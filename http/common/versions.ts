@@ -1,15 +1,58 @@
 /** Monotonic reads (Souk-Catalog-Version) and optimistic concurrency control (If-Match). */
 
 import type { Context } from 'hono'
+import { z } from 'zod'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
+import type { Setting } from '../../node/shop/settings/setting.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { readHeader } from './input.ts'
+import { invalidField, readHeader } from './input.ts'
+
+/** The `headers` of an endpoint that evaluates If-Match. */
+export const ifMatchHeader = z.object({
+  'If-Match': z.string().optional().describe('The `ETag` that you last read'),
+})
+
+/** The `revision` in the JSON of a setting. */
+export const revisionField = z
+  .int()
+  .min(0)
+  .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
+
+/** A revision that no resource has. */
+const unmatchedRevision = Number.MAX_SAFE_INTEGER
+
+/** Returns the ETag header for a revision. */
+export function toEtagHeader(revision: number | string): { ETag: string } {
+  return { ETag: `"${revision}"` }
+}
 
 /** Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches. */
 export function readIfMatch(context: Context): number | null {
   const tag = context.req.header('if-match')?.trim() ?? '*'
-  return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? Number.MAX_SAFE_INTEGER)
+  return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? unmatchedRevision)
+}
+
+/**
+ * Calls `write` with the revision of a setting that the request requires, by If-Match or by `revision` in its body. If it has
+ * both, both must hold. `If-Match: *` alone replaces any revision.
+ * @throws `invalid-request` if the request has neither, and what `write` throws.
+ */
+export async function writeIfMatch<Value, Result>(
+  { shop, context, body }: { shop: AppContext; context: Context; body: { revision?: number | undefined } },
+  setting: Setting<Value>,
+  write: (revision: number) => Promise<Result>,
+): Promise<Result> {
+  const matched = readIfMatch(context)
+  const required = body.revision ?? matched
+  if (required !== null) return await write((matched ?? required) === required ? required : unmatchedRevision)
+  if (readHeader(context, 'if-match') === undefined)
+    throw invalidField('revision', 'required without an If-Match header')
+  const { settings } = shop.node
+  return await settings.readModifyWrite(
+    () => settings.read(setting),
+    ({ revision }) => write(revision),
+  )
 }
 
 /**
@@ -24,7 +67,7 @@ export function formatRevision({ node }: AppContext, { history }: Pick<OrderReco
 export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
   if (shown === null || shown === undefined) return undefined
   const revision = shown - node.timelineOffset()
-  return revision < 0 ? Number.MAX_SAFE_INTEGER : revision
+  return revision < 0 ? unmatchedRevision : revision
 }
 
 /** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */

@@ -17,6 +17,6 @@ export function toOrderQuery(
     ...omitUndefined(query),
     ...resolvePeriod(query, i18n.timeZone),
     ...(sort === 'oldest' ? { oldest: true } : {}),
-    ...(query.open !== undefined && payments.provider !== null ? { hasProvider: true } : {}),
+    hasProvider: payments.provider !== null,
   }
 }

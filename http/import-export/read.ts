@@ -125,14 +125,6 @@ function warnOfTaxClasses(
   }
 }
 
-/** Reports the quantities that a cluster with a member of release 0.10 can't keep. */
-function warnOfLostStock({ line, change, stock = [] }: LineChange, tally: ImportTally): void {
-  if (!stock.some((one) => typeof one === 'object' && one?.quantity !== undefined)) return
-  const message =
-    'Stock was not kept, because a server still runs an older release. Import the file again after the upgrade.'
-  tally.warnings.add('unsupported', message, { handle: change.handle, line })
-}
-
 /** Writes the valid changes to `changes` as `[line, change, stock?]`, and reports their running count to `onProgress`. */
 export async function spoolChanges(
   shop: AppContext,
@@ -142,12 +134,11 @@ export async function spoolChanges(
   onProgress: (count: number) => void,
 ): Promise<void> {
   const taxClasses = new Set(shop.node.quotes.taxClasses())
-  const keepsStock = shop.node.stock.isSupported()
   let count = 0
   for await (const { line, change, stock = [] } of readChanges(shop, source, tally)) {
     const wanted = source.deletesVariants ? change : { ...change, keepsOtherVariants: true }
     const checked = compiled(productChangeSchema).safeParse(wanted)
-    const kept = keepsStock && stock.some((one) => one !== null) ? [stock] : []
+    const kept = stock.some((one) => one !== null) ? [stock] : []
     const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
     if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
     else if (Buffer.byteLength(text) > changeSizeBytesMax)
@@ -155,7 +146,6 @@ export async function spoolChanges(
     else {
       warnOfMarkup({ line, change }, tally)
       warnOfTaxClasses({ line, change }, taxClasses, tally)
-      if (!keepsStock) warnOfLostStock({ line, change, stock }, tally)
       await changes.appendLine(text)
       count += 1
       if (count % productsPerTick !== 0) continue

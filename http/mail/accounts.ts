@@ -1,6 +1,6 @@
 /** The e-mails about an account. They leave out its name, which whoever registered the address may have chosen. */
 
-import type { ShopEvent } from '../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../node/api.ts'
 import { formatEmail } from '../ui/email.ts'
 import { paragraph, type Content, type MailContext } from './content.ts'
 import { formatZonedTime } from './order-blocks.ts'

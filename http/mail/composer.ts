@@ -1,4 +1,4 @@
-import type { ShopEvent } from '../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../node/api.ts'
 import { mailSetting, type Audience, type InlineAttachment, type Mail } from '../../node/shop/mail/mail.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { ResolvedBrand } from '../brand/brand.ts'
@@ -47,7 +47,7 @@ function draftWithdrawal(
     : { content: describe(shop, withdrawal, statement), customer: statement.email }
 }
 
-/** Returns the text if it is exactly one address. Earlier releases stored any text as an order's address. */
+/** Returns the text if it is exactly one address. The API accepts any text as an order's e-mail. */
 function toAddress(text: string | null | undefined): string | null {
   return emailField.safeParse(text).data ?? null
 }

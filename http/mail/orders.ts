@@ -1,6 +1,6 @@
 /** The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that it reports. */
 
-import type { EventType } from '../../node/shop/events/event.ts'
+import type { EventType } from '../../node/api.ts'
 import { getLedger, isAborted, listShippedLines } from '../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { addressLines } from '../addresses/address.ts'
@@ -34,9 +34,9 @@ const placed: Compose = (shop, order, number) => {
 
 const paid: Compose = (shop, order, number) => {
   const { i18n } = shop
-  const { status, history, total, currency } = order
+  const { status, history, currency } = order
   const entry = history.at(-1)
-  const amount = entry?.amount ?? total
+  const amount = entry?.amount ?? 0
   // A credit can also leave an order paid, but then no money has arrived.
   if (entry?.status !== 'paid' || amount === 0) return null
   const { balance } = getLedger(order)
@@ -118,8 +118,8 @@ const cancelled: Compose = (shop, order, number) => {
 
 const refunded: Compose = (shop, order, number) => {
   const { i18n } = shop
-  const { status, history, lines, total, currency } = order
-  const { amount = total, wasPending } = history.at(-1) ?? {}
+  const { status, history, lines, currency } = order
+  const { amount = 0, wasPending } = history.at(-1) ?? {}
   // The items of a refund at Stripe were credited by its request.
   const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
   const credit = (wasPending === true ? request : history.at(-1))?.credit

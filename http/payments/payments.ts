@@ -1,6 +1,6 @@
 import type { NodeApi } from '../../node/api.ts'
 import { getAmountDue, getDeadline, isUnpaid } from '../../node/shop/orders/ledger.ts'
-import type { OpenOrders, OrderRecord, OrderSummary } from '../../node/shop/orders/order.ts'
+import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import {
   getInstructions,
   paymentSetting,
@@ -8,7 +8,6 @@ import {
   type PaymentSettings,
 } from '../../node/shop/orders/payment-methods.ts'
 import type { SettingValue } from '../../node/shop/settings/setting.ts'
-import { SoukError } from '../../node/util/errors.ts'
 import { invalidRequest } from '../common/input.ts'
 import type { OrderLinks } from '../security/order-links.ts'
 import type { PaymentProvider } from './provider.ts'
@@ -30,41 +29,31 @@ export type HowToPay = {
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class Payments {
-  readonly #node: Pick<NodeApi, 'orders' | 'settings'>
-  readonly #links: OrderLinks
-  readonly #provider: PaymentProvider | null
-
-  constructor(
-    node: Pick<NodeApi, 'orders' | 'settings'>,
-    links: OrderLinks,
-    provider: PaymentProvider | null,
-  ) {
-    this.#node = node
-    this.#links = links
-    this.#provider = provider
-  }
-
   /** Null if the shop takes no online payments. */
-  get provider(): PaymentProvider | null {
-    return this.#provider?.isAvailable?.() === false ? null : this.#provider
+  readonly provider: PaymentProvider | null
+  readonly #settings: NodeApi['settings']
+  readonly #links: OrderLinks
+
+  constructor({ settings }: Pick<NodeApi, 'settings'>, links: OrderLinks, provider: PaymentProvider | null) {
+    this.provider = provider
+    this.#settings = settings
+    this.#links = links
   }
 
   settings(): SettingValue<PaymentSettings> {
-    return this.#node.settings.read(paymentSetting)
+    return this.#settings.read(paymentSetting)
   }
 
   /**
    * Replaces the manual methods, if `revision` is null or current. Returns the new revision.
-   * @throws `invalid-request`, `conflict` while a member runs release 0.10, and like `SettingsService.write`
+   * @throws `invalid-request`, and like `SettingsService.write`
    */
   async configure(value: PaymentSettings, revision: number | null): Promise<number> {
-    const { orders, settings } = this.#node
+    const settings = this.#settings
     if (value.bankTransfer.enabled && value.bankTransfer.instructions === '')
       throw invalidRequest('bank transfer needs instructions', [
         { path: 'bankTransfer.instructions', message: 'enter the account that shoppers should pay into' },
       ])
-    if (orders.hasOlderMember())
-      throw new SoukError('conflict', "not every member's release supports payment methods yet")
     if (revision !== null) return await settings.write(paymentSetting, value, revision)
     return await settings.readModifyWrite(
       () => this.settings(),
@@ -84,9 +73,7 @@ export class Payments {
 
   /** Returns the method of a new order that names none. */
   getDefaultMethod(): PaymentMethod | undefined {
-    const [first] = this.listMethods()
-    // Release 0.10 stores no method, and `getMethod` makes up for that.
-    return first === 'online' && this.#node.orders.hasOlderMember() ? undefined : first
+    return this.listMethods()[0]
   }
 
   /** Returns an order's method. An order that was placed without one is paid online if the shop has a provider. */
@@ -99,18 +86,9 @@ export class Payments {
     return (this.getMethod(order) ?? 'on-delivery') !== 'on-delivery' && isUnpaid(order)
   }
 
-  /** Returns how many open orders `isAwaited` is true for. */
-  countAwaited({ toShip: unpaid, inAdvance, onDelivery }: OrderSummary): number {
-    return this.provider === null ? inAdvance : unpaid - onDelivery
-  }
-
-  /**
-   * Returns the filters that divide open orders by `isAwaited`. `awaited` is null if the shop never had a payment method.
-   * Until it has a manual one, these are filters that release 0.10 knows too, because the links to them may reach any node.
-   */
-  getOpenFilters(): { readonly toShip: OpenOrders; readonly awaited: OpenOrders | null } {
-    if (this.settings().revision > 0) return { toShip: 'to-ship', awaited: 'awaiting-payment' }
-    return this.provider === null ? { toShip: 'any', awaited: null } : { toShip: 'paid', awaited: 'unpaid' }
+  /** Returns whether an order may have to be paid before it ships: the shop has a provider, or has set up a manual method. */
+  mayAwaitPayment(): boolean {
+    return this.provider !== null || this.settings().revision > 0
   }
 
   /** Returns how to pay for an order, or null if nothing is due or the shop has no way to take the payment. */

@@ -12,8 +12,6 @@ export interface PaymentProvider {
   start(order: OrderRecord): Promise<string>
   /** Returns a lasting URL, if the provider needs no preparation. Otherwise links lead to the shop, which calls `start`. */
   link?(order: OrderRecord): string
-  /** Returns false while the shop must act as if it had no provider. */
-  isAvailable?(): boolean
   /** Looks for the order's payment in the background, because the shopper has returned from paying. */
   refresh?(order: OrderRecord): void
 }

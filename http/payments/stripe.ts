@@ -12,7 +12,6 @@ export function createStripeProvider(
 ): PaymentProvider {
   return {
     name: 'Stripe',
-    isAvailable: () => stripe.isAvailable(),
     refresh: ({ id }) => stripe.refresh(id),
     start: async ({ id, number, contact }) => {
       const { i18n } = branding

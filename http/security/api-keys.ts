@@ -24,13 +24,13 @@ const keySchema = z.object({
 export type ApiKey = Readonly<z.infer<typeof keySchema>>
 
 const registry: Setting<readonly ApiKey[]> = {
-  name: 'keys',
+  name: 'api-keys',
   schema: z.array(keySchema).readonly(),
   initial: [],
 }
 /** The day of each API key's last use, by id. It is stored apart from the keys, so their updates never conflict. */
 const uses: Setting<{ readonly [id: string]: string }> = {
-  name: 'key-uses',
+  name: 'api-key-uses',
   schema: z.record(z.string(), z.string()),
   initial: {},
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { ShopEvent } from '../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../node/api.ts'
 import { userIdSchema } from '../../node/util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../node/util/ids.ts'
 import { passwordLinkLifetimeMs } from '../common/limits.ts'

@@ -28,9 +28,9 @@ export type SessionClaims = {
   readonly user: UserId
   /** The log index of the account's last "revoke all sessions" when this session began; 0 for a guest. */
   readonly since: LogIndex
-  /** The id of the cluster that issued an account's session. Null for a guest, and in tokens of earlier releases. */
+  /** The id of the cluster that issued an account's session. Null for a guest, whose session survives a restore. */
   readonly cluster: string | null
-  /** The user's home server when the session began. Only a routing hint, and null in tokens from before 0.9.0. */
+  /** The user's home server when the session began. Only a routing hint, and null if the issuing node knew none. */
   readonly home: NodeName | null
   readonly issuedAtMs: number
   readonly expiresAtMs: number
@@ -65,12 +65,11 @@ export function isSessionToken(raw: string): boolean {
 const sessionSchema = z.object({
   t: z.string().min(1),
   u: userIdSchema,
-  k: z.enum(['guest', 'account']),
   g: z.int().min(0),
   i: z.number(),
   e: z.number(),
-  c: z.string().optional(),
-  h: nodeNameSchema.optional(),
+  c: z.string().nullable(),
+  h: nodeNameSchema.nullable(),
 })
 
 /** Issues and verifies stateless session tokens. */
@@ -102,17 +101,7 @@ export class SessionTokens {
     const cluster = isGuest(user) ? null : this.#cluster()
     const home = this.#getHome(user)
     const id = randomUUID()
-    const kind = isGuest(user) ? 'guest' : 'account'
-    const payload = {
-      t: id,
-      u: user,
-      k: kind,
-      g: since,
-      i: issuedAtMs,
-      e: expiresAtMs,
-      c: cluster ?? undefined,
-      h: home ?? undefined,
-    }
+    const payload = { t: id, u: user, g: since, i: issuedAtMs, e: expiresAtMs, c: cluster, h: home }
     const token = signToken(this.#signer, 'session', payload)
     const claims = { id, user, since, cluster, home, issuedAtMs, expiresAtMs }
     this.#verified.set(token, claims)
@@ -128,7 +117,7 @@ export class SessionTokens {
   #verify(raw: string): SessionClaims | null {
     const parsed = compiled(sessionSchema).safeParse(verifyToken(this.#signer, 'session', raw))
     if (!parsed.success) return null
-    const { t, u, g, i, e, c: cluster = null, h: home = null } = parsed.data
+    const { t, u, g, i, e, c: cluster, h: home } = parsed.data
     const claims = { id: t, user: u, since: g, cluster, home, issuedAtMs: i, expiresAtMs: e }
     this.#verified.set(raw, claims)
     return claims

@@ -42,7 +42,7 @@ function collectionMenu({ collections, i18n }: AppContext, current: string | und
   return html`<nav class="menu" aria-label="${i18n.t('catalog.collections')}">
     ${listed.slice(0, menuLengthMax).map((collection) => link(collectionPath(collection), collection.title))}
     ${listed.length > menuLengthMax ? link('/collections', i18n.t('catalog.allCollections')) : ''}
-    ${link(collections.productsPath, i18n.t('catalog.title'))}
+    ${link('/products', i18n.t('catalog.title'))}
   </nav>`
 }
 
@@ -52,7 +52,7 @@ function header(shop: AppContext, q: string, accountName: string | null, menu: H
   return html`<header class="top">
     <div class="container">
       ${brand(shop)}
-      <form class="search" role="search" action="${shop.collections.productsPath}" method="get">
+      <form class="search" role="search" action="/products" method="get">
         <input
           type="search"
           name="q"

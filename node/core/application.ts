@@ -5,10 +5,10 @@ import { clusterRpcs, clusterTopics } from './cluster/messages.ts'
 import { homeRpcs } from './homes/messages.ts'
 import type { AnyCommand } from './log/commands.ts'
 import { logRpcs } from './log/messages.ts'
-import type { Module, Services } from './module.ts'
+import type { Events, Module, Services } from './module.ts'
 import type { Protocol, Rpc, Topic } from './network/messages.ts'
 import { CommandTable } from './state/commands.ts'
-import { createLayout, type Baseline, type Layout } from './state/layout.ts'
+import { createLayout, type Layout } from './state/layout.ts'
 import { stateRpcs } from './state/messages.ts'
 import { checkState } from './state/state-digest.ts'
 import type { Core } from './wiring.ts'
@@ -18,11 +18,10 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
   /** In dependency order, which is also the order in which they are created and started. */
   readonly modules: Modules
   readonly layout: Layout
-  /** Names of the data sets that the state digest (a hash that voters compare) covers first. The rest follow. */
-  readonly digestPrefix: readonly string[]
   /** The fields that the modules add to messages of the core. */
   readonly fields: readonly Fields[]
   readonly commands: CommandTable
+  readonly events: readonly Events[]
 }
 
 /**
@@ -32,10 +31,10 @@ export type Application<Modules extends readonly Module[] = readonly Module[]> =
  */
 export function defineApplication<const Modules extends readonly Module[]>(definition: {
   readonly modules: Modules
-  readonly baseline?: Baseline
-  readonly digestPrefix?: readonly string[]
+  /** Increase it in a release that adds a command or a query, and give those the new level. */
+  readonly featureLevel: number
 }): Application<Modules> {
-  const { modules, baseline, digestPrefix = [] } = definition
+  const { modules, featureLevel } = definition
   for (const [index, { name, needs = [] }] of modules.entries())
     for (const needed of needs)
       assert(
@@ -68,14 +67,15 @@ export function defineApplication<const Modules extends readonly Module[]>(defin
     [...clusterCommands, checkState, ...modules.flatMap((module) => module.commands ?? [])].map(
       (command: AnyCommand) => ({ ...command, body: withFields(command.body, fields) }),
     ),
+    featureLevel,
   )
-  const layout = createLayout(modules, baseline)
+  const layout = createLayout(modules)
   return {
     modules,
     layout,
-    digestPrefix,
     commands,
     fields,
+    events: modules.flatMap((module) => module.events ?? []),
     rpcs: indexBy(rpcs, 'kind'),
     topics: indexBy(topics, 'name'),
   }

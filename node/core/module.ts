@@ -1,7 +1,9 @@
 /** The interface between the core and the features that run on it. See "Modules" in ARCHITECTURE.md. */
 
+import type { z } from 'zod'
 import type { LogIndex, UserId } from '../util/ids.ts'
 import type { CounterHelp } from '../util/metrics.ts'
+import type { Application } from './application.ts'
 import type { Changes } from './cluster/changes.ts'
 import type { Fields } from './cluster/fields.ts'
 import type { AnyCommand } from './log/commands.ts'
@@ -32,8 +34,33 @@ export type Services = { readonly [name: string]: object }
 /** One database, as a module's table classes use it. */
 export type Database = { readonly connection: Connection; readonly meta: Meta }
 
-/** The types of a module's rows, services and ports, from which the type of the whole node is built. */
-type ModuleTypes = Readonly<Record<'rows' | 'localRows' | 'services' | 'ports', unknown>>
+/** What is stored of an event. */
+export type StoredEvent = {
+  readonly number: number
+  readonly type: string
+  /** The id of what the event is about. */
+  readonly subject: string
+  /** Which version of the subject the event is about, as its module counts them. 0 if only the current one matters. */
+  readonly subjectVersion: number
+}
+
+/** The events of a module. */
+export type Events<Rows = unknown, Type extends string = string, Payload = z.ZodRawShape> = {
+  /** Each is `NOUN.VERB`. A module may also list the types of a module that it needs, to add fields to them. */
+  readonly types: readonly Type[]
+  /** The schemas of the fields that `load` adds to an event. */
+  readonly payload: Payload
+  /** Reads an event's fields from the current rows. A field that is null or undefined is left out. */
+  readonly load: Method<
+    [rows: Rows, event: StoredEvent],
+    { readonly [Name in keyof NoInfer<Payload>]?: z.output<Payload[Name]> | null | undefined }
+  >
+}
+
+/** The types of a module's rows, services, ports and events, from which the type of the whole node is built. */
+type ModuleTypes = Readonly<
+  Record<'rows' | 'localRows' | 'services' | 'ports' | 'eventTypes' | 'eventFields', unknown>
+>
 
 /** Combines one contribution of all `Modules`. */
 export type Combined<Modules extends readonly Module[], Key extends keyof ModuleTypes> = Intersection<
@@ -46,6 +73,8 @@ type ModuleDefinition<
   LocalRows,
   OwnServices,
   Ports,
+  EventType extends string = string,
+  Payload = z.ZodRawShape,
 > = StorageDefinition & {
   readonly name: string
   /** The modules whose rows and services this module uses. They must precede it in the application's list. */
@@ -62,9 +91,14 @@ type ModuleDefinition<
   readonly fields?: readonly Fields[]
   /** The change streams that carry the module's state to non-voters. `create` connects each with `core.changes`. */
   readonly changes?: readonly Changes[]
+  /** The events that the module's commands append. The core only collects them, for the module that serves them. */
+  readonly events?: Events<CoreRows & Combined<Needs, 'rows'> & Rows, EventType, Payload>
 
   /** Creates the table classes of `shop.db`. They become properties of `core.stores.shop`, and of the rows in `apply`. */
-  rows?(database: Database, rows: CoreRows & Combined<Needs, 'rows'>): Rows
+  rows?(
+    database: Database,
+    rows: CoreRows & { readonly application: Application } & Combined<Needs, 'rows'>,
+  ): Rows
   /** Creates the table classes of `local.db`. They become properties of `core.stores.local`. */
   localRows?(database: Database): LocalRows
   /**
@@ -121,8 +155,10 @@ export function defineModule<
   OwnServices extends Services = Services,
   Ports = object,
   Commands extends AnyCommand = never,
+  const EventType extends string = never,
+  Payload extends z.ZodRawShape = Record<never, never>,
 >(
-  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports> & {
+  definition: ModuleDefinition<Needs, Rows, LocalRows, OwnServices, Ports, EventType, Payload> & {
     readonly commands?: readonly Commands[]
   },
 ): Checked<
@@ -133,6 +169,8 @@ export function defineModule<
     localRows: Combined<Needs, 'localRows'> & LocalRows
     services: OwnServices
     ports: Ports
+    eventTypes: Record<EventType, true>
+    eventFields: { [Name in keyof Payload]?: z.output<Payload[Name]> }
   }
 > {
   return definition as never

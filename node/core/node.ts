@@ -101,10 +101,10 @@ export class ClusterNode<Modules extends readonly Module[]> {
     for (const service of [...this.#background, ...this.#moduleServices]) service.start?.()
   }
 
-  #setHello(successions = this.#options.stores.log.recoveryRecords()): void {
+  #setHello(recoveryRecords = this.#options.stores.log.recoveryRecords()): void {
     const { transport, nodeConfig } = this.#options
     const { log, shop } = this.#options.stores
-    const { starts, id: life } = log.incarnation()
+    const { starts, id: incarnation } = log.incarnation()
     const lastIndex = log.lastIndex()
     const lastTerm = log.termAt(lastIndex) ?? 0
     const { clusterId } = log.identity()
@@ -113,11 +113,11 @@ export class ClusterNode<Modules extends readonly Module[]> {
       url: nodeConfig.nodeUrl.slice(0, 300),
       ...omitUndefined({ origin: shop.timelines.origin() ?? undefined }),
     }
-    transport.setHello({ ...about, clusterId, starts, life, lastTerm, lastIndex, successions })
+    transport.setHello({ ...about, clusterId, starts, incarnation, lastTerm, lastIndex, recoveryRecords })
   }
 
   #onRollbackDetected(reason: string): void {
-    if (!this.#clock.isStopped) this.parts.failureDetector.announceShutdown({ isCopy: true })
+    if (!this.#clock.isStopped) this.parts.failureDetector.announceShutdown({ isStale: true })
     this.#retireStaleData(reason, [])
   }
 
@@ -137,7 +137,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   async stop(): Promise<void> {
     if (this.#clock.isStopped) return
     await this.transferPrimary()
-    this.parts.failureDetector.announceShutdown({ isCopy: false })
+    this.parts.failureDetector.announceShutdown({ isStale: false })
     this.#halt()
     await this.#options.transport.stop()
   }
@@ -170,7 +170,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
     this.#isFenced = true
     try {
       this.parts.draining.storageFailed()
-      this.parts.failureDetector.announceShutdown({ isCopy: false })
+      this.parts.failureDetector.announceShutdown({ isStale: false })
     } catch (error) {
       // Building the last heartbeat reads the databases, which may fail.
       logger.warn({ reason: String(error) }, 'failed to notify the other members that this node is stopping')

@@ -70,7 +70,7 @@ function wireLog(options: Options) {
 function wireMembership(base: ReturnType<typeof wireLog>) {
   const members = new Members(base)
   const announcer = new Announcer({ ...base, members })
-  announcer.received.on(({ logTimeMs }) => base.clusterTime.onAnnouncement(logTimeMs))
+  announcer.received.on(({ clusterTimeMs }) => base.clusterTime.onAnnouncement(clusterTimeMs))
   const primaryTracker = new PrimaryTracker({ ...base, members, announcer })
   const failureDetector = new FailureDetector({ ...base, members })
   failureDetector.changed.on((member, isAlive) => {

@@ -90,12 +90,13 @@ export function parseCommandLine<Table extends FlagTable>(
 }
 
 type RawValue = string | boolean | undefined
-type RawFlags<Table extends FlagTable> = {
+type FlagSyntax = { readonly [name: string]: Partial<Flag> }
+type RawFlags<Table extends FlagSyntax> = {
   readonly [Name in keyof Table]?: Table[Name] extends { readonly value: string } ? string : boolean
 }
 
 /** Separates flags from operands without validating their values. @throws UsageError */
-export function splitCommandLine<Table extends FlagTable>(
+export function splitCommandLine<Table extends FlagSyntax>(
   flags: Table,
   args: readonly string[],
 ): { readonly values: RawFlags<Table>; readonly positionals: readonly string[] } {

@@ -29,7 +29,7 @@ async function unlessMissing<T>(work: Promise<T>): Promise<T | null> {
 
 /** Returns the image directory inside a data directory. */
 export function getImageDirectory(dataDirectory: string): string {
-  return join(dataDirectory, 'pictures')
+  return join(dataDirectory, 'images')
 }
 
 /** Returns a function that writes and fsyncs image files during an offline restore. */

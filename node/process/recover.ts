@@ -99,7 +99,7 @@ export function inspectSurvivor(stores: RecoveryStores) {
     pulledIndex: Math.max(local.sales.watermark(), local.revocations.watermark()),
     others: others.map(({ node }) => node),
     addresses: marker?.addresses ?? truncateAddresses(others.map(({ p2p }) => p2p)),
-    superseded: stores.superseded(),
+    staleReason: stores.staleReason(),
     counts: {
       orders: countRows(stores, 'shop', 'orders'),
       accounts: countRows(stores, 'shop', 'accounts'),
@@ -146,7 +146,7 @@ function describeSurvivor(survivor: Survivor): string[] {
     lines.push(
       `certainly missing: order outcomes or account changes between entry ${lastIndex} and ${pulledIndex}, which this node has seen`,
     )
-  if (survivor.superseded !== null) lines.push(`WARNING, this node is fenced: ${survivor.superseded}`)
+  if (survivor.staleReason !== null) lines.push(`WARNING, this node is fenced: ${survivor.staleReason}`)
   lines.push(
     'may be missing: carts, and changes of carts, that only other members stored',
     `given up: ${others.length === 0 ? 'no other member' : others.join(', ')}`,

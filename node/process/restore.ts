@@ -28,7 +28,7 @@ function formatAge(ms: number): string {
 /** Describes what a backup contains and lacks, one statement per line. */
 export function describeBackup(summary: Summary, nowMs: number): string[] {
   const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
-  const { pictures: images, missingImages, unreached } = summary
+  const { images, missingImages, unreached } = summary
   const lines = [
     `a backup of ${formatTime(atMs)}, ${formatAge(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, images: ${images}`,

@@ -104,8 +104,10 @@ export function readDiskSpace(directory: string): DiskSpace {
   return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize }
 }
 
+type ScryptCost = { readonly N: number; readonly r: number; readonly p: number }
+
 /** OWASP's recommendation for scrypt with 32 MiB: N = 2^15, r = 8, p = 3 (Password Storage Cheat Sheet). */
-const scryptCost = { N: 2 ** 15, r: 8, p: 3 } as const
+const scryptCost: ScryptCost = { N: 2 ** 15, r: 8, p: 3 }
 const saltSizeBytes = 16
 const hashSizeBytes = 32
 /** scrypt needs 128 × N × r bytes. Doubled to allow for OpenSSL's overhead. */
@@ -133,30 +135,29 @@ function createLimiter(runningMax: number, waitingMax: number): <T>(work: () => 
  * Returns an scrypt hasher that throws `overloaded` under excess load. Hashes have the form `scrypt$log2(N)$r$p$SALT$HASH`
  * (base64url), so that the cost can be raised later.
  */
-export function systemPasswordHasher(): PasswordHasher {
+export function systemPasswordHasher(cost = scryptCost): PasswordHasher {
   const limitHashes = createLimiter(hashesRunningMax, hashesWaitingMax)
   // Registrations get at most one slot, so that a flood of them can't block logins.
   const limitRegistrations = createLimiter(1, registrationsWaitingMax)
   return {
     hash: (password, requester) => {
-      const work = (): Promise<string> => limitHashes(() => hashPassword(password))
+      const work = (): Promise<string> => limitHashes(() => hashPassword(password, cost))
       return requester === 'anonymous' ? limitRegistrations(work) : work()
     },
-    verify: (password, hash) => limitHashes(() => verifyPassword(password, hash)),
+    verify: (password, hash) => limitHashes(() => verifyPassword(password, hash, cost)),
   }
 }
 
-async function hashPassword(password: string): Promise<string> {
+async function hashPassword(password: string, { N, r, p }: ScryptCost): Promise<string> {
   const salt = randomBytes(saltSizeBytes)
-  const { N, r, p } = scryptCost
   const options = { N, r, p, maxmem: scryptMemoryBytesMax }
   const hash = await scryptAsync(password.normalize('NFC'), salt, hashSizeBytes, options)
   return `scrypt$${Math.log2(N)}$${r}$${p}$${salt.toString('base64url')}$${hash.toString('base64url')}`
 }
 
-async function verifyPassword(password: string, hash: string | null): Promise<boolean> {
+async function verifyPassword(password: string, hash: string | null, cost: ScryptCost): Promise<boolean> {
   if (hash === null) {
-    await hashPassword(password)
+    await hashPassword(password, cost)
     return false
   }
   const parts = hashPattern.exec(hash)

@@ -16,8 +16,6 @@ import { ordersModule } from './orders/module.ts'
 import { paymentsModule } from './payments/module.ts'
 import { quotesModule } from './quotes/module.ts'
 import { remoteImagesModule } from './remote-images/module.ts'
-import { localMigrations } from './schema/local.ts'
-import { shopMigrations } from './schema/shop.ts'
 import { settingsModule } from './settings/module.ts'
 import { stockModule } from './stock/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
@@ -25,9 +23,11 @@ import { withdrawalsModule } from './withdrawals/module.ts'
 
 /** The shop. To add a feature, append its module to this list. */
 export const application = defineApplication({
+  featureLevel: 1,
   modules: [
     currencyModule,
     settingsModule,
+    eventsModule,
     catalogModule,
     imagesModule,
     remoteImagesModule,
@@ -41,16 +41,11 @@ export const application = defineApplication({
     withdrawalsModule,
     paymentsModule,
     erasureModule,
-    eventsModule,
     webhooksModule,
     mailModule,
     backupModule,
     monitoringModule,
   ],
-  baseline: { shop: shopMigrations, local: localMigrations },
-  // Fixes the order in which these parts are hashed, ahead of all others, into the state digest. It must never change,
-  // because voters on different releases compare digests.
-  digestPrefix: ['currency', 'catalogVersion', 'orders', 'accounts', 'clusterTime', 'members'],
 })
 
 /** The databases of a node, with the tables of all modules. */

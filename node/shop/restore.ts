@@ -70,7 +70,7 @@ function restoreCarts({ local }: RestoringStores, { parts }: Backup, random: Ran
 
 function restoreImages({ parts }: Backup, { storeImage }: RestorePorts): void {
   for (const { kind, bytes } of parts()) {
-    const name = kind === 'picture' ? computeImageName(bytes) : null
+    const name = kind === 'image' ? computeImageName(bytes) : null
     if (name !== null) storeImage(name, bytes)
   }
 }
@@ -111,7 +111,7 @@ function startNewTimeline(
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
     // Advance cluster time to now. Otherwise it would catch up with the wall clock by only one day in ten days.
-    tables.setLogTimeMs(Math.max(tables.logTimeMs(), nowMs))
+    tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)

@@ -31,32 +31,19 @@ const isoDigits = digitsByCode({
   4: 'CLF UYW',
 })
 
-/**
- * The decimal digits per currency in shops created by release 0.5.0, which took them from `Intl` (Node.js 26.15, CLDR 48).
- * Unlisted codes had 2. Never change this table, because it defines what those shops' stored amounts mean.
- */
-const legacyDigits = digitsByCode({
-  0: `ADP AFN ALL BIF BYR CLP COP DJF ESP GNF HUF IDR IQD IRR ISK ITL JPY KMF KPW KRW LAK LBP LUF MGA MGF MMK MRO PKR
-      PYG RWF SLL SOS STD SYP TMM TRL UGX UYI VND VUV XAF XOF XPF YER ZMK ZWD`,
-  3: 'BHD JOD KWD LYD OMR TND',
-  4: 'CLF UYW',
-})
-
 /** Returns the currency with its ISO 4217 decimal places, or null if the code is unknown, withdrawn or has no minor unit. */
 export function findIsoCurrency(code: string): Currency | null {
   const digits = isoDigits.get(code)
   return digits === undefined ? null : { code, digits }
 }
 
-/** Returns the currency of a shop created before release 0.6.0, which has no stored digits. */
-export function legacyCurrency(code: string): Currency {
-  return { code, digits: legacyDigits.get(code) ?? 2 }
-}
-
-/** Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. */
+/**
+ * Returns the currency for a new cluster. `code` is the value of `--currency`, or null without the flag. The digits of a
+ * withdrawn code are a guess, which is never stored: `checkCurrencyFlag` accepts such a code only for an existing shop.
+ */
 export function initialCurrency(code: string | null): Currency {
   const chosen = code ?? defaultCurrencyCode
-  return findIsoCurrency(chosen) ?? legacyCurrency(chosen)
+  return findIsoCurrency(chosen) ?? { code: chosen, digits: 2 }
 }
 
 /**

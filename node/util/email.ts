@@ -43,7 +43,7 @@ export function isEmail(text: string): boolean {
   )
 }
 
-/** Returns a text that is equal for all spellings of an address. Orders of earlier releases store addresses as they were sent. */
+/** Returns a text that is equal for all spellings of an address. */
 export function toComparableEmail(text: string): string {
   return normalizeEmail(toStoredEmail(text))
 }

@@ -10,7 +10,7 @@ export type NodeName = string & { readonly __brand: 'NodeName' }
 export type ClusterId = string & { readonly __brand: 'ClusterId' }
 /** A shopper's id: `a…` for an account, or `g…` for a guest. */
 export type UserId = string & { readonly __brand: 'UserId' }
-/** A variant's id, which never changes. A variant that was created before release 0.10 has its SKU of that time as id. */
+/** A variant's id, which never changes. The catalog generates it, unless a client chooses one. */
 export type VariantId = string & { readonly __brand: 'VariantId' }
 /** A stock keeping unit: the merchant's own code for a variant. Several variants may have the same one. */
 export type Sku = string & { readonly __brand: 'Sku' }
@@ -127,8 +127,8 @@ export function guestDay(user: UserId): number {
 }
 
 /** Creates a guest id. It takes cluster time, so that a wrong wall clock cannot create an already expired guest. */
-export function createGuestId(logTimeMs: number, random: Uint8Array): UserId {
-  return `g${Math.floor(logTimeMs / dayMs)}-${Buffer.from(random.subarray(0, 12)).toString('hex')}` as UserId
+export function createGuestId(clusterTimeMs: number, random: Uint8Array): UserId {
+  return `g${Math.floor(clusterTimeMs / dayMs)}-${Buffer.from(random.subarray(0, 12)).toString('hex')}` as UserId
 }
 
 /** Creates an account id from 16 random bytes. */

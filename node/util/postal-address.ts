@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { text } from './id-schemas.ts'
 
 /** Longest `address` field, in characters. */
-export const addressLengthMax = 1_000
+const addressLengthMax = 1_000
 /** Schema of a shipping address with its recipient. */
 export const addressSchema = z.object({
   name: text().max(200).optional(),

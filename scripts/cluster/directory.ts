@@ -14,8 +14,9 @@ import {
 import { join, resolve } from 'node:path'
 import { z } from 'zod'
 import { getErrorCode, CliError, getErrorMessage } from '../../cli/errors.ts'
-import { makeDirectory } from '../../node/core/state/storage.ts'
+import { findDirectoryRefusal, makeDirectory } from '../../node/core/state/storage.ts'
 import { defaultCurrencyCode } from '../../node/util/currencies.ts'
+import { StorageError } from '../../node/util/errors.ts'
 import { tryParseJson } from '../../node/util/json.ts'
 import { nodeIndexMax, type Options } from './options.ts'
 
@@ -25,8 +26,8 @@ const recordSchema = z.object({
   basePort: positive,
   /** Only nodes up to this index may become voters. Null means all. */
   eligible: positive.nullable(),
-  /** The currency with which the shop was created. Absent if a release before 0.11.0 created it. */
-  currency: z.string().optional(),
+  /** The currency with which the shop was created. */
+  currency: z.string().default(defaultCurrencyCode),
   /** The indexes of the cluster's nodes, in the order in which they were added. */
   nodes: z.array(positive).readonly(),
   /** The index of the next node to add. It only increases, so that a removed node's index is never reused. */
@@ -93,6 +94,18 @@ export function claimDirectory(directory: string): void {
   chmodSync(directory, 0o700)
 }
 
+/** Changes nothing. @throws StorageError if a node's data has a format that this release can't use. */
+export function checkFormat(directory: string): void {
+  if (readRecord(directory) === null) return
+  for (const entry of readdirSync(directory).filter((name) => /^n\d+$/.test(name))) {
+    const refusal = findDirectoryRefusal(
+      join(directory, entry),
+      'pass another --data, or delete the shop with up --fresh',
+    )
+    if (refusal !== null) throw new StorageError(directory, refusal)
+  }
+}
+
 /** Deletes the launcher's files from the data directory, and nothing else. */
 export function deleteData(directory: string): void {
   for (const entry of readdirSync(directory)) {
@@ -141,8 +154,8 @@ export function newRecord(
 }
 
 /** @throws CliError if `--currency` is given and differs from the currency of the shop. */
-export function checkCurrency(directory: string, stored: string | undefined, given: string | null): void {
-  if (given === null || stored === undefined || given === stored) return
+export function checkCurrency(directory: string, stored: string, given: string | null): void {
+  if (given === null || given === stored) return
   throw new CliError(
     `the shop in ${directory} sells in ${stored}, and its currency can't be changed; omit --currency, ` +
       `pass another --data, or delete the shop and all its orders with up --fresh --currency ${given}`,

@@ -3,18 +3,18 @@
 import { describeError, CliError } from '../../cli/errors.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { add, down, openCluster, runNodeCommand } from './commands.ts'
-import { getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
-import { parseOptions, usage, type Options } from './options.ts'
+import { checkFormat, getClusterFiles, readRecord, resolveDirectory } from './directory.ts'
+import { parseOptions, type Options } from './options.ts'
 import { progress } from './progress.ts'
 import { clusterStatus, statusJson, statusTable } from './status.ts'
 import { up } from './up.ts'
 
 async function runCommand(options: Options): Promise<void> {
   const { command } = options
+  const startsNodes = ['up', 'start', 'add', 'wipe'].includes(command.kind)
+  if (startsNodes && !options.fresh) checkFormat(resolveDirectory(options.data))
   if ('node' in command) return runNodeCommand(options, command.kind, command.node)
   switch (command.kind) {
-    case 'help':
-      return
     case 'up':
       return up(options, command.count)
     case 'status':
@@ -47,7 +47,6 @@ async function report(options: Options): Promise<void> {
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2), process.env)
-  if (options.command.kind === 'help') return console.log(usage)
   try {
     await runCommand(options)
   } catch (error) {

@@ -1,52 +1,18 @@
-import {
-  formatFlagHelp,
-  splitCommandLine,
-  UsageError,
-  type FlagTable,
-} from '../../node/process/command-line.ts'
+import { splitCommandLine, UsageError } from '../../node/process/command-line.ts'
 import { findIsoCurrency } from '../../node/util/currencies.ts'
 
-const flags = {
-  data: { value: 'DIR', help: 'data directory of the cluster (default ./.souk)' },
-  'base-port': {
-    value: 'PORT',
-    help: 'the shop’s port; node k also serves HTTP at PORT+k and libp2p at PORT+1000+k (default 8080; saved in DIR)',
-  },
-  eligible: { value: 'K', help: 'only the first K nodes may become voters (default all; saved in DIR)' },
-  currency: {
-    value: 'CODE',
-    help: 'the currency of a new shop, such as EUR (default USD; saved in DIR); it can’t be changed later',
-  },
-  fresh: { help: 'with up: stop the nodes and delete their data first' },
-  'no-sample': { help: 'with up: create the cluster without the sample shop' },
-  yes: {
-    help: 'with remove and wipe: proceed even if orders or images are lost, or orders will have only one replica',
-  },
-  follow: { help: 'with logs: stream new lines' },
-  json: { help: 'print only JSON: {"shop", "nodes": [...], "primary", "adminTokenFile"}' },
-  help: { help: 'print this help', short: 'h' },
-} as const satisfies FlagTable
-
-/** The help text of launch-cluster.sh. */
-export const usage = `usage: launch-cluster.sh [up] [N]      start a cluster of N nodes (default 3), or its stopped nodes,
-                                       and add nodes up to N; never removes any
-       launch-cluster.sh status        list the nodes, their processes and roles
-       launch-cluster.sh start NODE    start a node and wait until it is ready
-       launch-cluster.sh stop NODE     SIGTERM: a graceful shutdown
-       launch-cluster.sh kill NODE     SIGKILL: a crash
-       launch-cluster.sh pause NODE    SIGSTOP         resume NODE   SIGCONT, and wait until it is ready
-       launch-cluster.sh wipe NODE     kill it and empty its disk; the next start joins as a new member
-       launch-cluster.sh add           add a node      remove NODE   remove a node permanently
-       launch-cluster.sh logs NODE     print a node's log
-       launch-cluster.sh down          stop all nodes; data and membership are kept
-
-options (before or after the command)
-${formatFlagHelp(flags).join('\n')}
-
-To send e-mail, put the SMTP URL into the file DIR/smtp-url before the nodes start. To take cards,
-put your Stripe secret key into DIR/stripe-key. docs/merchant.md leads through the whole setup.
-
-Exit codes: 0 success, 1 failure, 2 usage error, 3 confirmation (--yes) required. Nodes are named n1, n2, ...`
+/** The launcher's options. usage.txt describes them, so that launch-cluster.sh can print the help without Node.js. */
+export const flags = {
+  data: { value: 'DIR' },
+  'base-port': { value: 'PORT' },
+  eligible: { value: 'K' },
+  currency: { value: 'CODE' },
+  fresh: {},
+  'no-sample': {},
+  yes: {},
+  follow: {},
+  json: {},
+} as const
 
 const nodeCommands = ['start', 'stop', 'kill', 'pause', 'resume', 'wipe', 'remove', 'logs'] as const
 const clusterCommands = ['status', 'add', 'down'] as const
@@ -58,7 +24,6 @@ type LauncherCommand =
   | { readonly kind: 'up'; readonly count: number }
   | { readonly kind: (typeof clusterCommands)[number] }
   | { readonly kind: NodeCommand; readonly node: string }
-  | { readonly kind: 'help' }
 
 /** The parsed command line of launch-cluster.sh. */
 export type Options = Readonly<ReturnType<typeof parseOptions>>
@@ -72,7 +37,7 @@ const basePortMax = 65_535 - 1000 - nodeIndexMax
 /** Parses the launcher's arguments. Options may precede or follow the command. @throws UsageError */
 export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {}) {
   const { values, positionals } = splitCommandLine(flags, args)
-  const command: LauncherCommand = values.help === true ? { kind: 'help' } : parseCommand(positionals)
+  const command = parseCommand(positionals)
   if (values.fresh === true && command.kind !== 'up') throw new UsageError('--fresh is only valid with up')
   if (values['no-sample'] === true && command.kind !== 'up')
     throw new UsageError('--no-sample is only valid with up')
@@ -99,7 +64,6 @@ export function parseOptions(args: readonly string[], env: NodeJS.ProcessEnv = {
 
 function parseCommand(positionals: readonly string[]): LauncherCommand {
   const [first = 'up', ...rest] = positionals
-  if (first === 'help') return { kind: 'help' }
   if (first === 'up') return parseUp(rest)
   if (/^[+-]?\d/.test(first)) return parseUp(positionals)
   const plain = clusterCommands.find((name) => name === first)

@@ -99,7 +99,7 @@ export function createSampleSettings({ currency, digits }: Omit<Money, 'amount'>
 }
 
 /** Imports the sample catalog. @throws CliError */
-export async function importSampleCatalog(client: ClusterClient, currency: string | null): Promise<void> {
+export async function importSampleCatalog(client: ClusterClient, currency: string): Promise<void> {
   using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-sample-'))
   const path = join(directory.path, 'catalog.csv')
   writeFileSync(path, readSampleCatalog(initialCurrency(currency).digits))

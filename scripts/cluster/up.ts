@@ -68,8 +68,6 @@ async function startAll(directory: string, options: Options, count: number): Pro
   if (options.fresh) await deleteCluster(directory)
   const stored = readRecord(directory) ?? newRecord({ ...options, basePort })
   checkCurrency(directory, stored.currency, options.currency)
-  if (stored.currency === undefined && options.currency !== null)
-    progress(`--currency is ignored: the shop in ${directory} exists, and its currency can't be changed`)
   const before = applyOptions(directory, stored, options)
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const nodes = listNodes(directory, record)
@@ -89,10 +87,9 @@ async function startAll(directory: string, options: Options, count: number): Pro
 async function bootstrap(directory: string, before: ClusterRecord, count: number): Promise<void> {
   const record = withMoreNodes(before, Math.max(0, count - before.nodes.length))
   const nodes = listNodes(directory, record)
-  if (record.currency !== undefined)
-    progress(
-      `creating a shop in ${record.currency}; its currency can't be changed later (for another, start over with up --fresh --currency CODE)`,
-    )
+  progress(
+    `creating a shop in ${record.currency}; its currency can't be changed later (for another, start over with up --fresh --currency CODE)`,
+  )
   writeRecord(directory, record)
   await Promise.all(nodes.map((node) => launch(directory, record, node)))
   await waitReady(readyWaitUpMs, ...nodes)
@@ -156,7 +153,7 @@ async function loadSample(directory: string): Promise<void> {
   if (through === undefined) throw new CliError('no node is ready to import the sample catalog')
   const client = createClient(directory, through.local)
   if (record.sample === 'wanted') {
-    await importSampleCatalog(client, record.currency ?? null)
+    await importSampleCatalog(client, record.currency)
     await markSampleProducts(client)
   }
   writeRecord(directory, { ...record, sample: 'imported' })

@@ -9,7 +9,7 @@ import { scenarios } from '../../bench/scenarios.ts'
 import { median, quantile } from '../../bench/statistics.ts'
 import { root } from '../repository/sources.ts'
 
-const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 }, ratioTo050: { min: 1.7 } }
+const speed: Figure = { name: 'speed', unit: '/s', ratio: { min: 0.8 }, ratioToFixedBase: { min: 1.7 } }
 const cost: Figure = { name: 'cost', unit: 'ms', ratio: { max: 1.25 } }
 const wait: Figure = { name: 'wait', unit: 'ms', value: { max: 500 } }
 const errors: Figure = { name: 'errors', unit: '', value: { max: 0 }, isCount: true }
@@ -33,8 +33,7 @@ describe('an aim', () => {
 
   test.each([
     ['fd7d9a9', 'ratio ≥ 1.7', false],
-    ['0.5.0', 'ratio ≥ 1.7', false],
-    ['0.7.0', 'ratio ≥ 0.8', true],
+    ['1.0.0', 'ratio ≥ 0.8', true],
     ['6533446', 'ratio ≥ 0.8', true],
   ])('against %s is "%s"', (baseName, text, isMet) => {
     expect(measure(speed, [100], [150], baseName)[0]?.aim).toEqual({ text, isMet })
@@ -49,10 +48,10 @@ describe('an aim', () => {
     ['a count in a single round', errors, [0, 0, 0], [0, 1, 0], false],
     ['a value that was not measured', wait, [], [], false],
   ])('judges %s', (_, figure, base, head, isMet) => {
-    expect(measure(figure, base, head, '0.7.0')[0]?.aim?.isMet).toBe(isMet)
+    expect(measure(figure, base, head, '1.0.0')[0]?.aim?.isMet).toBe(isMet)
   })
 
-  test('of additions and orders against 0.5.0 is a gain', () => {
+  test('of additions and orders against the fixed base is a gain', () => {
     const aims = ['additions', 'orders'].map((name) =>
       evaluate(scenarios.get(name)?.figures ?? {}, { base: [], head: [] }, 'fd7d9a9')
         .slice(0, 4)

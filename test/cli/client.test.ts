@@ -163,7 +163,7 @@ test('the event stream resumes on another node without duplicates', async () => 
   expect([sentences, sinces]).toEqual([['n1 died', 'n2 leads'], ['2026-01-01T00:00:01.000Z']])
 })
 
-test('retries an import on the next node with the same idempotency key', async () => {
+test('retries an import on the next node with the same idempotency key', { tags: 'scale' }, async () => {
   const keys: unknown[] = []
   const taking =
     (job: (response: ServerResponse) => void): Handler =>

@@ -75,7 +75,7 @@ test('primary transfers the role to the named node', async () => {
   }
 })
 
-test('status --wait and backup fail fast if an image is unavailable', async () => {
+test('status --wait and backup fail fast if an image is unavailable', { tags: 'scale' }, async () => {
   const { app, cluster } = await startShop({ nodes: 1 })
   const there = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
   const images = [{ src: `/pictures/${'0'.repeat(32)}/320x320.webp`, alt: '' }]
@@ -123,30 +123,38 @@ test('log-level changes only the named node, even through another node', async (
   expect(level.json).toEqual({ level: 'debug' })
 })
 
-test('export and import round-trip the catalog, and a dry run lists each difference', async () => {
-  await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
-  const exported = await souk('export', '--to', file('all.csv'), '--json')
-  expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
-  expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
-  writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
-  const dry = await souk('import', file('new.csv'), '--dry-run')
-  expect(dry.text).toMatch(
-    /lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n0 created, 1 updated, .* nothing was changed$/,
-  )
-  const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
-  expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])
-  expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
-})
+test(
+  'export and import round-trip the catalog, and a dry run lists each difference',
+  { tags: 'scale' },
+  async () => {
+    await expect(souk('export', '--json')).rejects.toThrow('--json needs --to FILE')
+    const exported = await souk('export', '--to', file('all.csv'), '--json')
+    expect(exported.json).toEqual({ file: file('all.csv'), stale: false })
+    expect(statSync(file('all.csv')).mode & 0o777).toBe(0o600)
+    writeFileSync(file('new.csv'), readFileSync(file('all.csv'), 'utf8').replace('129.99', '99.99'))
+    const dry = await souk('import', file('new.csv'), '--dry-run')
+    expect(dry.text).toMatch(
+      /lamp updated: variants\.LAMP\.price .* → .*\nwarning: .*script\.\n.*shirt\n0 created, 1 updated, .* nothing was changed$/,
+    )
+    const real = await souk('import', file('new.csv'), '--by', 'Ada Ö.')
+    expect([real.exitCode, real.json]).toEqual([0, expect.objectContaining({ updated: 1, rejected: [] })])
+    expect((await souk('import', file('new.csv'))).text).toMatch(/^0 created, 0 updated/m)
+  },
+)
 
-test('an import says where to watch the copying of images, unless it links to them', async () => {
-  const row = 'vase,Vase,5,https://old.example/vase.jpg'
-  writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
-  const { app } = await startShop()
-  const own = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
-  expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
-  expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
-  expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)
-})
+test(
+  'an import says where to watch the copying of images, unless it links to them',
+  { tags: 'scale' },
+  async () => {
+    const row = 'vase,Vase,5,https://old.example/vase.jpg'
+    writeFileSync(file('vase.csv'), `Handle,Title,Variant Price,Image Src\n${row}\n`)
+    const { app } = await startShop()
+    const own = ['--url', `http://127.0.0.1:${(await app.app.listen('127.0.0.1', 0)).port}`]
+    expect((await souk('import', file('vase.csv'), '--link-images', ...own)).text).not.toContain('images')
+    expect(await app.node.remoteImages.status()).toMatchObject({ state: 'idle' })
+    expect((await souk('import', file('vase.csv'), ...own)).text).toContain(`see ${own[1]}/admin/images`)
+  },
+)
 
 test('an import with an invalid line exits with 1 and reports the line', async () => {
   writeFileSync(file('bad.jsonl'), '{"handle":"x"}\n')
@@ -167,7 +175,7 @@ test('an interrupted download leaves the previous file intact', async () => {
   expect(existsSync(file('orders.csv.part'))).toBe(false)
 })
 
-test('a download survives garbage collection before it is read', async () => {
+test('a download survives garbage collection before it is read', { tags: 'scale' }, async () => {
   const client = new ClusterClient(url, file('token'))
   const { pieces } = await client.download('/api/admin/backup', waitTimeoutMs)
   // Finalizers run on a later event loop tick.
@@ -188,18 +196,22 @@ test('rejects or warns about input that would have no effect', async () => {
   )
 })
 
-test('an import reports its warnings and the variants that it keeps or deletes', async () => {
-  const head =
-    'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'
-  writeFileSync(file('jars.csv'), `${head}jar,,,,M,2\n`)
-  writeFileSync(file('jar.txt'), head)
-  expect((await souk('import', file('jars.csv'))).text).toMatch(
-    /^warning: .*video\.\n  1 product: jar\n1 created/,
-  )
-  expect((await souk('import', file('jar.txt'))).text).toContain('1 variant not in the file: kept')
-  const { text } = await souk('import', file('jar.txt'), '--delete-variants')
-  expect(text).toContain('1 variant not in the file: deleted')
-})
+test(
+  'an import reports its warnings and the variants that it keeps or deletes',
+  { tags: 'scale' },
+  async () => {
+    const head =
+      'Handle,Title,Body (HTML),Option1 Name,Option1 Value,Variant Price\njar,Jar,<video></video>,Size,S,1\n'
+    writeFileSync(file('jars.csv'), `${head}jar,,,,M,2\n`)
+    writeFileSync(file('jar.txt'), head)
+    expect((await souk('import', file('jars.csv'))).text).toMatch(
+      /^warning: .*video\.\n  1 product: jar\n1 created/,
+    )
+    expect((await souk('import', file('jar.txt'))).text).toContain('1 variant not in the file: kept')
+    const { text } = await souk('import', file('jar.txt'), '--delete-variants')
+    expect(text).toContain('1 variant not in the file: deleted')
+  },
+)
 
 test('a wrong token prints a hint about --admin-token-file', async () => {
   writeFileSync(file('wrong'), 'another-token')
@@ -237,7 +249,8 @@ test('an API key can be created, used within its role, and revoked', async () =>
   writeFileSync(file('clerk'), (await souk('key', 'Ada Ö.', '--role', 'catalog', '--for', '30d')).text)
   expect(readFileSync(file('clerk'), 'utf8')).toMatch(/^souk_[\w-]{43}$/)
   const asClerk = ['--admin-token-file', file('clerk')]
-  expect((await souk('import', file('new.csv'), ...asClerk)).text).toMatch(/^0 created/m)
+  writeFileSync(file('clerk.csv'), 'Handle,Title,Variant Price\nclerks-pen,Pen,1.50\n')
+  expect((await souk('import', file('clerk.csv'), ...asClerk)).text).toMatch(/^1 created/m)
   await expect(souk('primary', ...asClerk)).rejects.toThrow(
     /requires an API key with the role operator; yours is catalog/,
   )
@@ -246,7 +259,7 @@ test('an API key can be created, used within its role, and revoked', async () =>
   )
   expect((await souk('key')).text).toMatch(/^NAME .*\nAda Ö\. +catalog +admin /)
   await souk('key', 'Ada Ö.', '--revoke')
-  await expect(souk('import', file('new.csv'), ...asClerk)).rejects.toThrow(
+  await expect(souk('import', file('clerk.csv'), ...asClerk)).rejects.toThrow(
     'this key is unknown, revoked or expired',
   )
 })

@@ -27,18 +27,18 @@ function quantities(doc: CartDocument): Record<string, number> {
 }
 
 function createIntent(doc: CartDocument, changes: Partial<OrderIntent> = {}): OrderIntent {
-  const { lines, tags, dots } = doc.checkout()
+  const { lines, ...entries } = doc.checkout()
   return {
     id,
     user,
     bodyHash: 'b',
     cartHash: 'c',
     currency: 'USD',
-    lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 5 })),
-    tags,
-    dots,
+    lines: lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 5 })),
+    ...entries,
     catalogVersion: 1,
     verdict: 'agreed',
+    terms: { availabilityIndex: 0 },
     createdAtMs: 1,
     ...changes,
   }

@@ -41,12 +41,13 @@ export function sampleCart(user: UserId): { doc: CartDocument; next: Uint8Array[
     bodyHash: 'b',
     cartHash: 'c',
     currency: 'EUR',
-    lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 1 })),
+    lines: lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 1 })),
     tags,
     dots,
     note: 'Grüße ✓',
     catalogVersion: 3,
     verdict: 'agreed',
+    terms: { availabilityIndex: 0 },
     createdAtMs: 1,
   })
   edit({ kind: 'add', variant: 'c' as VariantId, quantity: 9 })

@@ -239,11 +239,12 @@ export class CartSimulation {
       bodyHash: 'b',
       cartHash: 'c',
       currency: 'USD',
-      lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 100 })),
+      lines: lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 100 })),
       tags,
       dots,
       catalogVersion: 1,
       verdict,
+      terms: { availabilityIndex: 0 },
       createdAtMs: step.pick,
     }
     const operation: ModelOperation = { is: 'intent', order, holds: verdict === 'agreed', tags, lines }

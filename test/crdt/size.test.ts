@@ -58,7 +58,8 @@ function order(doc: CartDocument, id: OrderId): void {
     cartHash: 'c'.repeat(64),
     currency: 'USD',
     lines: lines.map((line) => ({
-      sku: line.variant,
+      variant: line.variant,
+      sku: null,
       quantity: line.quantity,
       unitPrice: 1_999,
       title: 'A thing with a name',
@@ -68,12 +69,13 @@ function order(doc: CartDocument, id: OrderId): void {
     contact: { name: 'Ada', email: 'ada@example.org', address: '1 Main Street' },
     catalogVersion: 1,
     verdict: 'agreed',
+    terms: { availabilityIndex: 0 },
     createdAtMs: 1_700_000_000_000,
   })
   doc.recordOutcome(id, { status: 'placed', tags })
 }
 
-test('10,000 edits, 1,000 reloads and 100 orders end below 32 kB', { timeout: 60_000 }, () => {
+test('10,000 edits, 1,000 reloads and 100 orders end below 32 kB', { tags: 'scale', timeout: 60_000 }, () => {
   const { doc, rebases, peakSizeBytes } = simulateEdits(10_000, 1_000, 100)
   const rested = doc.compact({ clientId: 1, lineage: 'at-rest-0000', hour: 100 })
   const figures = `at rest ${rested.sizeBytes()}, peak ${peakSizeBytes}, rebases ${rebases}`
@@ -82,7 +84,7 @@ test('10,000 edits, 1,000 reloads and 100 orders end below 32 kB', { timeout: 60
   assert.ok(rebases > 10 && rebases < 400, figures)
 })
 
-test('a large cart accepts edits indefinitely, and is not full once emptied', () => {
+test('a large cart accepts edits indefinitely, and is not full once emptied', { tags: 'scale' }, () => {
   const writer = writerId(user, 'life', 0)
   let [doc, edits] = [CartDocument.create({ clientId: 1, lineage: 'lineage-0000' }), 0]
   const change = (edit: CartEdit): void => {
@@ -101,34 +103,38 @@ test('a large cart accepts edits indefinitely, and is not full once emptied', ()
   for (const variant of variants) change({ kind: 'add', variant, quantity: 1 })
 })
 
-test('replicas stay as small as the compacting home server, even when a few edits behind', () => {
-  const writer = writerId(user, 'home', 0)
-  let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
-  const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
-  let [earlier, rebases, peakSizeBytes]: [string[], number, number] = [[home.contentHash()], 0, 0]
-  for (let count = 0; count < 1_200; count += 1) {
-    const edit: CartEdit = {
-      kind: 'set',
-      variant: `SKU-${count % 12}` as VariantId,
-      quantity: 1 + (count % 7),
+test(
+  'replicas stay as small as the compacting home server, even when a few edits behind',
+  { tags: 'scale' },
+  () => {
+    const writer = writerId(user, 'home', 0)
+    let home = CartDocument.create({ clientId: 1, lineage: 'home-lineage' })
+    const replicas = [2, 3].map((clientId) => CartDocument.load(home.encode(), { clientId }))
+    let [earlier, rebases, peakSizeBytes]: [string[], number, number] = [[home.contentHash()], 0, 0]
+    for (let count = 0; count < 1_200; count += 1) {
+      const edit: CartEdit = {
+        kind: 'set',
+        variant: `SKU-${count % 12}` as VariantId,
+        quantity: 1 + (count % 7),
+      }
+      home.edit(edit, writer, requestKey(user, String(count), edit))
+      if (home.needsCompaction()) {
+        rebases += 1
+        home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
+      }
+      earlier = [home.contentHash(), ...earlier].slice(0, 8)
+      // Full states, as after a gap: one replica gets every third, the other every seventh.
+      for (const replica of replicas.filter((_, index) => count % [3, 7][index]! === 0)) {
+        replica.merge(home.encode())
+        assert.equal(replica.contentHash(), home.contentHash())
+        peakSizeBytes = Math.max(peakSizeBytes, replica.encode().byteLength)
+      }
     }
-    home.edit(edit, writer, requestKey(user, String(count), edit))
-    if (home.needsCompaction()) {
-      rebases += 1
-      home = home.compact({ clientId: 10 + rebases, lineage: `home-lineage-${count}`, hour: 1, earlier })
-    }
-    earlier = [home.contentHash(), ...earlier].slice(0, 8)
-    // Full states, as after a gap: one replica gets every third, the other every seventh.
-    for (const replica of replicas.filter((_, index) => count % [3, 7][index]! === 0)) {
-      replica.merge(home.encode())
-      assert.equal(replica.contentHash(), home.contentHash())
-      peakSizeBytes = Math.max(peakSizeBytes, replica.encode().byteLength)
-    }
-  }
-  const figures = `peak ${peakSizeBytes}, rebases ${rebases}`
-  assert.ok(peakSizeBytes < 2 * atRestSizeBytesMax, figures)
-  assert.ok(rebases > 2 && rebases < 40, figures)
-})
+    const figures = `peak ${peakSizeBytes}, rebases ${rebases}`
+    assert.ok(peakSizeBytes < 2 * atRestSizeBytesMax, figures)
+    assert.ok(rebases > 2 && rebases < 40, figures)
+  },
+)
 
 test('the estimated size is never below the encoded one, and is exact after encoding', () => {
   const doc = CartDocument.create({ clientId: 1, lineage: 'estimates' })

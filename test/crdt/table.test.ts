@@ -54,11 +54,12 @@ class Node {
       bodyHash: 'body',
       cartHash: 'cart',
       currency: 'USD',
-      lines: lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 250 })),
+      lines: lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 250 })),
       tags,
       dots,
       catalogVersion: 7,
       verdict: 'agreed',
+      terms: { availabilityIndex: 0 },
       createdAtMs: 1_700_000_000_000,
     }
     this.doc.addIntent(intent)
@@ -188,7 +189,11 @@ row(
 const placeA = (one: Node): void => {
   const [intent] = one.doc.pendingIntents()
   assert.ok(intent)
-  assert.deepEqual(intent.lines, [{ sku: tea, quantity: 2, unitPrice: 250 }], 'the order has what it saw')
+  assert.deepEqual(
+    intent.lines,
+    [{ variant: tea, sku: null, title: '', quantity: 2, unitPrice: 250 }],
+    'the order has what it saw',
+  )
   one.doc.recordOutcome(orderA, { status: 'placed', tags: intent.tags })
 }
 

@@ -160,7 +160,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     await changeCatalog(shop.cluster.host('n2'))
     const isFailing = async () => expect((await webhooks.find('books'))?.state?.failingSince).toBeTruthy()
     await vi.waitFor(isFailing, waitMs)
-    shop.cluster.setLogTime(2 * 3_600_000)
+    shop.cluster.setClusterTime(2 * 3_600_000)
   },
   SoukStripeFails: async (shop) => {
     stripes.get(shop)?.useKey('sk_test_wrong')
@@ -175,7 +175,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
       async () => expect((await shop.app.node.mail.status()).problem).toBe('connection'),
       waitMs,
     )
-    shop.cluster.setLogTime(3_600_000)
+    shop.cluster.setClusterTime(3_600_000)
   },
   SoukMailUndeliverable: async (shop) => {
     shop.cluster.network.mailServer.refuse = () => ({
@@ -224,36 +224,48 @@ describe('alerts', () => {
     expect(rules.filter(({ expr }) => isTrue(expr, { before, now }))).toEqual([])
   })
 
-  test('SoukNodeUnreachable uses the up metric that Prometheus records for every target', () => {
-    const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
-    const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
-    expect([rule?.alert, rule?.expr]).toEqual(['SoukNodeUnreachable', 'up{job="souk"} == 0'])
-    raised.set(rule as Rule, { before: up(1), now: up(0) })
-  })
+  test(
+    'SoukNodeUnreachable uses the up metric that Prometheus records for every target',
+    { tags: 'scale' },
+    () => {
+      const [rule] = rules.filter(({ alert }) => !Object.hasOwn(causes, alert))
+      const up = (value: number): Series[] => [{ name: 'up', labels: { job: 'souk' }, value }]
+      expect([rule?.alert, rule?.expr]).toEqual(['SoukNodeUnreachable', 'up{job="souk"} == 0'])
+      raised.set(rule as Rule, { before: up(1), now: up(0) })
+    },
+  )
 
-  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))('$alert', async (rule) => {
-    const shop = await startWatched()
-    const before = await scrape(shop)
-    await causes[rule.alert]?.(shop)
-    await vi.waitFor(
-      async () => {
-        const readings = { before, now: await scrape(shop) }
-        expect(isTrue(rule.expr, readings)).toBe(true)
-        raised.set(rule, readings)
-      },
-      { timeout: waitMs },
-    )
-  })
+  test.each(rules.filter(({ alert }) => Object.hasOwn(causes, alert)))(
+    '$alert',
+    { tags: 'scale' },
+    async (rule) => {
+      const shop = await startWatched()
+      const before = await scrape(shop)
+      await causes[rule.alert]?.(shop)
+      await vi.waitFor(
+        async () => {
+          const readings = { before, now: await scrape(shop) }
+          expect(isTrue(rule.expr, readings)).toBe(true)
+          raised.set(rule, readings)
+        },
+        { timeout: waitMs },
+      )
+    },
+  )
 
-  test('promtool agrees that each alert fires', needs(program('promtool', 'prometheus')), () => {
-    expect(raised.size).toBe(rules.length)
-    const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
-    onTestFinished(() => rmSync(directory, { recursive: true }))
-    const file = join(directory, 'test.yaml')
-    writeFileSync(file, stringify({ rule_files: [path], tests: [...raised].map(promtoolTest) }))
-    const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })
-    expect([status, `${stdout}${stderr}`]).toEqual([0, expect.stringContaining('SUCCESS')])
-  })
+  test(
+    'promtool agrees that each alert fires',
+    { ...needs(program('promtool', 'prometheus')), tags: 'scale' },
+    () => {
+      expect(raised.size).toBe(rules.length)
+      const directory = mkdtempSync(join(tmpdir(), 'souk-alerts-'))
+      onTestFinished(() => rmSync(directory, { recursive: true }))
+      const file = join(directory, 'test.yaml')
+      writeFileSync(file, stringify({ rule_files: [path], tests: [...raised].map(promtoolTest) }))
+      const { status, stdout, stderr } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' })
+      expect([status, `${stdout}${stderr}`]).toEqual([0, expect.stringContaining('SUCCESS')])
+    },
+  )
 
   test('the guide lists every alert, and every alert links to a section of the guide', () => {
     const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')

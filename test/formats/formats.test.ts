@@ -87,15 +87,14 @@ describe('formats', () => {
   it('keeps the released migrations, apart from comments and white space', async () => {
     const entries = [logSchema, application.layout.schemas.shop, application.layout.schemas.local].flatMap(
       ({ title, applicationId, migrations }) =>
-        migrations.map((step, index) => {
-          const sql = typeof step === 'string' ? step : step.additive
-          const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
-          const version = String(index + 1).padStart(2, '0')
-          return [
-            `${title} ${version}`,
-            { applicationId, isAdditive: typeof step !== 'string', digest },
-          ] as const
-        }),
+        Object.entries(migrations).flatMap(([module, steps]) =>
+          steps.map((step, index) => {
+            const sql = typeof step === 'string' ? step : step.additive
+            const digest = hash('sha256', sql.replaceAll(/--.*/g, '').replaceAll(/\s+/g, ' ').trim())
+            const isAdditive = index === 0 || typeof step !== 'string'
+            return [`${title} ${module} ${index + 1}`, { applicationId, isAdditive, digest }] as const
+          }),
+        ),
     )
     await expectGolden('migrations', entries)
   })

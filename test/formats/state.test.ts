@@ -29,15 +29,14 @@ const details = { contact: { ...address, email: 'ada@example.org' }, note: 'Ring
 const account = { email: 'ada@example.org', name: 'Ada', passwordHash: 'hash', createdAt: '2026-01-01' }
 
 const history = [
-  { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: { ...memberJoin('n1'), level: 9 } },
-  { kind: 'member.declare', member: { ...memberJoin('n2'), level: 9, zone: 'north' } },
-  { kind: 'catalog.change', changes: [replace('lamp'), replace('desk')], by: 'test' },
-  { kind: 'preference.set', name: 'brand', revision: 0, json: '{}' },
-  { kind: 'feed.begin' },
+  { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1') },
+  { kind: 'member.declare', member: { ...memberJoin('n2'), zone: 'north' } },
+  { kind: 'catalog.write', changes: [replace('lamp'), replace('desk')], by: 'test' },
+  { kind: 'setting.set', name: 'brand', revision: 0, json: '{}' },
   { kind: 'account.create', account: { ...account, id: user } },
   { kind: 'account.create', account: { ...account, id: otherUser, email: 'bob@example.org' } },
   { kind: 'address.save', user, address: { ...address, id: 'home' } },
-  { kind: 'account.log-off', user },
+  { kind: 'account.revoke-sessions', user },
   { kind: 'tokens.revoke', tokens: [{ id: 'token', expiresAtMs: 2e12 }] },
   { kind: 'order.place', intent: intent(details) },
   { kind: 'order.place', intent: intent({ ...details, id: orderId(2) }) },
@@ -45,8 +44,13 @@ const history = [
     kind: 'order.place',
     intent: intent({ ...details, id: orderId(3), user: otherUser, tags: [tag('x.1')] }),
   },
-  { kind: 'order.change', order: orderId(1), to: 'paid', by: 'shop', reference: 'payment' },
-  { kind: 'order.change', order: orderId(1), to: 'shipped', shipment: { carrier: 'UPS', tracking: '1Z' } },
+  { kind: 'order.transition', order: orderId(1), to: 'paid', by: 'shop', reference: 'payment' },
+  {
+    kind: 'order.transition',
+    order: orderId(1),
+    to: 'shipped',
+    shipment: { carrier: 'UPS', tracking: '1Z' },
+  },
   { kind: 'account.erase', user: otherUser },
   { kind: 'state.check', claim: null },
 ]
@@ -56,7 +60,7 @@ test('a fixed log produces the same results, rows and state digests', async () =
   const stateMachine = new TestStateMachine(stores.shop)
   const lines = history.map((raw) => {
     // Parsing determines the order of the fields, which is stored and hashed.
-    const parsed = application.commands.parse({ v: 1, id: 'id', atMs: 0, body: raw })
+    const parsed = application.commands.parse({ v: 1, id: 'id', atMs: 0, clusterTimeMs: 0, body: raw })
     if ('reason' in parsed) throw new Error(parsed.reason)
     const { result } = stateMachine.run(parsed.command.body as CommandBody)
     return `${raw.kind} ${computeStateDigest(stores.shop)} ${JSON.stringify(result)}`

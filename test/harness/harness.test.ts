@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { repositoryFiles } from '../repository/sources.ts'
-import { selectProjects } from './projects.ts'
+import { isTestInTier, selectProjects } from './projects.ts'
 import { findMissing, formatMissing, program, type Requirement } from './requirements.ts'
 import { runProgram } from './run-program.ts'
 import type { Tier } from './settings.ts'
@@ -20,10 +20,19 @@ describe('tiers', () => {
     expect(new Set([...listFiles('quick'), ...listFiles('rest')])).toEqual(new Set(testFiles))
   })
 
-  test.each(['rest', 'soak'] as const)('%s reruns only the randomized files of the quick tier', (tier) => {
+  test.each(['rest', 'soak'] as const)('%s reruns the randomized files of the quick tier', (tier) => {
     const randomized = ['test/crdt/converge.test.ts', 'test/crdt/fuzz.test.ts', 'test/node/util/lru.test.ts']
     expect(listFiles(tier)).toEqual(expect.arrayContaining([...randomized, 'test/sim/sim.test.ts']))
     expect(listFiles(tier)).not.toContain('test/crdt/cart.test.ts')
+  })
+
+  test('of a file with tests of scale, rest runs exactly what quick leaves out', () => {
+    const file = 'test/crdt/size.test.ts'
+    const listTiers = (tags: string[]): Tier[] =>
+      (['quick', 'rest', 'all'] as const).filter((tier) => isTestInTier(tier, file, tags))
+    expect(listFiles('rest')).toContain(file)
+    expect(listTiers(['scale'])).toEqual(['rest', 'all'])
+    expect(listTiers([])).toEqual(['quick', 'all'])
   })
 })
 

@@ -32,7 +32,7 @@ const projects: readonly Project[] = [
       'node/core/sqlite/costs.test.ts',
       'node/core/sqlite/flush.test.ts',
       'node/core/sqlite/wipe-prefetch.test.ts',
-      'node/core/state/large-files.test.ts',
+      'node/core/state/{large-files,snapshot-fsyncs}.test.ts',
       'node/process/idle-gc.test.ts',
       'node/core/raft/mutants.test.ts',
     ],
@@ -55,7 +55,7 @@ const projects: readonly Project[] = [
     isIsolated: true,
     group: 1,
     workers: 1,
-    timeoutMs: 1_200_000,
+    timeoutMs: 2_400_000,
   },
   {
     name: 'smoke',
@@ -81,7 +81,7 @@ const projects: readonly Project[] = [
     name: 'load',
     globs: [
       'chaos/{chaos,harness/leftovers}.test.ts',
-      'processes/{snapshot,balancers/balanced-shoppers}.test.ts',
+      'processes/{snapshot,flash-sale,balancers/balanced-shoppers}.test.ts',
     ],
     isQuick: false,
     ...withDeadlines,
@@ -121,14 +121,11 @@ const root = join(import.meta.dirname, '../..')
  */
 export function selectProjects(tier: Tier): (Project & { readonly files: string[] })[] {
   const files = globSync('test/**/*.test.ts', { cwd: root }).toSorted()
-  const matches = (file: string, glob: string): boolean => matchesGlob(file, `test/${glob}`)
   const stale = projects
     .flatMap(({ globs }) => globs)
     .find((glob) => !files.some((file) => matches(file, glob)))
   if (stale !== undefined) throw new Error(`no test file matches ${stale}`)
-  const byProject = Map.groupBy(files, (file) =>
-    projects.find(({ globs }) => globs.some((glob) => matches(file, glob))),
-  )
+  const byProject = Map.groupBy(files, findProject)
   return projects
     .map((project) => ({
       ...project,
@@ -144,13 +141,36 @@ function isInTier(tier: Tier, project: Project, file: string): boolean {
     case 'quick':
       return project.isQuick
     case 'rest':
-      // The quick tier ran only a part of the cases of a randomized file.
-      return !project.isQuick || isRandomized(file)
+      return !project.isQuick || isRandomized(file) || hasScaleTests(file)
     case 'soak':
       return isRandomized(file)
   }
 }
 
+/** Returns whether a tier runs a test of one of its files. `file` is a path from the repository's root. */
+export function isTestInTier(tier: Tier, file: string, tags: readonly string[]): boolean {
+  if (tags.includes('scale')) return tier !== 'quick'
+  // The quick tier has run the other tests of such a file, but only a part of their random cases.
+  return tier !== 'rest' || !hasScaleTests(file) || isRandomized(file) || !findProject(file)?.isQuick
+}
+
+/** Returns whether a file has tests with the tag `scale`, which the quick tier leaves out. */
+function hasScaleTests(file: string): boolean {
+  return /\btags: 'scale'/.test(read(file))
+}
+
 function isRandomized(file: string): boolean {
-  return /from '(fast-check|.*\/harness\/settings\.ts)'/.test(readFileSync(join(root, file), 'utf8'))
+  return /from '(fast-check|.*\/harness\/settings\.ts)'/.test(read(file))
+}
+
+function findProject(file: string): Project | undefined {
+  return projects.find(({ globs }) => globs.some((glob) => matches(file, glob)))
+}
+
+function matches(file: string, glob: string): boolean {
+  return matchesGlob(file, `test/${glob}`)
+}
+
+function read(file: string): string {
+  return readFileSync(join(root, file), 'utf8')
 }

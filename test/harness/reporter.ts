@@ -1,4 +1,7 @@
-/** The output of a test run: failures in full, one line per project, how to replay a failure, and what was skipped. */
+/**
+ * The output of a test run: failures in full, one line per project, how to replay a failure, what was skipped, and the
+ * slowest files.
+ */
 
 import {
   DefaultReporter,
@@ -9,6 +12,8 @@ import {
 } from 'vitest/node'
 import { formatMissing } from './requirements.ts'
 import { seed, tier } from './settings.ts'
+
+const slowestFilesCount = 5
 
 type ProjectProgress = { files: number; filesLeft: number; startMs: number | null }
 
@@ -58,7 +63,18 @@ export class Reporter extends DefaultReporter {
       .filter((missing) => missing.length > 0)
     if (skipped.length > 0)
       this.log(`Skipped all or part of ${count(skipped.length, 'test')}. ${formatMissing(skipped.flat())}`)
+    if (modules.length > 1) this.log(formatSlowest(modules))
   }
+}
+
+/** Lists the files that took longest, with their tests and hooks. Imports are left out, because files share them. */
+function formatSlowest(modules: readonly TestModule[]): string {
+  const lines = modules
+    .map((module) => ({ file: module.relativeModuleId, durationMs: module.diagnostic().duration }))
+    .toSorted((one, other) => other.durationMs - one.durationMs)
+    .slice(0, slowestFilesCount)
+    .map(({ file, durationMs }) => `${(durationMs / 1_000).toFixed(1).padStart(7)} s  ${file}`)
+  return ['Slowest files:', ...lines].join('\n')
 }
 
 function count(number: number, noun: string): string {

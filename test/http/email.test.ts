@@ -83,7 +83,7 @@ test('lookup, search and erasure find an order under both forms of its domain, w
   await shopper.open('/checkout')
   await shopper.send('/checkout', { ...ada, email: typed })
   expect(shopper.text).toContain(typed)
-  // Release 0.10 stored the address of an API order as it was sent.
+  // Only the HTTP layer normalizes an address.
   const { token, user } = await guest(app)
   await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
   await app.node.orders.place(parseUserId(user), { key: 'k', hash: '*', contact: { email: typed } })

@@ -54,7 +54,7 @@ test('every operation rejects an unknown field by name, also if it takes no body
   }
 })
 
-test('every operation rejects an unknown query parameter by name', async () => {
+test('every operation rejects an unknown query parameter by name', { tags: 'scale' }, async () => {
   const { app } = await stockedShop()
   for (const { path, request } of await listOperations(app)) {
     const { json } = await fetchFrom(app, `${path}?surplus=1`, request)
@@ -69,9 +69,9 @@ test('a write with an unsupported precondition header is rejected', async () => 
     const { json: problem } = await fetchFrom(app, `/api/admin/${name}`, { method: 'PUT', headers, json })
     return [problem['status'], problem['errors']?.[0]?.['path']]
   }
-  const [key, synonyms] = [{ role: 'operator' }, { groups: [], revision: 0 }]
+  const key = { role: 'operator' }
   expect(await put('keys/ada', key, { 'if-none-match': '*' })).toEqual([400, 'If-None-Match'])
-  expect(await put('synonyms', synonyms, { 'if-match': '"7"' })).toEqual([400, 'If-Match'])
+  expect(await put('keys/ada', key, { 'if-match': '"7"' })).toEqual([400, 'If-Match'])
   expect(await put('products/lamp', lamp, { 'if-none-match': '"1"' })).toEqual([400, 'If-None-Match'])
 })
 

@@ -44,7 +44,7 @@ function apply(stores: OpenedStores, body: CommandBody): void {
   const { index, term, config } = stores.shop.applied()
   const id = `seeded-${index + 1}` as CommandId
   const atMs = Date.UTC(2026, 0, 1)
-  const command: Command = { v: commandVersion, id, atMs, logTimeMs: atMs, body }
+  const command: Command = { v: commandVersion, id, atMs, clusterTimeMs: atMs, body }
   stores.shop.transaction((tables) => {
     const { result } = applyEntry(application.commands, tables, command, index + 1)
     if (!result.ok) throw new Error(`a seeded product was refused: ${result.message}`)
@@ -64,7 +64,7 @@ export function seedCatalog(directory: string, products: number): void {
   for (let from = 0; from < products; from += productsPerVersion) {
     const count = Math.min(productsPerVersion, products - from)
     const changes = Array.from({ length: count }, (_, position) => change(from + position))
-    apply(stores, { kind: 'catalog.update', changes, by: 'seed' })
+    apply(stores, { kind: 'catalog.write', changes, by: 'seed' })
   }
   const { index, term, config } = stores.shop.applied()
   stores.log.resetTo(index, term, config)

@@ -27,8 +27,11 @@ function knowsLaterIncarnation(cluster: TestCluster, node: string, copied: strin
     (name) => new Database(join(cluster.directory, name, 'log.db'), { readonly: true }),
   ) as [Database.Database, Database.Database]
   try {
-    const life = other.prepare('SELECT member_id, starts, age FROM node, lives ORDER BY starts DESC').get()
-    const later = 'SELECT 1 FROM peer_lives WHERE peer = :member_id AND (starts, age) > (:starts, :age)'
+    const life = other
+      .prepare('SELECT member_id, starts, age FROM node, incarnations ORDER BY starts DESC')
+      .get()
+    const later =
+      'SELECT 1 FROM peer_incarnations WHERE peer = :member_id AND (starts, age) > (:starts, :age)'
     return own.prepare(later).get(life) !== undefined
   } finally {
     own.close()

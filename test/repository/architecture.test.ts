@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { selectProjects } from '../harness/projects.ts'
 import { repositoryFiles, root } from './sources.ts'
 
 const page = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8')
@@ -21,6 +22,13 @@ test('each guarantee names tests that exist, and not only the simulator', () => 
   expect(guarantees.filter(({ tests }) => tests.every((path) => path.startsWith('test/sim/')))).toEqual([])
 })
 
+test('each guarantee names a test that `npm test` runs, besides the simulator', () => {
+  const quick = selectProjects('quick')
+    .flatMap((project) => project.files)
+    .filter((path) => !path.startsWith('test/sim/'))
+  expect(guarantees.filter(({ tests }) => !tests.some((path) => quick.includes(path)))).toEqual([])
+})
+
 test('every file that it names exists', () => {
   const named = [...page.matchAll(/`([\w.-]+(?:\/[\w.-]+)+\.(?:ts|js|txt|sh|md))`/g)].flatMap(
     ([, path]) => path ?? [],
@@ -33,7 +41,7 @@ test('its table lists every module', () => {
   const folders = [...files].flatMap(
     (path) => /^(http|crdt|node\/(?:process|(?:core|shop)\/[\w-]+))\/.*\.ts$/.exec(path)?.[1] ?? [],
   )
-  const modules = new Set(folders.filter((folder) => folder !== 'node/shop/schema'))
+  const modules = new Set(folders)
   expect(modules).toContain('node/core/log')
   expect([...modules].filter((module) => !page.includes(`| [${module}](${module}/README.md) |`))).toEqual([])
 })

@@ -11,7 +11,7 @@ import { environmentName } from '../../node/process/command-line.ts'
 import { nodeFlags } from '../../node/process/flags.ts'
 import { runtimeFlags } from '../../node/process/runtime-flags.ts'
 import { linux, needs, program } from '../harness/requirements.ts'
-import { analyzeSource, repositoryFiles, root } from './sources.ts'
+import { analyzeFile, repositoryFiles, root } from './sources.ts'
 
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
 const [image, compose, manifests, unit] = [
@@ -80,7 +80,7 @@ function programFiles(): string[] {
   const entry = /\$root\/([\w/-]+\.ts)/.exec(read('scripts/souk'))?.[1] as string
   const found = new Set([entry])
   for (const path of found)
-    for (const { target, typeOnly } of analyzeSource(path, read(path)).imports)
+    for (const { target, typeOnly } of analyzeFile(path).imports)
       if (!typeOnly && /^\w[\w/-]*\/[\w/.-]+\.tsx?$/.test(target)) found.add(target)
   return [...found]
 }
@@ -90,7 +90,8 @@ test('the image has every file of the program', () => {
   const isKept = (path: string): boolean => kept.some((one) => path === one || path.startsWith(`${one}/`))
   const needed = programFiles()
   expect(needed.length).toBeGreaterThan(100)
-  expect([...needed, 'scripts/souk', 'scripts/with-node'].filter((path) => !isKept(path))).toEqual([])
+  const scripts = ['scripts/souk', 'scripts/with-node', 'scripts/node/check.cjs']
+  expect([...needed, ...scripts].filter((path) => !isKept(path))).toEqual([])
   expect(kept.filter((one) => !repositoryFiles().some((path) => `${path}/`.startsWith(`${one}/`)))).toEqual(
     [],
   )

@@ -5,7 +5,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { findCycles, findViolations, importsSharedTypes, pureFiles } from './modules.ts'
-import { analyzeSource, repositoryFiles, root } from './sources.ts'
+import { analyzeFile, analyzeSource, repositoryFiles, root } from './sources.ts'
 
 const files = repositoryFiles()
 const read = (path: string): string => readFileSync(join(root, path), 'utf8')
@@ -13,9 +13,7 @@ const isSource = (path: string): boolean => /\.tsx?$/.test(path)
 
 describe('the repository', () => {
   test('respects the layers, and uses clocks and randomness only where allowed', () => {
-    const found = files
-      .filter(isSource)
-      .flatMap((path) => findViolations(path, analyzeSource(path, read(path))))
+    const found = files.filter(isSource).flatMap((path) => findViolations(path, analyzeFile(path)))
     expect(found.join('\n')).toBe('')
   })
 
@@ -26,7 +24,7 @@ describe('the repository', () => {
   test('has no import cycles', () => {
     const sources = files.filter((path) => isSource(path) && /^(cli|node|http|crdt)\//.test(path))
     const imports = sources.map((path) => {
-      const targets = analyzeSource(path, read(path))
+      const targets = analyzeFile(path)
         .imports.filter((each) => !importsSharedTypes(path, each))
         .map(({ target }) => target)
       return [path, targets] as const
@@ -58,16 +56,6 @@ describe('the repository', () => {
     }
     const hosts = Object.entries(lock.packages).filter(([, { resolved }]) => resolved !== undefined)
     expect(hosts.map(([path, { resolved }]) => `${path}: ${resolved}`).join('\n')).toBe('')
-  })
-
-  test('installs a Node.js through npm only if the system one is too old for scripts/with-node', () => {
-    const least = /versions\.node\) < (\d+)/.exec(read('scripts/with-node'))?.[1]
-    const { packages } = JSON.parse(read('package-lock.json')) as {
-      packages: { [path: string]: { bin?: { node?: string }; engines?: { node?: string } } }
-    }
-    const runtimes = Object.values(packages).filter(({ bin }) => bin?.node !== undefined)
-    // npm drops this field when it updates one of these packages. Restore it in package-lock.json.
-    expect(runtimes.map(({ engines }) => engines?.node)).toEqual(Array(4).fill(`<${least}`))
   })
 })
 

@@ -47,7 +47,6 @@ const layers: readonly Layer[] = [
   ...application.modules
     .toReversed()
     .map(({ name }) => ({ path: `node/shop/${name}/`, ...shopExtras[name] })),
-  { path: 'node/shop/schema/' },
   { path: 'crdt/', packages: /^yjs$/ },
   { path: 'node/core/' },
   { path: 'node/core/state/', packages: /^better-sqlite3$/, usesNode: true },
@@ -61,7 +60,7 @@ const layers: readonly Layer[] = [
   },
   { path: 'node/core/sqlite/', packages: /^better-sqlite3$/, usesNode: true },
   { path: 'node/core/raft/' },
-  { path: 'node/util/', packages: /^(@prometheus-io\/client|ipaddr\.js)$/ },
+  { path: 'node/util/', packages: /^(@prometheus-io\/client|ipaddr\.js|temporal-polyfill\/implementation)$/ },
 ]
 
 function findLayer(file: string): Layer | undefined {
@@ -158,7 +157,6 @@ export const pureFiles = [
   'shop/catalog/canonical',
   'shop/catalog/diff',
   'shop/catalog/image-urls',
-  'shop/catalog/legacy-change',
   'shop/catalog/merge',
   'shop/catalog/unit-price',
   'shop/catalog/validation',
@@ -283,6 +281,8 @@ function findImpurities(path: string, { imports, uses }: SourceInfo): string[] {
     if (typeof name === 'string') found.push(`${path}:${line} takes ${name} from ${target}; use a port`)
   }
   for (const { name, line } of uses) {
+    // `formatInstant` reads no clock. ECMAScript fixes the format of `toISOString`, so every runtime gives the same text.
+    if (name === 'Date' && path === 'node/core/log/outcome.ts') continue
     if (impureUse.test(name)) found.push(`${path}:${line} names ${name}; use a port`)
   }
   return found

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { loadCommands } from '../../cli/commands.ts'
-import { usage } from '../../scripts/cluster/options.ts'
+import { flags as launcherFlags } from '../../scripts/cluster/options.ts'
 import { root } from './sources.ts'
 
 const allCommands = [
@@ -24,8 +24,7 @@ const allCommands = [
 
 test('docs/operating.md names every command and option of the launcher', () => {
   const guide = readFileSync(join(root, 'docs/operating.md'), 'utf8')
-  const options = [...usage.matchAll(/^ {2}(--[a-z-]+)/gm)].map(([, option]) => option as string)
-  expect(options.length).toBeGreaterThan(5)
+  const options = Object.keys(launcherFlags).map((name) => `--${name}`)
   expect([...allCommands, ...options].filter((word) => !guide.includes(`\`${word}`))).toEqual([])
 })
 

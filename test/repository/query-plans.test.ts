@@ -17,14 +17,14 @@ import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot or integrity thread, or while the node serves no requests. */
 const offTheEventLoop =
-  /schema\.ts$|\/schema\/|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|restore|open|integrity-thread|free-pages)\.ts$/
+  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|restore|open|integrity-thread|free-pages)\.ts$/
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
-  /^SCAN (sqlite_schema|node|lives|peer_lives|members|removed_members|preferences|outbox|catalog_versions)\b/
+  /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|settings|outbox|catalog_versions)\b/
 /** The statements that may have one step that looks like a scan or a sort, each with its reason. */
 const exceptions = [
   // Reads one end of the primary key, and stops at its limit.
-  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|decided_index|account|id)( DESC)? LIMIT (\?|1)/,
+  /SELECT [^()]* FROM \w+ ORDER BY (number|starts|log_index|account|id)( DESC)? LIMIT (\?|1)/,
   /(max|min)\((number|"index"|starts|id)\)/,
   // Reads the start of a partial index in which every row matches.
   /remote_image_uses (ON image = id )?WHERE (state = 'stored'|is_stale = 1) ORDER BY [\w, ]+ LIMIT \?$/,
@@ -37,7 +37,7 @@ const exceptions = [
   // An order has a bounded number of documents.
   /FROM invoices INDEXED BY invoices_by_order WHERE "order" = \? /,
   // Sorts less than one slice of orders.
-  /FROM orders NOT INDEXED WHERE decided_index IN \(SELECT value FROM json_each\(\?\)\) AND .* LIMIT \?$/,
+  /FROM orders NOT INDEXED WHERE log_index IN \(SELECT value FROM json_each\(\?\)\) AND .* LIMIT \?$/,
 ]
 /** Clears the few rows that a new member has pulled, before it applies the log. */
 const unchecked = [`DELETE FROM "${unknownPart}"`]

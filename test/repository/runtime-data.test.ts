@@ -33,6 +33,17 @@ test('the replicated modules use neither Intl nor the local time zone', () => {
   expect(findFiles(replicated, local)).toEqual([])
 })
 
+test('Temporal comes from one file, because the other entry points of its package prefer the global', () => {
+  expect(findFiles(product, /'temporal-polyfill/)).toEqual(['node/util/temporal.ts'])
+})
+
+test('the replicated modules use time zone rules only before a command is proposed, or to answer a read', () => {
+  expect(findFiles(replicated, /\/temporal\.ts'/)).toEqual([
+    'node/shop/invoices/retention.ts',
+    'node/shop/quotes/validation.ts',
+  ])
+})
+
 test('the replicated modules use Unicode tables only where another version of them does no harm', () => {
   // The categories Cc, Co and Cs never change.
   const unicodeTables =

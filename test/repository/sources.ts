@@ -1,7 +1,7 @@
 /** Lists the repository's files, and extracts the imports and global names of a source file from its syntax tree. */
 
 import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseAst } from 'vitest/node'
@@ -41,7 +41,8 @@ export function analyzeSource(path: string, source: string): SourceInfo {
   const program: unknown = parseAst(source, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
   const imports: Import[] = []
   const uses: Use[] = []
-  const lineOf = (node: SyntaxNode): number => source.slice(0, node.start).split('\n').length
+  const lineStarts = [...source.matchAll(/^/gm)].map(({ index }) => index)
+  const lineOf = (node: SyntaxNode): number => lineStarts.findLastIndex((start) => start <= node.start) + 1
   const visit = (node: SyntaxNode): void => {
     const found = toImport(path, node)
     if (found !== null) imports.push({ ...found, line: lineOf(node) })
@@ -53,14 +54,22 @@ export function analyzeSource(path: string, source: string): SourceInfo {
   return { imports, uses }
 }
 
+const analyzed = new Map<string, SourceInfo>()
+
+/** Like {@link analyzeSource}, for a file of the repository. Each file is parsed once per process. */
+export function analyzeFile(path: string): SourceInfo {
+  return analyzed.getOrInsertComputed(path, () => analyzeSource(path, readFileSync(join(root, path), 'utf8')))
+}
+
 /** Returns a node's children, except property names: `shop.performance` is not a use of `performance`. */
 function getChildren(node: SyntaxNode): SyntaxNode[] {
   const label = node['computed'] === true ? null : labelField(node.type)
   const children: SyntaxNode[] = []
-  for (const [field, value] of Object.entries(node)) {
+  for (const field in node) {
     if (field === label) continue
-    const candidates: readonly unknown[] = Array.isArray(value) ? value : [value]
-    children.push(...candidates.filter(isNode))
+    const value = node[field]
+    if (Array.isArray(value)) children.push(...value.filter(isNode))
+    else if (isNode(value)) children.push(value)
   }
   return children
 }

@@ -65,3 +65,16 @@ test('every export of the product has a doc comment', () => {
     'a.ts:3 B',
   ])
 })
+
+/** Matches a version of Souk before 1.0. A number such as 0.5 counts only after a word that announces a version. */
+const earlyRelease = /(?<![\d.])0\.\d+\.0(?![\d.]\d)|\b(releases?|Souk) v?0\.\d/i
+
+test('no file of the product names a release before 1.0', () => {
+  const files = repositoryFiles().filter((path) =>
+    /^(node|crdt|http|cli|scripts|deploy)\/(?!.*\.(png|webp)$)/.test(path),
+  )
+  expect(files).toContain('node/core/sqlite/format.ts')
+  expect(files.filter((path) => earlyRelease.test(read(path)))).toEqual([])
+  const samples = ['since 0.10.0.', 'Release 0.9 lacks it', '10.0.0.1', '0.0.0.0', 'a share of 0.5']
+  expect(samples.filter((text) => earlyRelease.test(text))).toEqual(samples.slice(0, 2))
+})

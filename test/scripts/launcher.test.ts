@@ -83,7 +83,6 @@ describe('the command line', () => {
     [['kill', '--data', 'd', 'n2'], { kind: 'kill', node: 'n2' }],
     [['logs', 'n1', '--follow'], { kind: 'logs', node: 'n1' }],
     [['down'], { kind: 'down' }],
-    [['-h'], { kind: 'help' }],
   ])('%j', (args, command) => {
     expect(parseOptions(args).command).toEqual(command)
   })

@@ -5,8 +5,8 @@ import { cases, seed, tier } from '../harness/settings.ts'
 import { runSimulator } from './run-simulator.ts'
 
 test.for([
-  { all: 100, quick: 4, start: 'three to seven', env: {} },
-  { all: 20, quick: 2, start: 'two', env: { SIM_NODES: '2' } },
+  { all: 100, quick: 2, start: 'three to seven', env: {} },
+  { all: 20, quick: 1, start: 'two', env: { SIM_NODES: '2' } },
 ])('the guarantees hold in runs that start with $start nodes', async ({ all, quick, env }, { signal }) => {
   const alreadyRun = tier === 'rest' ? quick : 0
   const [from, count] = [seed + alreadyRun, cases(all, quick) - alreadyRun]

@@ -49,7 +49,7 @@ function toFormValues(home: HomePage): FormValues {
 
 function welcomeFields({ collections, branding }: AppContext, form: SettingsForm): Html {
   const isOptional = true
-  const links = [collections.productsPath, ...collections.published.map(collectionPath)]
+  const links = ['/products', ...collections.published.map(collectionPath)]
   return html`${field(form, { name: 'heading', label: 'Heading', lengthMax: lengthsMax.title, isOptional, hint: `By default: ${branding.brand.name}` })}
     ${richTextField(form, 'text', 'Text')}
     <div class="pair">
@@ -97,7 +97,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
     heading: reader.text('heading') ?? '',
     text: plainTextToHtml(reader.typed['text'] ?? ''),
     image: readCover(reader),
-    button: label === null ? null : { label, href: href ?? shop.collections.productsPath },
+    button: label === null ? null : { label, href: href ?? '/products' },
     collections: filled.map((name) => reader.text(name)),
   }
   return await submit(reader, {

@@ -108,8 +108,7 @@ function doneNotice({ context }: AdminVisit, { ready }: Checklist): Html | '' {
 
 /** Renders the dashboard's checklist for operators, until the shop is ready. */
 export async function checklistSection(visit: AdminVisit): Promise<Html | ''> {
-  // Most steps can't be done while a member runs release 0.10.
-  if (!hasPermission(visit.staff, 'system') || !visit.shop.collections.isEnabled) return ''
+  if (!hasPermission(visit.staff, 'system')) return ''
   const checklist = await readChecklist(visit.shop)
   return html`${doneNotice(visit, checklist)} ${checklist.ready ? '' : checklistHtml(visit, checklist)}`
 }

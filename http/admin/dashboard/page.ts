@@ -1,11 +1,9 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../context.ts'
-import { toOrderQuery } from '../../import-export/order-query.ts'
 import { defaultAdminName } from '../../security/roles.ts'
 import { table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
@@ -48,19 +46,12 @@ async function loadDashboard(shop: AppContext) {
   const { orders } = shop.node
   const nowMs = shop.now()
   const { timeZone } = shop.i18n
+  const hasProvider = shop.payments.provider !== null
   const [withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
     orNull(shop.node.withdrawals.countOpen()),
     shop.node.stripe.status(),
-    orNull(orders.summary(firstHour(nowMs, daysShown, timeZone))),
-    orNull(
-      orders.list(
-        toOrderQuery(shop, {
-          open: shop.payments.getOpenFilters().toShip,
-          sort: 'oldest',
-          limit: ordersShown,
-        }),
-      ),
-    ),
+    orNull(orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider })),
+    orNull(orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown })),
     orNull(orders.list({ status: 'refused', limit: refusedShown })),
     Promise.race([orNull(shop.imports.newestFirst()), setTimeout(remoteTimeoutMs, null, { ref: false })]),
     Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
@@ -98,10 +89,7 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const today = sumSales(days.slice(-1))
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
-  const { payments } = shop
-  const filters = payments.getOpenFilters()
-  const unpaid = payments.countAwaited(summary)
-  const toShip = summary.paid + summary.toShip - unpaid
+  const { toShip, awaitingPayment: unpaid } = summary
   const figure = (name: string, value: string, more: string | Html): Html =>
     html`<div>
       <dt>${name}</dt>
@@ -111,8 +99,8 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
     ${figure(
       'To ship',
       toShip.toLocaleString('en'),
-      html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref(filters.toShip)}">View orders</a>`}
-      ${unpaid === 0 ? '' : html`· <a href="${listHref(filters.awaited ?? 'awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}`,
+      html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref('to-ship')}">View orders</a>`}
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}`,
     )}
     ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
     ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
@@ -144,7 +132,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
   const currency = shop.node.catalog.currency().code
   const rows = best.map((line) => {
     const { sku, title, quantity, total } = line
-    const handle = shop.node.catalog.variant(getVariantId(line))?.handle
+    const handle = shop.node.catalog.variant(line.variant)?.handle
     const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
     return [html`${name}<small>${sku}</small>`, quantity, shop.i18n.money(total, currency)]
   })
@@ -158,9 +146,10 @@ function deliveryProblems({ webhooks, mail }: Dashboard): Html[] {
   return [
     ...mail.map(({ title, remedy }) => html`<li><a href="/admin/mail">${title}</a>. ${remedy}</li>`),
     ...webhooks.map(
-      ({ name, off }) =>
+      ({ name, disabled }) =>
         html`<li>
-          <a href="/admin/webhooks/${name}">Webhook ${name} ${off === null ? 'is failing' : 'was disabled'}</a
+          <a href="/admin/webhooks/${name}"
+            >Webhook ${name} ${disabled === null ? 'is failing' : 'was disabled'}</a
           >, so its events are not being delivered
         </li>`,
     ),

@@ -1,5 +1,6 @@
 /** Converts between a discount's instants and its first and last day in the shop's time zone. */
 
+import { Temporal } from '../../../node/util/temporal.ts'
 import { toDay } from '../../common/days.ts'
 
 /** Returns the last day of a discount that is valid until just before `endsAt`. */

@@ -9,6 +9,7 @@ import {
   type DiscountFields,
 } from '../../../node/shop/discounts/discount.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
+import { Temporal } from '../../../node/util/temporal.ts'
 import { pathCode, requireDiscount } from '../../api/admin/discounts.ts'
 import { toDay } from '../../common/days.ts'
 import type { AppContext } from '../../context.ts'

@@ -44,7 +44,7 @@ async function loadOverview({ shop, context }: AdminVisit) {
 
 function offHtml({ nodes }: MailStatus): Html {
   if (nodes.some(({ hasSmtp }) => hasSmtp))
-    return html`<p>Email starts as soon as the cluster has a primary, and all nodes run this release.</p>`
+    return html`<p>Email starts as soon as the cluster has a primary.</p>`
   return html`<p><span class="badge">off</span> No SMTP server is set up, so the shop sends no emails.</p>
     <p>
       To turn email on, ask your email provider for its SMTP details, and save them in a file as one line,

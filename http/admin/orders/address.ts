@@ -1,7 +1,7 @@
 /** The page on which staff correct the recipient and address of an order. */
 
 import { html } from 'hono/html'
-import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
+import { isSale } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { toStoredEmail } from '../../../node/util/email.ts'
 import {
@@ -26,12 +26,12 @@ import { describeFailure, formatOrderNumber, orderHref, readRevision, type Failu
 const addressHref = ({ id }: OrderRecord): string => `${orderHref(id)}/address`
 
 function isCorrectable({ contact, status }: OrderRecord): boolean {
-  return contact !== undefined && (isOpenStatus(status) || status === 'shipped')
+  return contact !== undefined && isSale(status)
 }
 
 /** Renders the link to the address page, if the order has an address that can be corrected. */
-export function addressLink({ node }: AppContext, order: OrderRecord): Html | '' {
-  if (!node.orders.supportsAmounts() || !isCorrectable(order)) return ''
+export function addressLink(order: OrderRecord): Html | '' {
+  if (!isCorrectable(order)) return ''
   return html`<p class="needs-write"><a href="${addressHref(order)}">Edit address</a></p>`
 }
 

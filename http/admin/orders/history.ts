@@ -40,14 +40,14 @@ function describeGoods(
 
 /** Renders an order's changes, newest first, with their amounts and items. */
 export function historyHtml(shop: AppContext, order: OrderRecord): Html {
-  const { history, total, currency } = order
+  const { history, currency } = order
   const shipped = history.findIndex(({ status }) => status === 'shipped')
   const items = history.map((entry, index) => {
     const { status, at, reference, credit } = entry
     // A request's money is shown at its outcome, so that the column does not count it twice.
     const reversed = status === 'refund-failed' && entry.wasPending !== true ? entry.amount : undefined
     const other = status === 'credited' ? credit?.total : reversed
-    const amount = status === 'paid' || status === 'refunded' ? (entry.amount ?? total) : other
+    const amount = status === 'paid' || status === 'refunded' ? entry.amount : other
     const goods = describeGoods(shop, order, entry)
     return html`<li>
       <span>

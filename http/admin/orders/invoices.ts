@@ -2,8 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
+import { isSale } from '../../../node/shop/orders/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { pathOrder } from '../../common/input.ts'
@@ -39,13 +39,8 @@ export function formatInvoiceTotal(
   return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
 }
 
-/** Whether an order was placed and not called off. Nobody wants an invoice that a credit note voids at once. */
-function isBillable({ status }: OrderRecord): boolean {
-  return status === 'placed' || status === 'paid' || status === 'shipped'
-}
-
 function issueForm({ node }: AppContext, order: OrderRecord): Html {
-  if (!isBillable(order)) return html`<p>This order has no invoice.</p>`
+  if (!isSale(order.status)) return html`<p>This order has no invoice.</p>`
   const hint =
     node.quotes.settings().value.seller === null
       ? html`To have invoices issued automatically, with your address and tax ID,
@@ -121,16 +116,12 @@ function backToOrder(id: OrderId, number: string): Html {
 
 /** Issues the invoices that the orders lack, and returns the printout of all their documents. */
 export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
-  let reason = 'An order that was canceled, refunded or never placed gets none.'
+  const reason = 'An order that was canceled, refunded or never placed gets none.'
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
-    if (issued.length > 0 || !isBillable(order)) return issued
-    try {
-      await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
-    } catch (error) {
-      if (!isSoukError(error) || error.code !== 'conflict') throw error
-      reason = 'Invoices can be issued once all servers are upgraded.'
-    }
+    // Nobody wants an invoice that a credit note voids at once.
+    if (issued.length > 0 || !isSale(order.status)) return issued
+    await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
     return await loadInvoices(shop, order.id)
   }
   const found: Invoice[][] = []

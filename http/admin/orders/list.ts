@@ -34,10 +34,9 @@ const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'so
 const pageLength = 50
 
 function listTabs({ payments }: AppContext): readonly (readonly [string, FormValues])[] {
-  const { toShip, awaited } = payments.getOpenFilters()
   return [
-    ['To ship', { open: toShip }],
-    ...(awaited === null ? [] : [['Awaiting payment', { open: awaited }] as const]),
+    ['To ship', { open: 'to-ship' }],
+    ...(payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
     ['Shipped', { status: 'shipped' }],
     ['Canceled', { status: 'cancelled' }],
     ['Refund due', { payment: 'refund-due' }],
@@ -116,11 +115,11 @@ const actions = ({ status = '', payment }: FormValues): Html =>
 
 function emptyText({ payments }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return 'No orders found so far. The next page searches further.'
-  const { toShip, awaited } = payments.getOpenFilters()
   const { open, sort: _sort, ...others } = filter
-  if (open !== toShip || awaited === null || Object.keys(others).length > 0) return 'No orders found.'
+  if (open !== 'to-ship' || !payments.mayAwaitPayment() || Object.keys(others).length > 0)
+    return 'No orders found.'
   return html`Nothing to ship.
-    <a href="${listHref(filter, { open: awaited })}">View orders that await payment</a>`
+    <a href="${listHref(filter, { open: 'awaiting-payment' })}">View orders that await payment</a>`
 }
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
@@ -140,9 +139,8 @@ function shippedNotice(count: string | undefined): Html | '' {
 }
 
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
-function restoreFilter(shop: AppContext, text: string | undefined): FormValues {
-  const toShip = `open=${shop.payments.getOpenFilters().toShip}&sort=oldest`
-  const given = Object.fromEntries(new URLSearchParams(text ?? toShip))
+function restoreFilter(text: string | undefined): FormValues {
+  const given = Object.fromEntries(new URLSearchParams(text ?? 'open=to-ship&sort=oldest'))
   const known = Object.entries(given).filter(([name, value]) => filterNames.includes(name) && value !== '')
   const isValid = adminOrdersQuery.safeParse(Object.fromEntries(known)).success
   return isValid ? Object.fromEntries(known) : {}
@@ -150,7 +148,7 @@ function restoreFilter(shop: AppContext, text: string | undefined): FormValues {
 
 async function ordersView({ shop, context }: AdminVisit): Promise<View | Response> {
   if (Object.keys(context.req.query()).length === 0)
-    return seeOther(shop, listHref(restoreFilter(shop, getCookie(context, filterCookie))))
+    return seeOther(shop, listHref(restoreFilter(getCookie(context, filterCookie))))
   const { shipped, ...given } = nonEmptyQuery(context)
   const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
   const found = await shop.node.orders.list(toOrderQuery(shop, query))

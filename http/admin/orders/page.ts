@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import { countReturned, getDeadline, getQuote } from '../../../node/shop/orders/ledger.ts'
 import {
   orderStepSchema,
@@ -56,9 +55,9 @@ const erasureNotice =
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
   const rows = changes.map((change) => {
-    const { title, sku } = node.catalog.variantLabel(getVariantId(change))
+    const { title } = node.catalog.variantLabel(change.variant)
     return [
-      html`${title}<small>${change.sku ?? sku}</small>`,
+      html`${title}<small>${change.sku}</small>`,
       i18n.money(change.old, currency),
       change.new === null ? 'Unavailable' : i18n.money(change.new, currency),
     ]
@@ -128,7 +127,7 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">This ZIP code is unusual for the state. Check the address and the tax before you ship.</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
-    ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(shop, order)}
+    ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(order)}
     <p><a href="/admin/orders${all}">View this customer’s orders</a></p>
   </section>`
 }
@@ -173,7 +172,7 @@ async function orderView(
         <a role="button" class="secondary outline" href="${orderHref(id)}/slip" target="_blank"
           >Packing slip</a
         >
-        ${refundLink(shop, order)} ${cancelForm(shop, order)}
+        ${refundLink(order)} ${cancelForm(shop, order)}
       </div>
     </header>
     ${staleNotice(found)} ${alert(message)} ${await withdrawalNotices(shop, order)}

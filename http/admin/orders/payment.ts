@@ -79,12 +79,11 @@ function moneyForm(shop: AppContext, order: OrderRecord, to: Action, failed: For
     failed.typed['status'] === to
       ? { ...failed, typed: { amount, ...failed.typed } }
       : { typed: { amount }, optional: '' }
-  // A node of release 0.10 would ignore the amount, and record the total.
+  const isZeroRefund = to === 'refunded' && order.total === 0 && due === 0
   return html`<form class="${to}" method="post" action="${orderHref(order.id)}">
     ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: to })}
     ${isPaidAtStripe(order) ? hidden({ manual: 'true' }) : ''}
-    ${shop.node.orders.supportsAmounts() ? amountField(state, order, 'Amount') : ''}
-    ${referenceField(state, to)}
+    ${isZeroRefund ? '' : amountField(state, order, 'Amount')} ${referenceField(state, to)}
     <button class="secondary">${actions[to].button}</button>
   </form>`
 }
@@ -125,11 +124,9 @@ function formsHtml(shop: AppContext, order: OrderRecord, failed: FormState, refu
     return stripeRefundForms(shop, order, Math.min(due, refundable), failed)
   if (order.payment === 'refund-due' && (due > 0 || order.total === 0))
     return moneyForm(shop, order, 'refunded', failed)
-  const isWholeRefund = order.payment === 'paid' && !shop.node.orders.supportsAmounts()
-  const to = isWholeRefund ? 'refunded' : 'paid'
-  return html`<details ${raw(failed.typed['status'] === to ? 'open' : '')}>
-    <summary>${isWholeRefund ? 'Refund in full' : 'Record a surplus payment'}</summary>
-    ${moneyForm(shop, order, to, failed)}
+  return html`<details ${raw(failed.typed['status'] === 'paid' ? 'open' : '')}>
+    <summary>Record a surplus payment</summary>
+    ${moneyForm(shop, order, 'paid', failed)}
   </details>`
 }
 

@@ -42,8 +42,8 @@ function nameAction(order: OrderRecord): string {
 }
 
 /** Renders the link to the refund page, if anything is left to refund or credit. */
-export function refundLink({ node }: AppContext, order: OrderRecord): Html | '' {
-  if (!node.orders.supportsAmounts() || !isCreditable(order)) return ''
+export function refundLink(order: OrderRecord): Html | '' {
+  if (!isCreditable(order)) return ''
   return html`<a role="button" class="secondary outline needs-write" href="${refundHref(order)}"
     >${nameAction(order)}</a
   >`

@@ -115,20 +115,10 @@ function toReviewState(editing: Editing): FormState | null {
   return needsReview || remark !== null ? { source, draft, summary, message: remark } : null
 }
 
-/** Returns the form with the catalog's rejection, which is also shown at the SKU that it names. */
+/** Returns the form with the catalog's rejection. */
 function toFailedState({ source, draft }: Editing, error: SoukError): FormState {
-  const index = draft.variants.findLastIndex(
-    ({ sku }) => sku !== '' && error.message.startsWith(`SKU ${sku} `),
-  )
-  const errors = index === -1 ? {} : { [`sku.${index}`]: describeError(error) }
   const message = `Not saved. ${describeError(error)}`
-  return {
-    source,
-    draft: showErrors(draft, errors),
-    errors,
-    message,
-    status: problemKinds[error.code].status,
-  }
+  return { source, draft, message, status: problemKinds[error.code].status }
 }
 
 /** Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again overwrites that. */

@@ -192,8 +192,7 @@ export function toPatch(
 
 /** Returns the product that a patch would make of `base`. New variants get temporary ids. @throws `invalid-request` */
 export function applyPatch(handle: Handle, fields: ProductPatch, base: ProductFields | null): ProductFields {
-  const context = { createId: () => randomUUID() as VariantId, isLegacy: false }
-  const merged = mergeFields({ op: 'merge', handle, fields }, base, context)
+  const merged = mergeFields({ op: 'merge', handle, fields }, base, () => randomUUID() as VariantId)
   if ('reason' in merged) throw invalidRequest(merged.reason)
   return merged.fields
 }

@@ -39,7 +39,7 @@ function formatHref(visit: AdminVisit, saved?: number): string {
 }
 
 function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
-  const canWrite = hasPermission(visit.staff, 'catalog:write') && visit.shop.node.stock.isSupported()
+  const canWrite = hasPermission(visit.staff, 'catalog:write')
   const firstError = rows.findIndex(({ error }) => error !== undefined)
   return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
     ${hidden({ key })}
@@ -68,7 +68,7 @@ type Content = {
 }
 
 function stockView(visit: AdminVisit, { rows, message, next = null, key = randomUUID() }: Content): View {
-  const { catalog, stock } = visit.shop.node
+  const { catalog } = visit.shop.node
   const { q, handle, sku, state, cursor } = readQuery(visit)
   const filter = { q, handle, sku, state }
   const product = handle === undefined ? null : catalog.product(handle)
@@ -86,8 +86,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
         <span>Export <a href="/admin/export?format=csv">CSV</a></span>
       </div>
     </header>
-    ${stock.isSupported() ? message : notice('Stock can be tracked once all servers run this release.')}
-    ${tabs('Stock', links)}
+    ${message} ${tabs('Stock', links)}
     <form class="filters" method="get" action="${path}" aria-label="Find variants">
       ${hidden({ state })}
       ${searchInput(q, { placeholder: 'Product, SKU or barcode', label: 'Search variants', lengthMax: 200 })}

@@ -1,4 +1,3 @@
-import { z } from '@hono/zod-openapi'
 import {
   brandBody,
   brandSetting,
@@ -7,13 +6,13 @@ import {
   checkBrand,
   writeBrand,
 } from '../../brand/brand.ts'
-import { readIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 
 function brandResponse({ responses, node }: AppContext): Response {
   const { value, revision } = node.settings.read(brandSetting)
-  return responses.json(value, 200, { ETag: `"${revision}"` })
+  return responses.json(value, 200, toEtagHeader(revision))
 }
 
 /** The endpoints that read and replace the branding. */
@@ -25,7 +24,7 @@ export const brandRoutes = [
   }),
   administrator('catalog:write').put('/api/admin/shop', {
     summary: 'Replace the branding. Every node applies it within a second',
-    headers: z.object({ 'If-Match': z.string().optional() }),
+    headers: ifMatchHeader,
     body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: brandSchema },

@@ -14,7 +14,7 @@ import { productSizeBytesMax } from '../../common/limits.ts'
 import { priceBody } from '../../common/request-schemas.ts'
 import { moneyResponse } from '../../common/response-schemas.ts'
 import { serializeMoney } from '../../common/serializers.ts'
-import { readIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import {
@@ -145,9 +145,11 @@ function toResponse(
   { node, responses }: AppContext,
   { value, revision }: SettingValue<CheckoutSettings>,
 ): Response {
-  return responses.json(serializeCheckoutSettings(value, node.catalog.currency()), 200, {
-    ETag: `"${revision}"`,
-  })
+  return responses.json(
+    serializeCheckoutSettings(value, node.catalog.currency()),
+    200,
+    toEtagHeader(revision),
+  )
 }
 
 /** The endpoints that read and replace the checkout settings. */
@@ -159,7 +161,7 @@ export const checkoutSettingsRoutes = [
   }),
   administrator('catalog:write').put('/api/admin/checkout-settings', {
     summary: 'Replace the checkout settings. Omitted fields get their defaults',
-    headers: z.object({ 'If-Match': z.string().optional() }),
+    headers: ifMatchHeader,
     body: settingsBody,
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: checkoutSettingsResponse },

@@ -12,7 +12,7 @@ import {
 } from '../../collections/collection.ts'
 import { getRevision, requireRevision } from '../../collections/collections.ts'
 import { check, requireSameAsPath } from '../../common/input.ts'
-import { readIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import { homeResponse } from '../store/collections.ts'
@@ -20,7 +20,6 @@ import { homeResponse } from '../store/collections.ts'
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
 const writeProblems = ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'] as const
-const ifMatchHeader = z.object({ 'If-Match': z.string().optional() })
 const positionField = z.int().min(1).max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
@@ -40,13 +39,15 @@ function serializeCollection({ collections }: AppContext, collection: Collection
 }
 
 function toResponse(shop: AppContext, collection: Collection): Response {
-  return shop.responses.json(serializeCollection(shop, collection), 200, {
-    ETag: `"${getRevision(collection)}"`,
-  })
+  return shop.responses.json(
+    serializeCollection(shop, collection),
+    200,
+    toEtagHeader(getRevision(collection)),
+  )
 }
 
 function toHomeResponse({ responses }: AppContext, home: HomePage): Response {
-  return responses.json(home, 200, { ETag: `"${getRevision(home)}"` })
+  return responses.json(home, 200, toEtagHeader(getRevision(home)))
 }
 
 async function put(

@@ -1,12 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { brandSizeBytesMax } from '../../brand/brand.ts'
-import { contentPagesSetting, contentPagesSchema, writeContentPages } from '../../brand/content-page.ts'
+import { contentPagesSetting, contentPagesSchema } from '../../brand/content-page.ts'
+import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
 import { administrator } from '../endpoint.ts'
 
 const pagesBodySchema = z
   .strictObject({
     pages: contentPagesSchema,
-    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
+    revision: revisionField,
   })
   .openapi('OwnPages')
 
@@ -17,18 +18,22 @@ export const contentPageRoutes = [
     responses: { 200: pagesBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(contentPagesSetting)
-      return shop.responses.json({ pages: value, revision })
+      return shop.responses.json({ pages: value, revision }, 200, toEtagHeader(revision))
     },
   }),
   administrator('catalog:write').put('/api/admin/pages', {
     summary: 'Replace all content pages. The footer lists them in this order',
-    body: pagesBodySchema,
+    headers: ifMatchHeader,
+    body: pagesBodySchema.partial({ revision: true }),
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: pagesBodySchema },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { pages, revision } }) => {
-      const next = await writeContentPages(shop.node, pages, revision)
-      return shop.responses.json({ pages, revision: next })
+    handler: async (request) => {
+      const { shop, body } = request
+      const revision = await writeIfMatch(request, contentPagesSetting, (required) =>
+        shop.node.settings.write(contentPagesSetting, body.pages, required),
+      )
+      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
     },
   }),
 ]

@@ -15,7 +15,7 @@ import { pageQuery, priceBody } from '../../common/request-schemas.ts'
 import { createListSchema, moneyResponse, timeField } from '../../common/response-schemas.ts'
 import type { HeaderList } from '../../common/responses.ts'
 import { serializeMoney } from '../../common/serializers.ts'
-import { readIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import {
@@ -106,7 +106,7 @@ function serializeNow({ node, now }: AppContext, discount: Discount): object {
 function toResponse(shop: AppContext, discount: Discount, status = 200, headers: HeaderList = {}): Response {
   return shop.responses.json(serializeNow(shop, discount), status, {
     ...headers,
-    ETag: `"${discount.revision}"`,
+    ...toEtagHeader(discount.revision),
   })
 }
 
@@ -158,7 +158,6 @@ async function replace(shop: AppContext, context: Context, fields: DiscountField
 }
 
 const listPath = '/api/admin/discounts'
-const ifMatchHeader = z.object({ 'If-Match': z.string().optional() })
 const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 
 /** The endpoints that list, read and change discount codes. */

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
+import { eventTypes, type ShopEvent } from '../../../node/api.ts'
 import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
-import { eventTypes, type ShopEvent } from '../../../node/shop/events/event.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { invoiceResponse, serializeInvoice } from '../../common/invoices.ts'
 import { orderResponse, productResponse } from '../../common/response-schemas.ts'

@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
-import type { FeedPage, FeedQuery, ShopEvent } from '../../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../../node/api.ts'
+import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { EventStream } from '../../common/event-streams.ts'
 import { check } from '../../common/input.ts'
@@ -77,7 +78,7 @@ function streamFeed(
       while (hasMore && (await stream.waitForCapacity())) {
         // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is not missed.
         hasMore = false
-        const page = await shop.node.feed.read({ ...query, after: cursor, isCurrent: false })
+        const page = await shop.node.feed.read({ ...query, after: cursor, isLinearizable: false })
         if (!page.isEnd) hasMore = true
         cursor = page.next
         send(page)

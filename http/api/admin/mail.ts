@@ -1,11 +1,12 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../../node/api.ts'
 import { audiences, mailSetting, type Audience, type Mail } from '../../../node/shop/mail/mail.ts'
 import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { pathId } from '../../common/input.ts'
 import { emailField } from '../../common/request-schemas.ts'
+import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { hasPermission, type Staff } from '../../security/roles.ts'
 import { administrator } from '../endpoint.ts'
@@ -21,7 +22,7 @@ const settingsBody = z
   .strictObject({
     senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
     merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
-    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
+    revision: revisionField,
   })
   .openapi('MailSettings')
 
@@ -133,19 +134,22 @@ export const mailRoutes = [
     responses: { 200: settingsBody },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(mailSetting)
-      return shop.responses.json({ ...value, revision })
+      return shop.responses.json({ ...value, revision }, 200, toEtagHeader(revision))
     },
   }),
   administrator('system').put('/api/admin/mail/settings', {
     summary: 'Set the sender’s and the merchant’s email address',
-    body: settingsBody,
+    headers: ifMatchHeader,
+    body: settingsBody.partial({ revision: true }),
     responses: { 200: settingsBody },
     problems: ['precondition-failed', ...writeProblems],
-    handler: async ({ shop, body: { revision, ...value } }) =>
-      shop.responses.json({
-        ...value,
-        revision: await shop.node.settings.write(mailSetting, value, revision),
-      }),
+    handler: async (request) => {
+      const { shop, body } = request
+      const revision = await writeIfMatch(request, mailSetting, (required) =>
+        shop.node.settings.write(mailSetting, body, required),
+      )
+      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
+    },
   }),
   administrator('system').post('/api/admin/mail/test', {
     summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',

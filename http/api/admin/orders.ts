@@ -133,7 +133,7 @@ export const adminOrderRoutes = [
     handler: async ({ shop, context, query }) => {
       const user = pathId(context, 'user', parseUserId, 'user')
       const { carts } = shop.node
-      const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'look')
+      const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
       if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
       return shop.responses.json(serializeCart(shop, cart))
     },

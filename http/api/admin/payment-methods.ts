@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { instructionsLengthMax, type PaymentSettings } from '../../../node/shop/orders/payment-methods.ts'
 import type { SettingValue } from '../../../node/shop/settings/setting.ts'
-import { readIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 
@@ -22,7 +22,7 @@ const settingsResponse = z
   .openapi('PaymentSettings')
 
 function toResponse({ responses }: AppContext, { value, revision }: SettingValue<PaymentSettings>): Response {
-  return responses.json(value, 200, { ETag: `"${revision}"` })
+  return responses.json(value, 200, toEtagHeader(revision))
 }
 
 /** The endpoints for the manual payment methods. Only operators write them, because they say where the money goes. */
@@ -34,7 +34,7 @@ export const paymentMethodRoutes = [
   }),
   administrator('system').put('/api/admin/payment-methods', {
     summary: 'Replace the settings for bank transfer and payment on delivery. An omitted method is disabled',
-    headers: z.object({ 'If-Match': z.string().optional() }),
+    headers: ifMatchHeader,
     body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
     responses: { 200: settingsResponse },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],

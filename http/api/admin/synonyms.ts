@@ -6,6 +6,7 @@ import {
   synonyms,
 } from '../../../node/shop/catalog/synonyms.ts'
 import { productSizeBytesMax } from '../../common/limits.ts'
+import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
 import { administrator } from '../endpoint.ts'
 
 const synonymsBodySchema = z
@@ -14,7 +15,7 @@ const synonymsBodySchema = z
       .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
       .max(synonymGroupsMax)
       .openapi({ description: 'Groups of equivalent search terms', example: [['sofa', 'couch', 'settee']] }),
-    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
+    revision: revisionField,
   })
   .openapi('Synonyms')
 
@@ -25,16 +26,22 @@ export const synonymRoutes = [
     responses: { 200: synonymsBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(synonyms)
-      return shop.responses.json({ groups: value, revision })
+      return shop.responses.json({ groups: value, revision }, 200, toEtagHeader(revision))
     },
   }),
   administrator('catalog:write').put('/api/admin/synonyms', {
     summary: 'Replace all search synonyms',
-    body: synonymsBodySchema,
+    headers: ifMatchHeader,
+    body: synonymsBodySchema.partial({ revision: true }),
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: synonymsBodySchema },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { groups, revision } }) =>
-      shop.responses.json({ groups, revision: await shop.node.settings.write(synonyms, groups, revision) }),
+    handler: async (request) => {
+      const { shop, body } = request
+      const revision = await writeIfMatch(request, synonyms, (required) =>
+        shop.node.settings.write(synonyms, body.groups, required),
+      )
+      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
+    },
   }),
 ]

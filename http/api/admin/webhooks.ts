@@ -94,8 +94,8 @@ const replayBody = z
   .openapi('WebhookReplay')
 
 function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSchema> {
-  const { name, url, events, off, state } = view
-  const webhook = { name, url, events, enabled: off === null, disabled: off }
+  const { name, url, events, disabled, state } = view
+  const webhook = { name, url, events, enabled: disabled === null, disabled }
   if (state === null) return { ...webhook, state }
   const { waiting, oldestAt, failingSince } = state
   const givenUp = state.givenUp.map(({ event, at }) => ({ event: String(event), at }))

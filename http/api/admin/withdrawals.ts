@@ -18,6 +18,7 @@ import {
 import { invalidField, pathId } from '../../common/input.ts'
 import { listLimitDefault } from '../../common/limits.ts'
 import { createLimitSchema } from '../../common/request-schemas.ts'
+import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
 import { serializeWithdrawal, withdrawalResponse } from '../../common/withdrawals.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
@@ -105,7 +106,7 @@ const legalBody = z
     pages: z
       .strictObject(legalSchema.shape.pages.shape)
       .describe('The `name` of the content page that holds each text'),
-    revision: z.int().min(0).describe('The revision that you last read; initially 0'),
+    revision: revisionField,
     missing: z
       .array(z.enum(legalPageKinds))
       .optional()
@@ -122,13 +123,14 @@ function respondWithLegal({ node, branding, responses }: AppContext): Response {
   const existing = Object.entries(value.pages).filter(([, chosen]) =>
     branding.pages.some(({ name }) => name === chosen),
   )
-  return responses.json({
+  const legal = {
     ...value,
     pages: Object.fromEntries(existing),
     revision,
     missing: listMissingLegalPages(node),
     offersWithdrawal: offersWithdrawal(node),
-  })
+  }
+  return responses.json(legal, 200, toEtagHeader(revision))
 }
 
 /** The admin endpoints for withdrawals and the legal settings. */
@@ -178,11 +180,13 @@ export const adminWithdrawalRoutes = [
   }),
   administrator('catalog:write').put('/api/admin/legal', {
     summary: 'Replace the legal settings',
-    body: legalBody,
+    headers: ifMatchHeader,
+    body: legalBody.partial({ revision: true }),
     responses: { 200: legalBody },
     problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body: { pages, withdrawalFunction, withdrawalDays, revision } }) => {
-      await saveLegal(shop, { pages, withdrawalFunction, withdrawalDays }, revision)
+    handler: async (request) => {
+      const { shop, body } = request
+      await writeIfMatch(request, legalSetting, (required) => saveLegal(shop, body, required))
       return respondWithLegal(shop)
     },
   }),

@@ -1,12 +1,7 @@
 import { createHash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import {
-  quantityMax,
-  type CartChange,
-  type CartChangeResult,
-  type VariantSelector,
-} from '../../../node/shop/carts/cart.ts'
+import { quantityMax, type CartChange, type CartChangeResult } from '../../../node/shop/carts/cart.ts'
 import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseSku, type Sku, type UserId, type VariantId } from '../../../node/util/ids.ts'
@@ -27,6 +22,9 @@ const addItemBody = z
 
 const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
+/** Names a variant by its id or its SKU. */
+export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
+
 /** Returns the selector for a request's fields. `variant` takes precedence. @throws `invalid-request` if it has neither */
 export function toSelector({
   variant,
@@ -40,13 +38,16 @@ export function toSelector({
   throw invalidField('variant', 'missing; send `variant` or `sku`')
 }
 
-/** Returns the selector for the item in the path, which is a variant's id or its SKU. */
-function pathSelector(context: Context): VariantSelector {
-  return { sku: parseSku(context.req.param('variant')) }
+/** Returns the item in the path, which is a variant's id or its SKU. */
+function pathSelector(context: Context): { item: string } {
+  return { item: parseSku(context.req.param('variant')) }
 }
 
 /** Returns the change that sets an item's quantity. Zero removes the item. */
-export function quantityChange(selector: VariantSelector, quantity: number): CartChange {
+export function quantityChange(
+  selector: { variant: VariantId } | { item: string },
+  quantity: number,
+): CartChange {
   return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
 }
 

@@ -1,6 +1,5 @@
 /** Validates and normalizes the contact of a new order, without failing the retry of an existing one. */
 
-import { isDeepStrictEqual } from 'node:util'
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
@@ -33,36 +32,24 @@ export function readContact(
 ): ReturnType<typeof readAddress<Contact>> {
   const { country, address, postalCode, city, region } = contact
   const lacksCountry = country === undefined && [address, postalCode, city, region].some(Boolean)
-  if (!lacksCountry || !hasRates(shop.node.quotes.settings().value))
-    return readAddress(shop, contact, { ...options, prefix: 'contact.' })
+  const read = readAddress(shop, contact, { ...options, prefix: 'contact.' })
+  if (!lacksCountry || !hasRates(shop.node.quotes.settings().value)) return read
   return {
-    address: contact,
+    ...read,
     errors: [{ path: 'contact.country', message: 'required, because shipping and tax depend on it' }],
   }
 }
 
 /**
- * Calls `place` with the body's contact as it is stored. The key may belong to an order that was placed under other address
- * rules, such as those of an earlier release. Its request hash covers the contact as it was sent, so that is tried too.
- * @throws `invalid-request` if the contact of a new order is not valid, and the errors of `place`
+ * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require more fields.
+ * @throws `invalid-request` if the contact of a new order is not valid, `no-primary`
  */
-export async function withValidContact<Body extends { readonly contact?: Contact | undefined }, Result>(
+export async function requireContact(
   shop: AppContext,
   { user, key }: Attempt,
-  body: Body,
-  place: (body: Body) => Promise<Result>,
-): Promise<Result> {
-  if (body.contact === undefined) return await place(body)
-  const { address: contact, errors } = readContact(shop, body.contact)
+  contact: Contact,
+): Promise<Contact> {
+  const { address, errors } = readContact(shop, contact)
   if (errors.length > 0 && (await findOrderByKey(shop, user, key)) === null) throw invalidAddress(errors)
-  // Release 0.10 would not find the order of a normalized contact if the retry reached it.
-  const first = shop.node.orders.hasOlderMember() ? body.contact : contact
-  const second = first === contact ? body.contact : contact
-  try {
-    return await place({ ...body, contact: first })
-  } catch (error) {
-    if (!isSoukError(error) || error.code !== 'key-reused' || isDeepStrictEqual(contact, body.contact))
-      throw error
-    return await place({ ...body, contact: second })
-  }
+  return address
 }

@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
@@ -26,19 +25,14 @@ import {
 } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import { shopper, shopperOrAdministrator } from '../endpoint.ts'
-import { withValidContact } from './order-contact.ts'
+import { requireContact } from './order-contact.ts'
 import { requireOfferedMethod } from './payments.ts'
 import { explainNotShippable, serializeDiscountRefusal } from './quotes.ts'
 
 type OrderBody = z.output<typeof orderBody>
 
 function outOfStock(shortages: readonly Shortage[] = []): SoukError {
-  return new SoukError('out-of-stock', 'too few of some items are left', {
-    shortages: shortages.map((shortage) => {
-      const { sku, requested, available } = shortage
-      return { variant: getVariantId(shortage), sku, requested, available }
-    }),
-  })
+  return new SoukError('out-of-stock', 'too few of some items are left', { shortages })
 }
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
@@ -171,9 +165,8 @@ export const orderRoutes = [
         throw invalidRequest('an order needs an Idempotency-Key', [
           { path: 'Idempotency-Key', message: 'missing' },
         ])
-      const order = await withValidContact(shop, { user, key }, body, (valid) =>
-        placeOrder(shop, context, user, key, valid),
-      )
+      const contact = body.contact && (await requireContact(shop, { user, key }, body.contact))
+      const order = await placeOrder(shop, context, user, key, { ...body, contact })
       const status = order.status === 'pending' ? 202 : 201
       const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }

@@ -127,7 +127,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     <h1>${i18n.t('account.title')}</h1>
     <form class="account-header" method="post" action="/logout">
       <span>${formatEmail(email)}</span>
-      ${shop.node.emailChanges.isSupported() ? html`<a href="/account/email">${i18n.t('account.emailChange')}</a>` : ''}
+      <a href="/account/email">${i18n.t('account.emailChange')}</a>
       <button class="link">${i18n.t('frame.logOff')}</button>
     </form>
     ${message}

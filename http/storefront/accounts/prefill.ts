@@ -4,22 +4,17 @@ import type { Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { isGuest } from '../../../node/util/ids.ts'
-import { readAddress } from '../../addresses/api-input.ts'
 import type { AppContext } from '../../context.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { bestEffort, loadProfile } from '../../ui/pages.ts'
 
-/** Returns the shopper's saved addresses, or none if they cannot be loaded in time. Those of earlier releases are normalized. */
+/** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
 export async function savedAddresses(
   shop: AppContext,
   { claims }: Shopper,
 ): Promise<readonly SavedAddress[]> {
   if (isGuest(claims.user)) return []
-  const saved = (await bestEffort(shop.node.addresses.list(claims.user))) ?? []
-  return saved.map((stored) => {
-    const { address, errors } = readAddress(shop, stored)
-    return errors.length === 0 ? address : stored
-  })
+  return (await bestEffort(shop.node.addresses.list(claims.user))) ?? []
 }
 
 /** Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no order. */
@@ -40,5 +35,5 @@ export async function prefillIdentity(
   if (shopper === null) return {}
   const { user } = shopper.claims
   if (!isGuest(user)) return await loadProfile(shop, shopper)
-  return await lastContact(shop, shopper, await bestEffort(shop.node.carts.view(user, 'look')))
+  return await lastContact(shop, shopper, await bestEffort(shop.node.carts.view(user, 'inspect')))
 }

@@ -1,8 +1,9 @@
 /** HTML fragments that the cart script shows after "Add to cart", without leaving the page. */
 
 import { html } from 'hono/html'
-import type { CartView, VariantSelector } from '../../../node/shop/carts/cart.ts'
+import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
+import type { VariantSelector } from '../../api/store/cart.ts'
 import type { AppContext } from '../../context.ts'
 import { productImage } from '../../ui/image.ts'
 import type { Html } from '../../ui/layout.ts'

@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
-import type { CartItemView, CartView, VariantSelector } from '../../../node/shop/carts/cart.ts'
+import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
+import type { VariantSelector } from '../../api/store/cart.ts'
 import { isAvailable } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'

@@ -273,10 +273,11 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
     // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
     const idempotencyKey = deriveIdempotencyKey(key, String(count))
     const user = shopper.claims.user
+    const selector = toSelector(form)
     const { cart } = await changeCart(
       shop,
       user,
-      quantityChange(toSelector(form), Math.max(0, count)),
+      quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count)),
       idempotencyKey,
     )
     const done = changedText(shop, cart, form)

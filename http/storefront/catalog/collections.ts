@@ -70,7 +70,7 @@ function collectionPage(visit: Visit): View | Response {
   const handle = context.req.param('handle')
   // Shopify has all products at this path, so a shop that has moved gets links to it.
   if (handle === 'all' && collections.find(handle)?.published !== true)
-    return seeOther(shop, collections.productsPath + new URL(context.req.url).search)
+    return seeOther(shop, `/products${new URL(context.req.url).search}`)
   const collection = collections.requirePublished(handle)
   const { description, image } = collection
   const { view, heading, results, products } = productList(visit, collection)
@@ -108,7 +108,7 @@ async function collectionsPage({ shop, context }: Visit): Promise<View> {
   const body = html`<h1>${title}</h1>
     ${shown.length === 0 ? '' : collectionTiles(await loadTiles(shop, shown))}
     <div class="pages">
-      <a href="${collections.productsPath}">${i18n.t('catalog.title')}</a>
+      <a href="/products">${i18n.t('catalog.title')}</a>
       ${page * listLimitDefault < published.length ? next : ''}
     </div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}

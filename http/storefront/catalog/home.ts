@@ -18,13 +18,13 @@ import { toShopData } from './structured-data.ts'
 
 /** How many products each of several rows shows, and how many a single one does. */
 const [rowLength, singleRowLength] = [4, 12]
-/** The query parameters that make `/` the product list, as it was before release 0.11. */
+/** The query parameters that make `/` the product list. */
 const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
 
 function welcome({ collections, branding, i18n }: AppContext): Html {
   const { heading, text, image, button } = collections.home
   const { name, description = '' } = branding.brand
-  const { label, href } = button ?? { label: i18n.t('catalog.shopAll'), href: collections.productsPath }
+  const { label, href } = button ?? { label: i18n.t('catalog.shopAll'), href: '/products' }
   return html`<section class="welcome">
     <div>
       <h1>${heading || name}</h1>
@@ -67,23 +67,23 @@ function featuredCollections(shop: AppContext): Html | null {
 }
 
 function newestProducts(shop: AppContext): Html {
-  const { i18n, collections, node } = shop
+  const { i18n, node } = shop
   const found = node.catalog.products({ status: 'active', sort: 'newest', limit: singleRowLength })
   if (found.total === 0) return html`<p class="empty-state">${i18n.t('catalog.empty')}</p>`
   const categories = node.catalog.categories()
   const byCategory = html`<section class="featured">
     <header><h2>${i18n.t('catalog.byCategory')}</h2></header>
-    ${categoryLinks(shop, categories)}
+    ${categoryLinks(categories)}
   </section>`
   return html`${categories.length > 1 ? byCategory : ''}
-  ${productRow(shop, i18n.t('catalog.arrivals'), `${collections.productsPath}?sort=newest`, found)}`
+  ${productRow(shop, i18n.t('catalog.arrivals'), '/products?sort=newest', found)}`
 }
 
 function homePage(visit: Visit): View {
   const { shop, context } = visit
   const { collections, branding } = shop
   const { searchParams } = new URL(context.req.url)
-  if (!collections.isEnabled || listParameters.some((name) => searchParams.has(name))) return browse(visit)
+  if (listParameters.some((name) => searchParams.has(name))) return browse(visit)
   const { text, image } = collections.home
   return {
     title: branding.brand.name,

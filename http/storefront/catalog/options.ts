@@ -84,7 +84,7 @@ function choose(
 }
 
 /**
- * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and the `sku` of older links.
+ * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over `sku`.
  * Without any, it selects the first variant that is not sold out.
  */
 export function selectVariant(

@@ -110,15 +110,13 @@ function pagination(
 }
 
 /** Renders links to the largest categories. */
-export function categoryLinks({ collections }: AppContext, categories: readonly FacetCount[]): Html {
+export function categoryLinks(categories: readonly FacetCount[]): Html {
   const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
   return html`<ul class="suggested">
     ${most.map(
       ({ name, count }) =>
         html`<li>
-          <a href="${collections.productsPath}${toQueryString({ category: name })}"
-            >${name} <small>${count}</small></a
-          >
+          <a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>
         </li>`,
     )}
   </ul>`
@@ -150,7 +148,7 @@ function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }
       categories.length === 0
         ? ''
         : html`<p>${i18n.t('catalog.tips')}</p>
-            ${categoryLinks(shop, categories)}`
+            ${categoryLinks(categories)}`
     }
   </div>`
 }
@@ -167,7 +165,7 @@ export function productList({ shop, context }: Visit, collection: Collection | n
   }
   const found = catalog.products(wanted)
   const filter = toFilter(query)
-  const path = collection === null ? shop.collections.productsPath : collectionPath(collection)
+  const path = collection === null ? '/products' : collectionPath(collection)
   const panel = { path, filter, currency, i18n }
   const q = query.q?.trim() ?? ''
   const named = collection?.title ?? query.category ?? query.tag ?? query.vendor

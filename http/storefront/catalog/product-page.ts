@@ -175,7 +175,7 @@ export function productPage({ shop, context }: Visit): View {
   const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
       <ul>
         <li><a href="/">${i18n.t('catalog.home')}</a></li>
-        ${category === '' ? '' : html`<li><a href="${shop.collections.productsPath}${toQueryString({ category })}">${category}</a></li>`}
+        ${category === '' ? '' : html`<li><a href="/products${toQueryString({ category })}">${category}</a></li>`}
       </ul>
     </nav>
     <article class="product" id="product">
@@ -183,7 +183,7 @@ export function productPage({ shop, context }: Visit): View {
       <div>
         <hgroup>
           <h1>${title}</h1>
-          ${vendor === '' ? '' : html`<p><a href="${shop.collections.productsPath}${toQueryString({ vendor })}">${vendor}</a></p>`}
+          ${vendor === '' ? '' : html`<p><a href="/products${toQueryString({ vendor })}">${vendor}</a></p>`}
         </hgroup>
         ${alert(substitutionMessage(i18n, product, chosen, query))}
         ${buyForm(shop, product, chosen, query['quantity'])}
@@ -193,7 +193,7 @@ export function productPage({ shop, context }: Visit): View {
           tags.length === 0
             ? ''
             : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">
-                ${tags.map((tag) => html`<a href="${shop.collections.productsPath}${toQueryString({ tag })}">${tag}</a> `)}
+                ${tags.map((tag) => html`<a href="/products${toQueryString({ tag })}">${tag}</a> `)}
               </nav>`
         }
       </div>

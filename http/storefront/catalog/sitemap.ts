@@ -46,11 +46,12 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
   const products = catalog.activeHandles(first, urlsPerPage)
   if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
   const categories = catalog.categories().filter(({ name }) => name !== '')
-  const { productsPath, published } = shop.collections
+  const { published } = shop.collections
   const others = [
-    ...new Set(['/', productsPath]),
+    '/',
+    '/products',
     ...(published.length === 0 ? [] : ['/collections', ...published.map(collectionPath)]),
-    ...categories.map(({ name }) => productsPath + toQueryString({ category: name })),
+    ...categories.map(({ name }) => `/products${toQueryString({ category: name })}`),
     ...shop.branding.pages.map(contentPageHref),
   ]
   const more = page > 1 ? [] : others.map((path) => base + path)

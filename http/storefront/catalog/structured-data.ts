@@ -184,7 +184,7 @@ export function toStructuredData(shop: AppContext, product: Product, chosen: Var
     brand: vendor === '' ? undefined : { '@type': 'Brand', name: vendor },
   }
   const { category, handle } = product
-  const categoryStep = { name: category, path: shop.collections.productsPath + toQueryString({ category }) }
+  const categoryStep = { name: category, path: `/products${toQueryString({ category })}` }
   const steps = [...(category === '' ? [] : [categoryStep]), { name: title, path: productPath(handle) }]
   return [described, describeBreadcrumbs(shop, steps)]
 }

@@ -39,7 +39,7 @@ function notes(shop: AppContext, handle: Handle): Html | '' {
 }
 
 function list(shop: AppContext, q: string, found: Suggestions): Html {
-  const { i18n, collections } = shop
+  const { i18n } = shop
   const { products, categories, total, nearest } = found
   const searched = nearest?.q ?? q
   const note = describeCorrection(i18n, q, nearest)
@@ -56,12 +56,12 @@ function list(shop: AppContext, q: string, found: Suggestions): Html {
       )}
       ${categories.map(({ name, count }) =>
         option(
-          `${collections.productsPath}${toQueryString({ q: searched, category: name })}`,
+          `/products${toQueryString({ q: searched, category: name })}`,
           html`<span>${i18n.t('suggestions.in', { q: searched, category: name })}</span
             ><small>${count}</small>`,
         ),
       )}
-      ${total === 0 ? '' : option(`${collections.productsPath}${toQueryString({ q })}`, html`<span>${i18n.t('suggestions.all', { count: total })}</span>`)}
+      ${total === 0 ? '' : option(`/products${toQueryString({ q })}`, html`<span>${i18n.t('suggestions.all', { count: total })}</span>`)}
     </div>`
 }
 

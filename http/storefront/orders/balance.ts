@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { getLedger } from '../../../node/shop/orders/ledger.ts'
+import { getLedger, sumCredits } from '../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Html } from '../../ui/layout.ts'
@@ -8,7 +8,7 @@ import { amountRow } from '../../ui/totals.ts'
 /** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
 export function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const { paid, refunded, credited, balance } = getLedger(order)
-  if (paid === 0 && order.credited === undefined) return ''
+  if (paid === 0 && sumCredits(order) === 0) return ''
   const money = (amount: number): string => i18n.money(amount, order.currency)
   const due = html`<p class="total">
     ${i18n.t(balance > 0 ? 'pay.due' : 'pay.refundDue')} <strong>${money(Math.abs(balance))}</strong>

@@ -2,7 +2,6 @@
 
 import { html, raw } from 'hono/html'
 import { noteLengthMax } from '../../../crdt/order-details.ts'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../node/util/ids.ts'
@@ -88,7 +87,7 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
 /** Renders what is left of the items that can't be ordered in full, with a button that lowers their quantities. */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
-  const left = new Map(shortages.map((shortage) => [getVariantId(shortage), shortage.available]))
+  const left = new Map(shortages.map((shortage) => [shortage.variant, shortage.available]))
   const short = cart.items
     .filter(({ forSale }) => forSale)
     .map((item) => ({ item, available: left.get(item.variant) ?? (isAvailable(shop, item) ? Infinity : 0) }))

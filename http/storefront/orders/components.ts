@@ -1,8 +1,7 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
-import { countReturned, getQuote } from '../../../node/shop/orders/ledger.ts'
+import { countReturned, getQuote, sumCredits } from '../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { addressHtml } from '../../addresses/address.ts'
 import { trackingUrl } from '../../common/carriers.ts'
@@ -36,10 +35,10 @@ export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
   const { shortages = [], discountRefusal, newTotal, lines, currency } = order
   if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
   if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
-  const titled = new Map(lines.map((line) => [getVariantId(line), line]))
+  const titled = new Map(lines.map((line) => [line.variant, line]))
   return shortages
     .filter(({ available, requested }) => available < requested)
-    .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(getVariantId(shortage))), shortage))
+    .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
 }
 
 /** Renders why an order was refused or has expired. */
@@ -76,7 +75,7 @@ export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }):
 export function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
   const { lines, total, currency } = order
   if (lines.length === 0) return ''
-  const returned = order.credited === undefined || order.status === 'cancelled' ? [] : countReturned(order)
+  const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
   return html`<ul class="lines">

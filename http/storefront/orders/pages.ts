@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../node/shop/carts/cart.ts'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import { getDeadline } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
@@ -265,7 +264,7 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
   const add = async (line: OrderRecord['lines'][number]): Promise<boolean> => {
-    const variant = getVariantId(line)
+    const { variant } = line
     const change = { kind: 'add', variant, quantity: Math.min(line.quantity, quantityMax) } as const
     try {
       await changeCart(shop, user, change, deriveIdempotencyKey(key, variant))

@@ -80,7 +80,7 @@ export class Announcer {
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
     const { index, term, config } = shop.applied()
-    const message: Omit<Announcement, 'logTimeMs'> = {
+    const message: Omit<Announcement, 'clusterTimeMs'> = {
       term: raftDriver.raft.term,
       primary: selfId,
       catalogVersion: version,
@@ -94,7 +94,7 @@ export class Announcer {
     }
     // Check the lease after reading the state, so that a deposed primary never announces.
     if (!raftDriver.isPrimary()) return
-    const announcement = { ...message, logTimeMs: clusterTime.advance() }
+    const announcement = { ...message, clusterTimeMs: clusterTime.advance() }
     this.#accept(announcement)
     rpc.publish(announcementTopic, announcement)
     this.announced.emit(announcement)

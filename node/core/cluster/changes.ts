@@ -39,15 +39,11 @@ export type Changes<
   readonly announcement: Fields<Record<string, LogIndex | undefined>>
 }
 
-/**
- * Defines a change stream with its own page format. Leave `isFieldRequired` unset for a new stream, because primaries on
- * earlier releases don't announce its `field`.
- */
+/** Defines a change stream with its own page format. Its `field` is optional: during an upgrade, the primary may not know it. */
 export function changes<Request extends PageRequest, Page extends ChangePage>(
-  definition: Names & { readonly rpc: Rpc<Request, Page>; readonly isFieldRequired?: true },
+  definition: Names & { readonly rpc: Rpc<Request, Page> },
 ): Changes<Request, Page> {
-  const schema = definition.isFieldRequired === true ? index : index.optional()
-  return { ...definition, announcement: fields(announcementSchema, { [definition.field]: schema }) }
+  return { ...definition, announcement: fields(announcementSchema, { [definition.field]: index.optional() }) }
 }
 
 /**

@@ -29,11 +29,12 @@ export const createClusterSchema = z.object({ member: memberJoinSchema })
 
 /** The first command of a cluster, which adds the first member. */
 export const createCluster = command('cluster.create', {
-  level: 9,
+  level: 1,
   body: createClusterSchema,
   apply(tables: ClusterRows, body, { index }) {
     if (tables.members.all().length > 0) return failed('conflict', 'the cluster already exists')
     tables.members.storing.emit(body)
+    tables.members.created.emit()
     return saveMember(tables, { ...body.member, draining: false, joinedIndex: index }, index)
   },
 })
@@ -51,12 +52,7 @@ export function findNameConflict({ node, replaceable }: MemberRecord): string | 
  * Adds a member or updates its addresses. A wiped node rejoins under its old name with a new id. If an operator marked the
  * old member replaceable, the node takes over its capacity and right to vote, and the old id is banned.
  */
-function applyMemberJoin(
-  tables: ClusterRows,
-  join: MemberJoin,
-  index: LogIndex,
-  draining = false,
-): MemberOutcome {
+function applyMemberJoin(tables: ClusterRows, join: MemberJoin, index: LogIndex): MemberOutcome {
   if (tables.members.version() === 0) return failed('conflict', 'the cluster does not exist yet')
   if (tables.members.removed().includes(join.id))
     return failed(
@@ -71,7 +67,7 @@ function applyMemberJoin(
   const others = members.filter((member) => member !== replaced)
   const levelInUse = others.length > 0 ? commonFeatureLevel(others) : (replaced?.level ?? 1)
   // Refuse a new node on an older release: the log may hold commands that it does not know and would halt at.
-  if (existing === undefined && (join.level ?? 1) < levelInUse)
+  if (existing === undefined && join.level < levelInUse)
     return failed('conflict', `${join.node} runs an older release than the cluster; upgrade it`)
   if (replaced !== undefined) tables.members.remove(replaced.id)
   const inherited = existing ?? replaced
@@ -79,30 +75,20 @@ function applyMemberJoin(
     ...join,
     eligible: inherited?.eligible ?? join.eligible,
     capacity: inherited?.capacity ?? join.capacity,
-    draining,
+    draining: existing?.draining ?? false,
     joinedIndex: existing?.joinedIndex ?? index,
   }
-  if (existing?.capacityShare !== undefined) member.capacityShare = existing.capacityShare
+  if (existing?.weight !== undefined) member.weight = existing.weight
   if (existing !== undefined && replaced === undefined && isSameMember(existing, member))
     return succeeded({ member: existing })
   return saveMember(tables, member, index)
 }
 
-/** Superseded by `declareMember`. It remains for old log entries. */
-const legacyJoinMember = command('member.join', {
-  level: 1,
-  body: z.object({ member: memberJoinSchema.omit({ zone: true }) }),
-  apply: (tables: ClusterRows, { member }, { index }) => applyMemberJoin(tables, member, index),
-})
-
 /** Adds a member, or updates one whose flags have changed. The `draining` flag survives the member's restart. */
 export const declareMember = command('member.declare', {
-  level: 6,
+  level: 1,
   body: z.object({ member: memberJoinSchema }),
-  apply(tables: ClusterRows, { member }, { index }) {
-    const existing = tables.members.all().find(({ id }) => id === member.id)
-    return applyMemberJoin(tables, member, index, existing?.draining)
-  },
+  apply: (tables: ClusterRows, { member }, { index }) => applyMemberJoin(tables, member, index),
 })
 
 /** Returns whether no member other than `id` may be a voter. Without one, the cluster could never elect a primary. */
@@ -120,7 +106,7 @@ export const updateMember = command('member.update', {
     capacity: z.number().min(0).max(1_000).optional(),
     url: memberRecordSchema.shape.url.optional(),
     p2p: memberRecordSchema.shape.p2p.optional(),
-    level: memberRecordSchema.shape.level,
+    level: memberRecordSchema.shape.level.optional(),
     replaceable: z.boolean().optional(),
   }),
   apply(tables: ClusterRows, update, { index }) {
@@ -139,7 +125,7 @@ export const updateMember = command('member.update', {
       level: update.level ?? before.level,
     }
     // Setting the capacity resets the weight to 1.
-    if (update.capacity !== undefined) delete member.capacityShare
+    if (update.capacity !== undefined) delete member.weight
     if (update.replaceable === true) member.replaceable = true
     if (update.replaceable === false) delete member.replaceable
     if (isSameMember(before, member)) return succeeded({ member: before })
@@ -152,7 +138,7 @@ export const updateMember = command('member.update', {
  * the state machine because only the log serializes concurrent requests.
  */
 export const retireMember = command('member.retire', {
-  level: 4,
+  level: 1,
   body: z.object({ id: memberIdSchema, confirmed: z.boolean() }),
   apply(tables: ClusterRows, retire, position) {
     const eligible = tables.members.all().filter((member) => member.eligible)
@@ -167,22 +153,22 @@ export const retireMember = command('member.retire', {
 
 /** Sets a member's weight. The primary proposes it according to load. */
 export const weighMember = command('member.weigh', {
-  level: 3,
-  body: z.object({ id: memberIdSchema, share: z.number().gt(0).max(1) }),
-  apply(tables: ClusterRows, { id, share }, { index }) {
+  level: 1,
+  body: z.object({ id: memberIdSchema, weight: z.number().gt(0).max(1) }),
+  apply(tables: ClusterRows, { id, weight }, { index }) {
     const before = tables.members.all().find((member) => member.id === id)
     if (before === undefined) return failed('not-found', 'no such member')
     const member: MemberRecord = { ...before }
-    if (share === 1) delete member.capacityShare
-    else member.capacityShare = share
+    if (weight === 1) delete member.weight
+    else member.weight = weight
     if (isSameMember(before, member)) return succeeded({ member: before })
     return saveMember(tables, member, index)
   },
 })
 
 /** Records that users' data has reached the server sets of member list `version`, and forgets older lists. */
-export const completeHandOff = command('member.settled', {
-  level: 5,
+export const completeHandOff = command('member.complete-hand-off', {
+  level: 1,
   body: z.object({ version: z.int().min(0) }),
   apply(tables: ClusterRows, { version }, { index }) {
     const placements = tables.members.placements()
@@ -212,7 +198,6 @@ export const removeMember = command('member.remove', {
 /** All commands that change the member list. */
 export const clusterCommands = [
   createCluster,
-  legacyJoinMember,
   declareMember,
   updateMember,
   retireMember,

@@ -23,12 +23,12 @@ const probeRetryDelayMs = 500
 const ageLeadMs = 100
 
 /** A member's progress in moving users' data: the newest member lists for which it has scanned and replicated it. */
-export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'settledVersion'>
+export type PlacementVersions = Pick<Heartbeat, 'placedVersion' | 'handedOffVersion'>
 
 /** The heartbeat fields that other services supply to the failure detector. At run time, modules add their own. */
 type OwnHeartbeat = Omit<
   MessageOf<typeof heartbeatTopic>,
-  'member' | 'starts' | 'life' | 'age' | 'isCopy' | 'sequence' | 'stopping' | 'membersVersion'
+  'member' | 'starts' | 'incarnation' | 'age' | 'isStale' | 'sequence' | 'stopping' | 'membersVersion'
 >
 
 /** A member's last heartbeat, and the monotonic time of its arrival. */
@@ -54,7 +54,7 @@ const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   users: 0,
   activeUsers: 0,
   placedVersion: 0,
-  settledVersion: 0,
+  handedOffVersion: 0,
   loadPercent: 0,
   catalogVersion: 0,
   catalogDigest: emptyDigest,
@@ -152,27 +152,27 @@ export class FailureDetector {
 
   /**
    * Sends the final heartbeat before a shutdown, directly to each peer: peers distrust a gossiped one that arrives after
-   * the connection closes. `isCopy` reports that this node's data directory is an outdated copy.
+   * the connection closes. `isStale` reports that this node's data directory is an outdated copy.
    */
-  announceShutdown({ isCopy }: { isCopy: boolean }): void {
-    for (const { id } of this.#options.transport.connected()) this.#send(id, { isCopy })
+  announceShutdown({ isStale }: { isStale: boolean }): void {
+    for (const { id } of this.#options.transport.connected()) this.#send(id, { isStale })
   }
 
-  #send(to?: MemberId, shutdown?: { isCopy: boolean }): void {
+  #send(to?: MemberId, shutdown?: { isStale: boolean }): void {
     if (!this.#options.members.selfIsMember()) return
     const { selfId, stores, rpc } = this.#options
-    const { starts, id: life, age } = stores.log.incarnation()
+    const { starts, id: incarnation, age } = stores.log.incarnation()
     this.#sequence += 1
     this.#lastOwn = this.#collect()
     const { receivedAtMs: _, ...own } = this.#lastOwn
     const message = {
       member: selfId,
       starts,
-      life,
+      incarnation,
       age,
       sequence: this.#sequence,
       stopping: shutdown !== undefined,
-      ...(shutdown?.isCopy === true ? shutdown : {}),
+      ...(shutdown?.isStale === true ? shutdown : {}),
       membersVersion: this.#options.members.version(),
       ...own,
     }
@@ -219,7 +219,7 @@ export class FailureDetector {
       ...message,
       // Keep the highest progress in moving users' data: a restarted member reports 0 until it has rescanned its data.
       placedVersion: Math.max(message.placedVersion, seen.info?.placedVersion ?? 0),
-      settledVersion: Math.max(message.settledVersion, seen.info?.settledVersion ?? 0),
+      handedOffVersion: Math.max(message.handedOffVersion, seen.info?.handedOffVersion ?? 0),
       receivedAtMs: seen.receivedAtMs,
     }
     this.#setAlive(from, seen, !message.stopping)

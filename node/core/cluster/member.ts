@@ -24,12 +24,12 @@ export const memberRecordSchema = z.object({
   capacity: z.number().min(0).max(1_000),
   /** Log index at which the member joined. */
   joinedIndex: z.int().min(0),
-  /** The feature level of the member's release. Defaults to 1. */
-  level: z.int().min(1).optional(),
+  /** The feature level of the member's release. */
+  level: z.int().min(1),
   /** The member's failure zone. All members without one are treated as sharing a single extra zone. */
   zone: zoneSchema.optional(),
   /** The fraction of `capacity` that counts when users are assigned. Lowered after an overload. Defaults to 1. */
-  capacityShare: z.number().gt(0).lt(1).optional(),
+  weight: z.number().gt(0).lt(1).optional(),
   /** Set by an operator when the member's disk is lost. The next node that joins under this name replaces it. */
   replaceable: z.literal(true).optional(),
 })
@@ -39,7 +39,7 @@ export type MemberRecord = z.infer<typeof memberRecordSchema>
 export const memberJoinSchema = memberRecordSchema.omit({
   joinedIndex: true,
   draining: true,
-  capacityShare: true,
+  weight: true,
   replaceable: true,
 })
 /** The fields that a node declares about itself when it joins. */

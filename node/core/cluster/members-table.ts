@@ -19,7 +19,7 @@ export type ClusterRows = LogRows & {
 export type Placement = {
   readonly since: LogIndex
   /** `capacity` is the effective capacity, with the weight applied. */
-  readonly members: readonly Omit<PlacementMember, 'capacityShare'>[]
+  readonly members: readonly Omit<PlacementMember, 'weight'>[]
 }
 /**
  * The maximum number of member lists kept while users' data moves to new server sets. Each membership change during a move
@@ -45,6 +45,8 @@ export class MemberTable {
    * the fields that they added to that message.
    */
   readonly storing = new Emitter<[message: object]>()
+  /** Emitted inside the transaction that applies `cluster.create`. */
+  readonly created = new Emitter()
   readonly #connection: Connection
   readonly #meta: Meta
   #featureLevel: number | null = null
@@ -80,7 +82,7 @@ export class MemberTable {
 
   /**
    * Returns the member lists from which server sets are computed, the current one first. Users' data may remain in the sets
-   * of an earlier list until `member.settled` is applied.
+   * of an earlier list until `member.complete-hand-off` is applied.
    */
   placements(): readonly Placement[] {
     const known = this.#meta.get<readonly Placement[] | null>('placements', null)

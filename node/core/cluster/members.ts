@@ -157,7 +157,7 @@ export class Members {
 
   /** Adopts a peer's list if its version is newer. Non-voters also persist it; voters get it through the log. */
   adopt(list: MemberList): void {
-    this.#options.clusterTime.initialize(list.logTimeMs)
+    this.#options.clusterTime.initialize(list.clusterTimeMs)
     if (list.membersVersion <= this.#version) return
     const { shop } = this.#options.stores
     if (shop.replicationMode() !== 'log') {

@@ -16,7 +16,7 @@ import { placementsMax } from './members-table.ts'
 const index = z.int().min(0)
 const term = z.int().min(0)
 /** Cluster time at the sender. */
-const logTimeMs = z.int().min(0)
+const clusterTimeMs = z.int().min(0)
 
 /**
  * The maximum number of nodes of sibling clusters (other live clusters restored or recovered from the same data) that a
@@ -41,7 +41,7 @@ export const memberListSchema = z.object({
   primary: memberIdSchema.nullable(),
   /** The sender's catalog version, which tells a starting node how far behind it is. */
   catalogVersion: index,
-  logTimeMs,
+  clusterTimeMs,
   /** The member lists from which current and earlier server sets are computed, newest first. */
   placements: z
     .array(z.object({ since: index, members: z.array(placedSchema).max(1_000) }))
@@ -74,7 +74,7 @@ export const membersRpc = rpc('members', {
 /** A proposal to create a cluster of `nodes`. Modules can add fields to it, and refuse it based on their values. */
 export const bootstrapSchema = z.object({ nodes: z.array(memberIdSchema).max(1_000) })
 /** Asks a peer to consent to a new cluster of `nodes`: the nodes without data that the sender has found. */
-export const bootstrapRpc = rpc('may-begin', {
+export const bootstrapRpc = rpc('bootstrap', {
   request: bootstrapSchema,
   /** The reason for refusing, or null for consent. */
   response: z.object({ refusal: text().max(500).nullable() }),
@@ -82,7 +82,7 @@ export const bootstrapRpc = rpc('may-begin', {
 })
 
 /** Asks the primary to transfer its role to `to`, or to the best voter if `to` is null. */
-export const transferPrimaryRpc = rpc('hand-over', {
+export const transferPrimaryRpc = rpc('primary-transfer', {
   request: z.object({ to: memberIdSchema.nullable() }),
   response: z.object({ primary: memberIdSchema, term }),
 })
@@ -94,7 +94,7 @@ export const logLevelRpc = rpc('log-level', {
 })
 
 /** Requests a full snapshot. Sent by a member that starts to follow the log, or that has lost shop.db. */
-export const snapshotRequestRpc = rpc('snapshot-want', { request: z.object({}), response: z.object({}) })
+export const snapshotRequestRpc = rpc('snapshot-request', { request: z.object({}), response: z.object({}) })
 
 /** The RPCs of this module. */
 export const clusterRpcs = [
@@ -121,18 +121,18 @@ export const announcementSchema = z.object({
   configIndex: index,
   /** Term of the committed entry at `configIndex`. */
   configTerm: index,
-  logTimeMs,
+  clusterTimeMs,
 })
 
 /** A member's heartbeat. Modules extend it with `fields`. */
 export const heartbeatSchema = z.object({
   member: memberIdSchema,
   starts: z.int().min(1),
-  life: incarnationIdSchema,
+  incarnation: incarnationIdSchema,
   /** A counter that grows while the sender writes to disk. A lower value later reveals a rolled-back data directory. */
   age: index,
   /** True if the sender has found its data directory to be stale and is stopping. */
-  isCopy: z.boolean().optional(),
+  isStale: z.boolean().optional(),
   /** Increases with each heartbeat of an incarnation, so that receivers can drop stale ones. */
   sequence: z.int().min(0),
   draining: z.boolean(),
@@ -146,7 +146,7 @@ export const heartbeatSchema = z.object({
   membersVersion: index,
   /** The latest member list version for which the sender has moved its users' data to their new server sets. */
   placedVersion: index,
-  settledVersion: index,
+  handedOffVersion: index,
   /** Data that the member lacks or has yet to hand off. */
   backlogs: backlogsSchema,
   /** Nodes of other live clusters that were restored or recovered from the same data. Absent if there are none. */
@@ -158,10 +158,10 @@ export const heartbeatSchema = z.object({
 })
 
 /** The primary's periodic announcement. */
-export const announcementTopic = topic('lease', { message: announcementSchema })
+export const announcementTopic = topic('announcement', { message: announcementSchema })
 
 /** Each member's periodic heartbeat. */
-export const heartbeatTopic = topic('presence', { message: heartbeatSchema })
+export const heartbeatTopic = topic('heartbeat', { message: heartbeatSchema })
 
 /** The gossip topics of this module. */
 export const clusterTopics = [announcementTopic, heartbeatTopic]

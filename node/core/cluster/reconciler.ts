@@ -120,7 +120,7 @@ export class Reconciler {
     const member = describeSelf(this.#options)
     const shared = fields.collect(createClusterSchema)
     log
-      .propose(createCluster, 'cluster.begin' as CommandId, { ...shared, member })
+      .propose(createCluster, 'cluster.create' as CommandId, { ...shared, member })
       .then(() => logger.info({ ...shared }, 'created the cluster'))
       .catch((error: unknown) =>
         logger.warn({ reason: String(error) }, 'could not create the cluster; retrying'),
@@ -142,7 +142,7 @@ export class Reconciler {
         progress.get(voter)?.caughtUp === true &&
         draining.acceptsUsers(voter),
     )
-    if (successor !== undefined) this.#change('hand-over', raftDriver.transfer(successor))
+    if (successor !== undefined) this.#change('primary-transfer', raftDriver.transfer(successor))
   }
 
   #changeVoters(raftDriver: RaftDriver): void {
@@ -157,7 +157,8 @@ export class Reconciler {
       self: selfId,
     })
     if (decision.kind === 'none') return
-    if (decision.kind === 'hand-over') return this.#change('hand-over', raftDriver.transfer(decision.to))
+    if (decision.kind === 'primary-transfer')
+      return this.#change('primary-transfer', raftDriver.transfer(decision.to))
     const { voters, learners } = decision.config
     logger.info({ voters: this.#names(voters), learners: this.#names(learners) }, 'changing the voters')
     this.#change('change', raftDriver.changeConfig(decision.config))

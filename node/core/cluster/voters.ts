@@ -30,7 +30,7 @@ export type VoterDecision =
   /** The next configuration, which differs in one member. */
   | { kind: 'change'; reason: 'learner' | 'promote' | 'remove'; config: RaftConfig }
   /** The primary must stop being a voter, so it transfers leadership first. */
-  | { kind: 'hand-over'; to: MemberId }
+  | { kind: 'primary-transfer'; to: MemberId }
 
 /** A learner that has been dead this long is replaced by a live member. */
 export const learnerTimeoutMs = 10_000
@@ -135,7 +135,7 @@ export function nextVoterChange(situation: VoterSituation): VoterDecision {
   if (count === 0 || !situation.members.some(({ eligible }) => eligible)) return none
   if (config.voters.includes(self) && view.isUnfit(self)) {
     const to = findSuccessor(view)
-    if (to !== null) return { kind: 'hand-over', to }
+    if (to !== null) return { kind: 'primary-transfer', to }
   }
   if (count > target) return removeWorst(view)
   if (count === 4) return leaveFour(view)

@@ -31,11 +31,11 @@ type Homes = {
   readonly hints: HomeHints
   readonly loads: LoadTracker
   readonly lookup: HomeLookup
-  adopt(user: UserId, record: HomeAssignment): Promise<boolean>
+  adopt(user: UserId, assignment: HomeAssignment): Promise<boolean>
   isDraining(): boolean
   isHome(user: UserId): boolean
   isInSet(user: UserId): boolean
-  record(user: UserId): HomeAssignment | null
+  assignment(user: UserId): HomeAssignment | null
   serverSet(user: UserId): MemberId[]
 }
 
@@ -58,7 +58,7 @@ export class Appointments {
   }
 
   /** Creates a user, and appoints its home server without a lookup. Returns null if no member accepts the user. */
-  async create(createId: () => UserId): Promise<{ user: UserId; record: HomeAssignment } | null> {
+  async create(createId: () => UserId): Promise<{ user: UserId; assignment: HomeAssignment } | null> {
     const excluded = new Set<MemberId>()
     while (excluded.size < roundsMax && this.#context.members.refusal() === null) {
       const home = chooseNewHome(this.#context, this.#homes.loads, excluded)
@@ -66,8 +66,8 @@ export class Appointments {
       // Use a new id for each attempt, because a member that did not respond may have accepted the previous one.
       const user = drawUser(this.#context, home, createId)
       const isInSet = this.#homes.serverSet(user).includes(home)
-      const record = isInSet ? await this.#appoint(user, { epoch: 1, home }, true) : null
-      if (record !== null) return { user, record }
+      const assignment = isInSet ? await this.#appoint(user, { epoch: 1, home }, true) : null
+      if (assignment !== null) return { user, assignment }
       excluded.add(home)
     }
     return null
@@ -86,50 +86,50 @@ export class Appointments {
         // Compute the server set anew: a node that has just started may have received the member list during the query.
         set: homes.serverSet(user),
         responses,
-        record: homes.record(user),
+        assignment: homes.assignment(user),
         excluded,
         mayMove,
         loads: homes.loads,
       })
       if (decision.kind === 'unreachable') throw noHome('no member of this user’s server set can be reached')
-      const { record } = decision
+      const { assignment } = decision
       if (decision.kind === 'home') {
-        await homes.adopt(user, record)
-        return record
+        await homes.adopt(user, assignment)
+        return assignment
       }
-      const appointed = await this.#appoint(user, record, isNew)
+      const appointed = await this.#appoint(user, assignment, isNew)
       if (appointed !== null) return appointed
-      excluded.add(record.home)
+      excluded.add(assignment.home)
     }
     throw noHome('no member of this user’s server set became home server in time')
   }
 
-  /** Makes `record.home` the home server. Returns the assignment under which it serves, or null if it does not. */
-  async #appoint(user: UserId, record: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
+  /** Makes `assignment.home` the home server. Returns the assignment under which it serves, or null if it does not. */
+  async #appoint(user: UserId, assignment: HomeAssignment, isNew: boolean): Promise<HomeAssignment | null> {
     const { selfId, metrics } = this.#context
     const homes = this.#homes
-    if (record.home === selfId) {
-      if (record.epoch > 1) metrics.add('takeovers_total')
-      await this.#assume(user, record, isNew)
-      return homes.record(user)?.home === selfId ? homes.record(user) : null
+    if (assignment.home === selfId) {
+      if (assignment.epoch > 1) metrics.add('takeovers_total')
+      await this.#assume(user, assignment, isNew)
+      return homes.assignment(user)?.home === selfId ? homes.assignment(user) : null
     }
-    const response = await homes.lookup.assume(user, record, isNew)
+    const response = await homes.lookup.assume(user, assignment, isNew)
     if (response === null) return null
-    const isServing = response.serving && response.record.home === record.home
-    if (isServing) homes.loads.countAssigned(record.home)
+    const isServing = response.serving && response.assignment.home === assignment.home
+    if (isServing) homes.loads.countAssigned(assignment.home)
     // A hint costs no disk write. The assignment of a new user reaches the replicas with the first data.
-    if (isServing && isNew) homes.hints.confirm(user, record.home)
-    else await homes.adopt(user, response.record)
-    return isServing ? response.record : null
+    if (isServing && isNew) homes.hints.confirm(user, assignment.home)
+    else await homes.adopt(user, response.assignment)
+    return isServing ? response.assignment : null
   }
 
   /** Makes this node the home server. A new user's assignment stays in memory until the first request. */
-  async #assume(user: UserId, record: HomeAssignment, isNew: boolean): Promise<void> {
+  async #assume(user: UserId, assignment: HomeAssignment, isNew: boolean): Promise<void> {
     const homes = this.#homes
-    if (isNew && homes.record(user) === null) {
-      homes.assignments.create(user, record)
+    if (isNew && homes.assignment(user) === null) {
+      homes.assignments.create(user, assignment)
       homes.data.activateNew(user)
-    } else await homes.adopt(user, record)
+    } else await homes.adopt(user, assignment)
     if (!homes.isHome(user)) return
     homes.assignments.touch(user)
     homes.loads.touch(user)
@@ -140,7 +140,7 @@ export class Appointments {
     const homes = this.#homes
     const row = homes.assignments.get(user)
     return {
-      record: row?.record ?? null,
+      assignment: row?.assignment ?? null,
       serving: homes.isHome(user),
       draining: homes.isDraining(),
       loadPercent: homes.loads.get(selfId).loadPercent,
@@ -149,26 +149,26 @@ export class Appointments {
   }
 
   async #handleAssume(request: RequestOf<typeof homeAssumeRpc>): Promise<ResponseOf<typeof homeAssumeRpc>> {
-    const { user, record, isNew = false } = request
+    const { user, assignment, isNew = false } = request
     const { draining, selfId, members, metrics } = this.#context
     const homes = this.#homes
-    if (record.home !== selfId)
+    if (assignment.home !== selfId)
       throw new SoukError('invalid-request', 'the assignment names another home server')
     if (!homes.isInSet(user)) {
       throw new SoukError('conflict', 'this node is not in the user’s server set', {
         membersVersion: members.version(),
       })
     }
-    const own = homes.record(user)
-    if (own !== null && !isHigher(record, own)) return { record: own, serving: homes.isHome(user) }
+    const own = homes.assignment(user)
+    if (own !== null && !isHigher(assignment, own)) return { assignment: own, serving: homes.isHome(user) }
     if (draining.shouldYield(selfId, homes.serverSet(user))) {
       if (own === null) throw noHome('this node is draining')
-      return { record: own, serving: homes.isHome(user) }
+      return { assignment: own, serving: homes.isHome(user) }
     }
-    if (own !== null && own.home !== selfId && record.epoch > 1) metrics.add('takeovers_total')
-    await this.#assume(user, record, isNew)
+    if (own !== null && own.home !== selfId && assignment.epoch > 1) metrics.add('takeovers_total')
+    await this.#assume(user, assignment, isNew)
     if (!isNew) this.#prefetch(user)
-    return { record: homes.record(user) ?? record, serving: homes.isHome(user) }
+    return { assignment: homes.assignment(user) ?? assignment, serving: homes.isHome(user) }
   }
 
   /** Starts reading the user's data from its replicas, so that it is ready when the user's request arrives. */

@@ -3,15 +3,15 @@ import type { Connection } from '../sqlite/connection.ts'
 import type { HomeAssignment } from './messages.ts'
 
 /** A user's home assignment and last activity, in cluster time. */
-export type AssignmentRow = { user: UserId; record: HomeAssignment; lastActiveAtMs: number }
+export type AssignmentRow = { user: UserId; assignment: HomeAssignment; lastActiveAtMs: number }
 
 type Row = HomeAssignment & { user: UserId; last_active_at_ms: number }
 
 function toAssignmentRow({ user, epoch, home, last_active_at_ms }: Row): AssignmentRow {
-  return { user, record: { epoch, home }, lastActiveAtMs: last_active_at_ms }
+  return { user, assignment: { epoch, home }, lastActiveAtMs: last_active_at_ms }
 }
 
-/** Stores home assignments in the table `sessions`, whose name is historical. */
+/** Table `home_assignments`. */
 export class AssignmentTable {
   readonly #connection: Connection
 
@@ -20,29 +20,29 @@ export class AssignmentTable {
   }
 
   get(user: UserId): AssignmentRow | null {
-    const row = this.#connection.one<Row>('SELECT * FROM sessions WHERE user = ?', user)
+    const row = this.#connection.one<Row>('SELECT * FROM home_assignments WHERE user = ?', user)
     return row === undefined ? null : toAssignmentRow(row)
   }
 
   put(row: AssignmentRow): void {
     // Not OR REPLACE: it fires no delete trigger for the replaced row, so the trigger-maintained counts would drift.
     this.#connection.run(
-      `INSERT INTO sessions (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
+      `INSERT INTO home_assignments (user, epoch, home, last_active_at_ms) VALUES (?, ?, ?, ?)
        ON CONFLICT (user) DO UPDATE SET epoch = excluded.epoch, home = excluded.home,
          last_active_at_ms = excluded.last_active_at_ms`,
       row.user,
-      row.record.epoch,
-      row.record.home,
+      row.assignment.epoch,
+      row.assignment.home,
       row.lastActiveAtMs,
     )
   }
 
   delete(user: UserId): void {
-    this.#connection.run('DELETE FROM sessions WHERE user = ?', user)
+    this.#connection.run('DELETE FROM home_assignments WHERE user = ?', user)
   }
 
   page(after: UserId | null, limit: number): AssignmentRow[] {
-    const sql = 'SELECT * FROM sessions WHERE user > ? ORDER BY user LIMIT ?'
+    const sql = 'SELECT * FROM home_assignments WHERE user > ? ORDER BY user LIMIT ?'
     return this.#connection.all<Row>(sql, after ?? '', limit).map(toAssignmentRow)
   }
 

@@ -16,12 +16,12 @@ type CacheEntry = { row: AssignmentRow; writing: number; isStored: boolean; isNe
 /** Caches which member is each user's home server; the highest epoch wins. The user's server set also persists it. */
 export class AssignmentStore {
   readonly #clusterTime: ClusterTime
-  readonly #local: Pick<HomeLocal, 'records'>
+  readonly #local: Pick<HomeLocal, 'assignments'>
   readonly #commit: GroupCommit
   /** Entries being written are not evicted, because they are newer than the disk. */
   readonly #cache = new LruMap<UserId, CacheEntry>(cachedAssignmentsMax, (_user, known) => known.writing > 0)
 
-  constructor(clusterTime: ClusterTime, local: Pick<HomeLocal, 'records'>, commit: GroupCommit) {
+  constructor(clusterTime: ClusterTime, local: Pick<HomeLocal, 'assignments'>, commit: GroupCommit) {
     this.#clusterTime = clusterTime
     this.#local = local
     this.#commit = commit
@@ -31,36 +31,36 @@ export class AssignmentStore {
     return this.#entry(user)?.row ?? null
   }
 
-  record(user: UserId): HomeAssignment | null {
-    return this.get(user)?.record ?? null
+  assignment(user: UserId): HomeAssignment | null {
+    return this.get(user)?.assignment ?? null
   }
 
-  /** Like `record`, but caches nothing, so that a scan does not displace the active users. */
+  /** Like `assignment`, but caches nothing, so that a scan does not displace the active users. */
   peek(user: UserId): HomeAssignment | null {
-    return (this.#cache.peek(user)?.row ?? this.#local.records.get(user))?.record ?? null
+    return (this.#cache.peek(user)?.row ?? this.#local.assignments.get(user))?.assignment ?? null
   }
 
   /** Stores an assignment to another member, unless the user has one. Call it within a transaction. Caches nothing. */
-  insert(user: UserId, record: HomeAssignment): void {
+  insert(user: UserId, assignment: HomeAssignment): void {
     if (this.peek(user) === null)
-      this.#local.records.put({ user, record, lastActiveAtMs: this.#clusterTime.nowMs() })
+      this.#local.assignments.put({ user, assignment, lastActiveAtMs: this.#clusterTime.nowMs() })
   }
 
   /** Like `forget`, but call it within a transaction. */
   delete(user: UserId): void {
-    this.#local.records.delete(user)
+    this.#local.assignments.delete(user)
     this.#cache.delete(user)
   }
 
   /** Returns whether this node knows no assignment at all. */
   isEmpty(): boolean {
-    return this.#cache.size === 0 && this.#local.records.page(null, 1).length === 0
+    return this.#cache.size === 0 && this.#local.assignments.page(null, 1).length === 0
   }
 
   #entry(user: UserId): CacheEntry | null {
     const known = this.#cache.get(user)
     if (known !== undefined) return known
-    const row = this.#local.records.get(user)
+    const row = this.#local.assignments.get(user)
     if (row === null) return null
     const entry = { row, writing: 0, isStored: true }
     this.#cache.set(user, entry)
@@ -73,16 +73,16 @@ export class AssignmentStore {
    */
   async adopt(
     user: UserId,
-    record: HomeAssignment,
+    assignment: HomeAssignment,
     { persist, isHome }: { persist: boolean; isHome: boolean },
   ): Promise<boolean> {
     const before = this.#entry(user)
-    if (before !== null && !isHigher(record, before.row.record)) {
+    if (before !== null && !isHigher(assignment, before.row.assignment)) {
       if (persist && !before.isStored) await this.#write(user, before)
       return false
     }
     const lastActiveAtMs = before?.row.lastActiveAtMs ?? this.#clusterTime.nowMs()
-    const row: AssignmentRow = { user, record, lastActiveAtMs }
+    const row: AssignmentRow = { user, assignment, lastActiveAtMs }
     // Overwrite an older row on disk too, or it would reappear after eviction.
     const hasOlder = before !== null && (before.isStored || before.writing > 0)
     const entry = before ?? { row, writing: 0, isStored: false }
@@ -93,8 +93,8 @@ export class AssignmentStore {
   }
 
   /** Caches the assignment of a new user, who has no data yet. `persistNew` writes it. */
-  create(user: UserId, record: HomeAssignment): void {
-    const row = { user, record, lastActiveAtMs: this.#clusterTime.nowMs() }
+  create(user: UserId, assignment: HomeAssignment): void {
+    const row = { user, assignment, lastActiveAtMs: this.#clusterTime.nowMs() }
     this.#cache.set(user, { row, writing: 0, isStored: false, isNew: true })
   }
 
@@ -105,7 +105,7 @@ export class AssignmentStore {
     entry.isNew = false
     entry.writing += 1
     const write = (): void => {
-      if (this.#cache.peek(user) === entry) this.#local.records.put(entry.row)
+      if (this.#cache.peek(user) === entry) this.#local.assignments.put(entry.row)
     }
     void this.#commit.writeLater(write).then(() => {
       entry.writing -= 1
@@ -122,7 +122,7 @@ export class AssignmentStore {
   async forget(user: UserId): Promise<void> {
     this.#cache.delete(user)
     await this.#commit.write(() => {
-      this.#local.records.delete(user)
+      this.#local.assignments.delete(user)
       // A read may have cached the row again meanwhile.
       if (this.#cache.peek(user)?.writing === 0) this.#cache.delete(user)
     })
@@ -136,7 +136,7 @@ export class AssignmentStore {
     entry.writing += 1
     try {
       // Read `entry.row` when the transaction runs, so that an older row never overwrites a newer one.
-      await this.#commit.write(() => this.#local.records.put(entry.row))
+      await this.#commit.write(() => this.#local.assignments.put(entry.row))
       entry.isStored = true
     } catch (error) {
       entry.isStored = false

@@ -8,7 +8,7 @@ import type { AssignmentTable } from './assignments-table.ts'
 
 /** The part of `local.db` that home servers use. */
 export type HomeLocal = ClusterLocal & {
-  readonly records: AssignmentTable
+  readonly assignments: AssignmentTable
   isErased(user: UserId): boolean
   transaction<T>(work: () => T, durability?: Durability): T
   flushed(): Promise<void>

@@ -11,7 +11,7 @@ type Checkpoint = { readonly version: LogIndex; readonly atMs: number }
 
 /**
  * Tracks the move of users' data to new server sets after the member list changes. In phase 1 (`placedVersion`), every
- * member scans its data under the new list and stops writing to the earlier sets. In phase 2 (`settledVersion`), every
+ * member scans its data under the new list and stops writing to the earlier sets. In phase 2 (`handedOffVersion`), every
  * member waits until the scanned data is replicated in the new sets. The primary then tells all members to forget the
  * earlier sets.
  */
@@ -20,7 +20,7 @@ export class HandOffTracker {
   readonly #homes: Homes
   #scanned: Checkpoint = { version: 0, atMs: 0 }
   #placed: Checkpoint = { version: 0, atMs: 0 }
-  #own: PlacementVersions = { placedVersion: 0, settledVersion: 0 }
+  #own: PlacementVersions = { placedVersion: 0, handedOffVersion: 0 }
   #isProposing = false
 
   constructor(context: HomeContext, homes: Homes) {
@@ -43,7 +43,7 @@ export class HandOffTracker {
       this.#homes.assignments.isEmpty() &&
       this.#homes.data.isEmpty()
     )
-      this.#proposeSettled(first.since)
+      this.#proposeCompletion(first.since)
   }
 
   /** Records that this node has scanned all its data under member list `version`. */
@@ -52,7 +52,7 @@ export class HandOffTracker {
   }
 
   /**
-   * Updates this node's progress in moving users' data to new server sets. On the primary, also proposes `member.settled`
+   * Updates this node's progress in moving users' data to new server sets. On the primary, also proposes `member.complete-hand-off`
    * once all members are done.
    */
   tick(): void {
@@ -62,17 +62,17 @@ export class HandOffTracker {
     this.#own = { ...this.#own, placedVersion }
     const clusterPlacedVersion = this.#minVersion('placedVersion')
     if (clusterPlacedVersion > this.#placed.version) this.#placed = this.#now(clusterPlacedVersion)
-    const before = this.#own.settledVersion
-    this.#own = { ...this.#own, settledVersion: this.#reached(before, this.#placed) }
+    const before = this.#own.handedOffVersion
+    this.#own = { ...this.#own, handedOffVersion: this.#reached(before, this.#placed) }
     // Send a heartbeat as soon as this node has moved all its data: the primary waits for it, and the next regular one may
     // be seconds away.
-    if (before < members.version() && this.#own.settledVersion === members.version())
+    if (before < members.version() && this.#own.handedOffVersion === members.version())
       failureDetector.announce()
-    if (log.isPrimary()) this.#proposeSettled(this.#minVersion('settledVersion'))
+    if (log.isPrimary()) this.#proposeCompletion(this.#minVersion('handedOffVersion'))
   }
 
   /** Proposes to forget the server sets that member list `version`, or an earlier one, has superseded. */
-  #proposeSettled(version: LogIndex): void {
+  #proposeCompletion(version: LogIndex): void {
     const { log, members, logger } = this.#context
     const superseding = members.placements().slice(0, -1)
     const isDue = superseding.some(({ since }) => since <= version)

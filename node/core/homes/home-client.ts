@@ -20,7 +20,7 @@ type FindOptions = { readonly isExcluded: (member: MemberId) => boolean }
 
 type Homes = {
   readonly hints: HomeHints
-  record(user: UserId): HomeAssignment | null
+  assignment(user: UserId): HomeAssignment | null
   findCached(user: UserId, options: FindOptions): { home: MemberId } | null
   find(user: UserId, options: FindOptions): Promise<{ home: MemberId }>
   learn(user: UserId, error: SoukError): Promise<void>
@@ -122,7 +122,7 @@ export class HomeClient {
 
   /** Returns the member to try first if this node knows no assignment, or null. */
   #guess(user: UserId, { isExcluded }: FindOptions): MemberId | null {
-    const member = this.#homes.record(user) === null ? this.#homes.hints.guess(user) : null
+    const member = this.#homes.assignment(user) === null ? this.#homes.hints.guess(user) : null
     return member === null || isExcluded(member) ? null : member
   }
 

@@ -88,7 +88,7 @@ export class HomeService {
     if (homes.isHome(user)) await homes.data.activate(user)
     // Check again: loading the user's data from other members may have revealed a newer home server.
     if (!homes.isHome(user) || this.#context.members.refusal() !== null)
-      throw notHome(homes.assignments.record(user))
+      throw notHome(homes.assignments.assignment(user))
     homes.assignments.persistNew(user)
     if (handler.isVisit?.(request) ?? true) {
       homes.assignments.touch(user)

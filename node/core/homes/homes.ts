@@ -147,13 +147,13 @@ export class Homes {
   }
 
   /** Returns the user's assignment as this node knows it, or null. */
-  record(user: UserId): HomeAssignment | null {
-    return this.assignments.record(user)
+  assignment(user: UserId): HomeAssignment | null {
+    return this.assignments.assignment(user)
   }
 
   /** Returns the user's home server according to the known assignment, or else a session's hint. Null without either. */
   knownHome(user: UserId): MemberId | null {
-    return this.record(user)?.home ?? this.hints.get(user)
+    return this.assignment(user)?.home ?? this.hints.get(user)
   }
 
   /**
@@ -172,7 +172,7 @@ export class Homes {
 
   /** Returns whether this node is the assigned home server and is still in the server set. */
   isHome(user: UserId): boolean {
-    return this.record(user)?.home === this.#context.selfId && this.isInSet(user)
+    return this.assignment(user)?.home === this.#context.selfId && this.isInSet(user)
   }
 
   /**
@@ -181,7 +181,7 @@ export class Homes {
    */
   isResponsibleFor(user: UserId): boolean {
     const { failureDetector, selfId } = this.#context
-    const home = this.record(user)?.home
+    const home = this.assignment(user)?.home
     const set = this.serverSet(user)
     // Right after startup, assume that members without a heartbeat are alive.
     const mayLive = (member: MemberId): boolean =>
@@ -194,27 +194,27 @@ export class Homes {
    * Adopts a home assignment if it is newer than the local one, and returns whether it was. A member of the server set
    * persists it first. If this node was the home server, it marks the user's data as possibly stale.
    */
-  async adopt(user: UserId, record: HomeAssignment | null): Promise<boolean> {
-    if (record === null || !isHigher(record, this.record(user))) return false
+  async adopt(user: UserId, assignment: HomeAssignment | null): Promise<boolean> {
+    if (assignment === null || !isHigher(assignment, this.assignment(user))) return false
     const { selfId, stores } = this.#context
     // Never store anything about an erased user.
     if (stores.local.isErased(user)) return false
-    const wasHome = this.record(user)?.home === selfId
-    const adopted = this.assignments.adopt(user, record, {
+    const wasHome = this.assignment(user)?.home === selfId
+    const adopted = this.assignments.adopt(user, assignment, {
       persist: this.isInSet(user),
-      isHome: record.home === selfId,
+      isHome: assignment.home === selfId,
     })
     // Mark the user's data as stale even if this node stays the home server: another may have served the user in between.
     if (wasHome) this.data.deactivate(user)
-    if (record.home === selfId) this.stalls.recordTakeover(user)
+    if (assignment.home === selfId) this.stalls.recordTakeover(user)
     else if (wasHome) this.loads.forget(user)
     return await adopted
   }
 
   /** Adopts the assignment carried by a `no-home` error, if any. */
   async learn(user: UserId, { data }: SoukError): Promise<void> {
-    const record = homeAssignmentSchema.safeParse(data['record'])
-    if (record.success) await this.adopt(user, record.data)
+    const assignment = homeAssignmentSchema.safeParse(data['assignment'])
+    if (assignment.success) await this.adopt(user, assignment.data)
   }
 
   /**
@@ -225,7 +225,10 @@ export class Homes {
   async create(createId: () => UserId): Promise<{ user: UserId; location: HomeLocation }> {
     const created = await this.#appointments.create(createId)
     const user = created?.user ?? this.#drawServable(createId)
-    return { user, location: this.#locate(user, created?.record ?? (await this.find(user, { isNew: true }))) }
+    return {
+      user,
+      location: this.#locate(user, created?.assignment ?? (await this.find(user, { isNew: true }))),
+    }
   }
 
   /** Returns an id whose server set has a live member, which may be draining. */
@@ -287,12 +290,12 @@ export class Homes {
     { isExcluded, mustConfirm = false, mayMove = false }: FindOptions,
   ): HomeAssignment | null {
     if (this.#context.members.refusal() !== null) return null
-    const record = this.record(user)
-    if (record === null || isExcluded?.(record.home) === true) return null
-    if ((mustConfirm || mayMove) && record.home !== this.#context.selfId) return null
+    const assignment = this.assignment(user)
+    if (assignment === null || isExcluded?.(assignment.home) === true) return null
+    if ((mustConfirm || mayMove) && assignment.home !== this.#context.selfId) return null
     const { failureDetector, draining, selfId } = this.#context
     const set = this.serverSet(user)
-    if (!set.includes(record.home) || draining.shouldYield(record.home, set)) return null
-    return record.home === selfId || failureDetector.alive(record.home) ? record : null
+    if (!set.includes(assignment.home) || draining.shouldYield(assignment.home, set)) return null
+    return assignment.home === selfId || failureDetector.alive(assignment.home) ? assignment : null
   }
 }

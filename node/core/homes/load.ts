@@ -24,7 +24,7 @@ export class LoadTracker {
       this.#expire()
       const activeUsers = this.#active.size
       // A draining node need not move its idle users: each gets another home server with its next request.
-      const users = draining.isDraining(selfId) ? activeUsers : stores.local.records.count(selfId)
+      const users = draining.isDraining(selfId) ? activeUsers : stores.local.assignments.count(selfId)
       return { users, activeUsers }
     })
   }

@@ -12,11 +12,11 @@ const assumeTimeoutMs = 1_000
 
 type LocalAssignments = {
   serverSet(user: UserId): MemberId[]
-  record(user: UserId): HomeAssignment | null
+  assignment(user: UserId): HomeAssignment | null
   isInSet(user: UserId): boolean
 }
 
-/** Sends the RPCs that find a user's home server (`home-ask`) and appoint one (`home-assume`). */
+/** Sends the RPCs that find a user's home server (`home-lookup`) and appoint one (`home-assume`). */
 export class HomeLookup {
   readonly #context: HomeContext
   readonly #homes: LocalAssignments
@@ -46,7 +46,7 @@ export class HomeLookup {
     mayMove: boolean,
   ): Promise<Map<MemberId, LookupResponse>> {
     const { selfId, members } = this.#context
-    const own = this.#homes.record(user)
+    const own = this.#homes.assignment(user)
     const all = [...new Set([...(own === null ? [] : [own.home]), ...this.#homes.serverSet(user)])]
     const targets = all.filter(
       (member) => member !== selfId && members.get(member) !== null && !excluded.has(member),
@@ -74,7 +74,7 @@ export class HomeLookup {
           if (response !== null) responses.set(member, response)
           const isOwnHome = own !== null && own.home === member && response !== null
           const isConfirmed =
-            isOwnHome && response.serving && !response.draining && !isHigher(own, response.record)
+            isOwnHome && response.serving && !response.draining && !isHigher(own, response.assignment)
           waitingFor -= 1
           const isMovable = mayMove && response?.isIdle === true
           if ((isConfirmed && !isMovable) || waitingFor === 0) resolve(new Map(responses))
@@ -83,16 +83,16 @@ export class HomeLookup {
     })
   }
 
-  /** Asks `record.home` to become the user's home server. Returns null if the RPC fails. */
+  /** Asks `assignment.home` to become the user's home server. Returns null if the RPC fails. */
   assume(
     user: UserId,
-    record: HomeAssignment,
+    assignment: HomeAssignment,
     isNew = false,
   ): Promise<ResponseOf<typeof homeAssumeRpc> | null> {
     return this.#request(
-      record.home,
+      assignment.home,
       homeAssumeRpc,
-      { user, record, ...(isNew && { isNew }) },
+      { user, assignment, ...(isNew && { isNew }) },
       assumeTimeoutMs,
     )
   }

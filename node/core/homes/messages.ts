@@ -24,11 +24,11 @@ export type HomeRequest = z.infer<z.ZodObject<typeof homeRequestFields>>
 export const pingRpc = rpc('ping', { request: z.object({}), response: z.object({}) })
 
 /** Returns the home assignment that a member of the user's server set knows. */
-export const homeLookupRpc = rpc('home-ask', {
+export const homeLookupRpc = rpc('home-lookup', {
   request: z.object({ user: userIdSchema }),
   response: z.object({
-    record: homeAssignmentSchema.nullable(),
-    /** True if the responder is the home server under `record`. */
+    assignment: homeAssignmentSchema.nullable(),
+    /** True if the responder is the home server under `assignment`. */
     serving: z.boolean(),
     draining: z.boolean(),
     loadPercent: z.number(),
@@ -37,11 +37,11 @@ export const homeLookupRpc = rpc('home-ask', {
   }),
 })
 
-/** Asks a member to become the user's home server under `record`. */
+/** Asks a member to become the user's home server under `assignment`. */
 export const homeAssumeRpc = rpc('home-assume', {
   /** `isNew`: the user is new, so there is no data to fetch. */
-  request: z.object({ user: userIdSchema, record: homeAssignmentSchema, isNew: z.boolean().optional() }),
-  response: z.object({ record: homeAssignmentSchema, serving: z.boolean() }),
+  request: z.object({ user: userIdSchema, assignment: homeAssignmentSchema, isNew: z.boolean().optional() }),
+  response: z.object({ assignment: homeAssignmentSchema, serving: z.boolean() }),
 })
 
 /** The maximum number of takeovers that a node remembers and lists. */

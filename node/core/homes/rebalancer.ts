@@ -99,7 +99,7 @@ export class Rebalancer {
     const { selfId } = this.#context
     let left = Math.min(movesMax, Math.max(balancedUsersMin, loads.get(selfId).users * balancedShare))
     // Those who have moved least go first, so that a member that got too many users does not send the same ones back.
-    const epochs = new Map(users.map((user) => [user, this.#homes.record(user)?.epoch ?? 0]))
+    const epochs = new Map(users.map((user) => [user, this.#homes.assignment(user)?.epoch ?? 0]))
     for (const [user] of [...epochs].sort(([, one], [, other]) => one - other)) {
       if (left <= 0) return
       const own = loads.get(selfId)
@@ -125,11 +125,11 @@ export class Rebalancer {
       if (!isSoukError(error)) throw error
       return this.#homes.lookup.recordFailure('transfer', target, error)
     }
-    const now = this.#homes.record(user)
+    const now = this.#homes.assignment(user)
     if (this.#context.clock.isStopped || now === null || now.home !== selfId) return
     const response = await this.#homes.lookup.assume(user, { epoch: now.epoch + 1, home: target })
     if (response === null) return
-    await this.#homes.adopt(user, response.record)
+    await this.#homes.adopt(user, response.assignment)
     if (response.serving) metrics.add('migrations_total')
   }
 }

@@ -15,8 +15,8 @@ export function retryableError(code: ErrorCode, message: string, data: SoukError
 }
 
 /** Returns the `no-home` error of a member that is not the home server. It carries the assignment that the member knows. */
-export function notHome(record: HomeAssignment | null): SoukError {
-  return retryableError('no-home', 'another member is the user’s home server', { record })
+export function notHome(assignment: HomeAssignment | null): SoukError {
+  return retryableError('no-home', 'another member is the user’s home server', { assignment })
 }
 
 /** Returns a `no-home` error without an assignment, which the client may retry in a second. */
@@ -32,7 +32,7 @@ export function classifyFailure({ code, data }: SoukError): FailureKind {
     case 'no-home':
       // A `no-home` error that names no assignment is final: it comes from the home server, which lacks some of the user's
       // data.
-      return 'record' in data ? 'not-done' : 'refused'
+      return 'assignment' in data ? 'not-done' : 'refused'
     case 'disk-full':
     case 'behind':
     // `forbidden` means that this node and the home server disagree about who is a member.

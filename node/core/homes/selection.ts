@@ -23,10 +23,10 @@ export function isHigher(one: HomeAssignment | null, than: HomeAssignment | null
   return than === null || compareAssignments(one, than) > 0
 }
 
-/** A member's response to `home-ask`. */
+/** A member's response to `home-lookup`. */
 export type LookupResponse = {
-  readonly record: HomeAssignment | null
-  /** True if the responder is the home server under `record`. */
+  readonly assignment: HomeAssignment | null
+  /** True if the responder is the home server under `assignment`. */
   readonly serving: boolean
   readonly draining: boolean
   readonly isIdle: boolean
@@ -39,7 +39,7 @@ export type SelectionInput = {
   /** The user's server set, in order of preference. */
   readonly set: readonly MemberId[]
   /** The user's home assignment as this node knows it. */
-  readonly record: HomeAssignment | null
+  readonly assignment: HomeAssignment | null
   /** The responses of the members that could be reached. */
   readonly responses: ReadonlyMap<MemberId, LookupResponse>
   /** Members that have just refused or failed to serve this user. */
@@ -51,9 +51,9 @@ export type SelectionInput = {
 
 type HomeSelection =
   /** The assigned home server is this node, or has just confirmed the assignment. */
-  | { readonly kind: 'home'; readonly record: HomeAssignment }
-  /** `record.home`, which may be this node, should become the home server under the new assignment. */
-  | { readonly kind: 'assume'; readonly record: HomeAssignment }
+  | { readonly kind: 'home'; readonly assignment: HomeAssignment }
+  /** `assignment.home`, which may be this node, should become the home server under the new assignment. */
+  | { readonly kind: 'assume'; readonly assignment: HomeAssignment }
   /** No member of the server set is reachable. */
   | { readonly kind: 'unreachable' }
 
@@ -62,22 +62,24 @@ type HomeSelection =
  * new one at the next epoch.
  */
 export function selectHome(input: SelectionInput): HomeSelection {
-  const best = [...input.responses.values()].map(({ record }) => record).reduce(maxAssignment, input.record)
+  const best = [...input.responses.values()]
+    .map(({ assignment }) => assignment)
+    .reduce(maxAssignment, input.assignment)
   const next = bestHome(input, best?.home ?? null)
   if (best !== null && isServing(input, best) && (next === best.home || !mayLose(input, best.home)))
-    return { kind: 'home', record: best }
+    return { kind: 'home', assignment: best }
   if (next === null) return { kind: 'unreachable' }
-  return { kind: 'assume', record: { epoch: (best?.epoch ?? 0) + 1, home: next } }
+  return { kind: 'assume', assignment: { epoch: (best?.epoch ?? 0) + 1, home: next } }
 }
 
-function isServing({ self, set, responses, excluded }: SelectionInput, record: HomeAssignment): boolean {
-  if (!set.includes(record.home) || excluded.has(record.home)) return false
-  if (record.home === self) return true
-  const response = responses.get(record.home)
+function isServing({ self, set, responses, excluded }: SelectionInput, assignment: HomeAssignment): boolean {
+  if (!set.includes(assignment.home) || excluded.has(assignment.home)) return false
+  if (assignment.home === self) return true
+  const response = responses.get(assignment.home)
   return (
     response?.serving === true &&
-    response.record !== null &&
-    compareAssignments(response.record, record) === 0
+    response.assignment !== null &&
+    compareAssignments(response.assignment, assignment) === 0
   )
 }
 

@@ -8,7 +8,7 @@ import { nextTimestampMs } from './cluster-time.ts'
 import {
   commandVersion,
   commonFeatureLevel,
-  unsupportedCommand,
+  unsupported,
   type Command,
   type CommandBody,
   type CommandDefinition,
@@ -83,11 +83,11 @@ export class LogClient {
   }
 
   /**
-   * Returns whether every member's release knows `command`, and so the queries and messages of its feature level. A node
-   * without a member list assumes so. It then asks a voter, instead of answering that the feature has no data.
+   * Returns whether every member's release has the feature level of a command or query. A node without a member list
+   * assumes so, and leaves the decision to the primary.
    */
-  supports(command: { readonly level: number }): boolean {
-    return commonFeatureLevel(this.#options.members.list()) >= command.level
+  supports({ level }: { readonly level: number }): boolean {
+    return commonFeatureLevel(this.#options.members.list()) >= level
   }
 
   /** Returns a random command id, for an operation without an idempotency key. */
@@ -121,7 +121,7 @@ export class LogClient {
     } catch (error) {
       // A primary that does not know the command's kind rejects it as malformed.
       const isMalformed = isSoukError(error) && error.code === 'invalid-request'
-      if (isMalformed && !this.supports(command)) throw unsupportedCommand(command)
+      if (isMalformed && !this.supports(command)) throw unsupported(command)
       throw error
     } finally {
       this.#proposalCount -= 1
@@ -231,8 +231,8 @@ export class LogClient {
   #append(id: CommandId, body: CommandBody): Promise<Committed> {
     const { metrics, clock, clusterTime, checks, raftDriver } = this.#options
     this.#lastAtMs = nextTimestampMs(this.#lastAtMs, clock.wallMs())
-    const logTimeMs = clusterTime.advance()
-    const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, logTimeMs, body }
+    const clusterTimeMs = clusterTime.advance()
+    const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, clusterTimeMs, body }
     const refusal = checks.refusal(command)
     if (refusal !== null) return Promise.reject(refusal)
     const data = JSON.stringify(command)
@@ -280,14 +280,15 @@ export class LogClient {
   }
 
   /**
-   * Reads data that only voters hold. The read is linearizable (ReadIndex) unless `current` is false.
-   * @throws `no-primary`, `overloaded` or `invalid-request`
+   * Reads data that only voters hold. The read is linearizable (ReadIndex) unless `isLinearizable` is false.
+   * @throws `no-primary`, `overloaded` or `invalid-request`; `conflict` if a member's release does not know the query.
    */
   async query<Request extends object, Response>(
     query: QueryDefinition<Request, Response>,
     request: NoInfer<Request>,
     options: QueryOptions = {},
   ): Promise<Response> {
+    if (!this.supports(query)) throw unsupported(query)
     return query.response.parse(await this.reads.send({ kind: query.kind, ...request }, options))
   }
 

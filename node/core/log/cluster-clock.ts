@@ -23,7 +23,7 @@ export class ClusterClock implements ClusterTime {
 
   constructor(options: ClusterClockOptions) {
     this.#options = options
-    this.#timeMs = options.shop.logTimeMs()
+    this.#timeMs = options.shop.clusterTimeMs()
     this.#updatedAtMs = options.clock.monotonicMs()
   }
 
@@ -33,7 +33,7 @@ export class ClusterClock implements ClusterTime {
   }
 
   persistedMs(): number {
-    return this.#options.shop.logTimeMs()
+    return this.#options.shop.clusterTimeMs()
   }
 
   /** Advances cluster time and returns it, for a log entry or an announcement. Only the primary may call this. */
@@ -49,7 +49,7 @@ export class ClusterClock implements ClusterTime {
 
   /** Catches up with the persisted cluster time after entries or a snapshot were applied. */
   onApplied(): void {
-    const rowMs = this.#options.shop.logTimeMs()
+    const rowMs = this.#options.shop.clusterTimeMs()
     if (rowMs > this.#timeMs) this.#set(rowMs)
   }
 
@@ -83,9 +83,9 @@ export class ClusterClock implements ClusterTime {
   #persistIfDue(): void {
     const { shop, logger } = this.#options
     const nowMs = this.nowMs()
-    if (nowMs - shop.logTimeMs() < clusterTimePersistIntervalMs) return
-    writeDurably(shop, () => shop.setLogTimeMs(Math.max(nowMs, shop.logTimeMs()))).catch((error: unknown) =>
-      logger.warn({ reason: String(error) }, 'cluster time is not persisted'),
+    if (nowMs - shop.clusterTimeMs() < clusterTimePersistIntervalMs) return
+    writeDurably(shop, () => shop.setClusterTimeMs(Math.max(nowMs, shop.clusterTimeMs()))).catch(
+      (error: unknown) => logger.warn({ reason: String(error) }, 'cluster time is not persisted'),
     )
   }
 }

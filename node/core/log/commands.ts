@@ -12,12 +12,12 @@ export type CommandBody = { readonly kind: string }
 export const commandVersion = 1
 
 /** Returns the highest feature level that all `members` support, or Infinity without members. */
-export function commonFeatureLevel(members: readonly { readonly level?: number | undefined }[]): number {
-  return Math.min(...members.map((member) => member.level ?? 1))
+export function commonFeatureLevel(members: readonly { readonly level: number }[]): number {
+  return Math.min(...members.map(({ level }) => level))
 }
 
-/** Returns the error for a command whose feature level some member lacks. */
-export function unsupportedCommand({ kind }: CommandBody): SoukError {
+/** Returns the error for a command or query whose feature level some member lacks. */
+export function unsupported({ kind }: { readonly kind: string }): SoukError {
   return new SoukError('conflict', `not every member's release supports ${kind} yet`)
 }
 
@@ -28,7 +28,7 @@ export type Command = {
   /** The primary's wall clock at proposal. The state machine never reads a clock itself. */
   readonly atMs: number
   /** The cluster time at proposal, which governs expiry. */
-  readonly logTimeMs: number
+  readonly clusterTimeMs: number
   readonly body: CommandBody
 }
 
@@ -37,8 +37,7 @@ export const envelopeSchema = z.object({
   v: z.literal(commandVersion),
   id: commandIdSchema,
   atMs: z.number().min(0),
-  /** 0 in entries that predate cluster time. */
-  logTimeMs: z.int().min(0).default(0),
+  clusterTimeMs: z.int().min(0),
 })
 
 /** The timestamp and log index of a command. */
@@ -47,7 +46,7 @@ export type EntryPosition = { readonly atMs: number; readonly index: LogIndex }
 type Definition<Rows, Body, Value, Stored> = {
   /**
    * The feature level that introduced the command. The primary accepts the command only once all members have announced that
-   * level, because a voter must halt at a kind that it does not know. A new command takes the next unused level.
+   * level, because a voter must halt at a kind that it does not know. A new command takes its release's level.
    */
   readonly level: number
   /** The schema of the body. Never widen it after a release, or old and new voters would disagree; add a new kind. */

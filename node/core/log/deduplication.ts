@@ -13,7 +13,7 @@ const pruneRowsMax = 8
 
 /**
  * Stores command results for deduplication (Raft dissertation, 6.3). Rows expire by log index (`command_results`) or
- * cluster time (`day_results`), so all voters delete the same rows.
+ * cluster time (`idempotency_results`), so all voters delete the same rows.
  */
 export class DeduplicationTable {
   readonly #connection: Connection
@@ -27,7 +27,7 @@ export class DeduplicationTable {
   /** Returns the stored, possibly shrunk result of a command, or null. */
   get(id: CommandId): unknown {
     const sql =
-      'SELECT json FROM command_results WHERE id = ? UNION ALL SELECT json FROM day_results WHERE id = ?'
+      'SELECT json FROM command_results WHERE id = ? UNION ALL SELECT json FROM idempotency_results WHERE id = ?'
     const row = this.#connection.one<{ json: string }>(sql, id, id)
     return row === undefined ? null : (JSON.parse(row.json) as unknown)
   }
@@ -38,22 +38,25 @@ export class DeduplicationTable {
     this.#connection.run('DELETE FROM command_results WHERE "index" <= ?', index - entriesMax)
   }
 
-  /** Returns whether table `day_results` has room for another row. Its first and last row numbers give its size. */
-  hasDayCapacity(logTimeMs: number): boolean {
-    const sql = 'SELECT number, log_time_ms AS logTimeMs FROM day_results ORDER BY number LIMIT 1'
-    const oldest = this.#connection.one<{ number: number; logTimeMs: number }>(sql)
-    if (oldest === undefined || oldest.logTimeMs <= logTimeMs - dayMs) return true
-    const newest = this.#connection.one<{ number: number }>('SELECT max(number) AS number FROM day_results')
+  /** Returns whether table `idempotency_results` has room for another row. Its first and last row numbers give its size. */
+  hasDayCapacity(clusterTimeMs: number): boolean {
+    const sql =
+      'SELECT number, cluster_time_ms AS clusterTimeMs FROM idempotency_results ORDER BY number LIMIT 1'
+    const oldest = this.#connection.one<{ number: number; clusterTimeMs: number }>(sql)
+    if (oldest === undefined || oldest.clusterTimeMs <= clusterTimeMs - dayMs) return true
+    const newest = this.#connection.one<{ number: number }>(
+      'SELECT max(number) AS number FROM idempotency_results',
+    )
     return (newest?.number ?? 0) - oldest.number + 1 < this.#dayRowsMax
   }
 
-  putForDay(id: CommandId, logTimeMs: number, result: unknown): void {
-    const sql = 'INSERT INTO day_results (id, log_time_ms, json) VALUES (?, ?, ?)'
-    this.#connection.run(sql, id, logTimeMs, JSON.stringify(result))
+  putForDay(id: CommandId, clusterTimeMs: number, result: unknown): void {
+    const sql = 'INSERT INTO idempotency_results (id, cluster_time_ms, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, id, clusterTimeMs, JSON.stringify(result))
     this.#connection.run(
-      `DELETE FROM day_results WHERE log_time_ms <= ? AND number IN
-         (SELECT number FROM day_results ORDER BY number LIMIT ?)`,
-      logTimeMs - dayMs,
+      `DELETE FROM idempotency_results WHERE cluster_time_ms <= ? AND number IN
+         (SELECT number FROM idempotency_results ORDER BY number LIMIT ?)`,
+      clusterTimeMs - dayMs,
       pruneRowsMax,
     )
   }

@@ -19,9 +19,9 @@ export const proposeRpc = rpc('propose', {
 /** Returns the index that a voter must apply before it serves a linearizable read (ReadIndex). */
 export const readIndexRpc = rpc('read-index', { request: z.object({}), response: z.object({ index }) })
 
-/** Runs a query on a voter. `current` makes it a linearizable read. */
+/** Runs a query on a voter. `isLinearizable` makes it a linearizable read. */
 export const voterQueryRpc = rpc('voter-query', {
-  request: z.object({ query: z.looseObject({ kind: text() }), current: z.boolean() }),
+  request: z.object({ query: z.looseObject({ kind: text() }), isLinearizable: z.boolean() }),
   response: z.object({ value: z.unknown() }),
 })
 

@@ -63,6 +63,5 @@ const instantMaxMs = 253_402_300_799_999
 
 /** Formats a command's timestamp as RFC 3339 in UTC, with milliseconds. */
 export function formatInstant(atMs: number): string {
-  const instant = Temporal.Instant.fromEpochMilliseconds(Math.floor(Math.min(atMs, instantMaxMs)))
-  return instant.toString({ fractionalSecondDigits: 3 })
+  return new Date(Math.floor(Math.min(atMs, instantMaxMs))).toISOString()
 }

@@ -18,6 +18,8 @@ const queryTimeoutMs = 3_000
 /** One kind of read of the data that only voters hold. */
 export type QueryDefinition<Request, Response> = {
   readonly kind: string
+  /** The feature level that introduced the query. It is sent only once all members have announced that level. */
+  readonly level: number
   readonly request: z.ZodType<Request>
   readonly response: z.ZodType<Response>
 }
@@ -33,7 +35,7 @@ export function query<Request extends object, Response>(
 /** How a query is sent. */
 export type QueryOptions = {
   /** False for a stale read. Otherwise the query is linearizable. */
-  readonly current?: boolean
+  readonly isLinearizable?: boolean
   readonly timeoutMs?: number
   /** Whether the handler runs a report. The query then avoids the primary, and waits `reportTimeoutMs` longer. */
   readonly isReport?: boolean
@@ -45,7 +47,7 @@ type VoterQuery = { readonly kind: string }
 export type LogClientOptions = Environment & {
   rpc: RpcRouter
   failureDetector: { alive(member: MemberId): boolean }
-  members: { list(): readonly { readonly level?: number | undefined }[] }
+  members: { list(): readonly { readonly level: number }[] }
   checks: CommandChecks
   clusterTime: Pick<ClusterClock, 'advance'>
   raftDriver: RaftDriver
@@ -82,8 +84,8 @@ export class VoterReads {
     options.raftDriver.applied.on(() => this.#applied.notify())
     options.shop.replaced.on(() => this.#applied.notify())
     options.rpc.handle(readIndexRpc, async () => ({ index: await options.raftDriver.readIndex() }))
-    options.rpc.handle(voterQueryRpc, async (_from, { query: message, current }) => ({
-      value: await this.queryLocally(message, current, queryAttemptTimeoutMs),
+    options.rpc.handle(voterQueryRpc, async (_from, { query: message, isLinearizable }) => ({
+      value: await this.queryLocally(message, isLinearizable, queryAttemptTimeoutMs),
     }))
   }
 
@@ -102,7 +104,7 @@ export class VoterReads {
 
   /** Sends a query to any voter, with retries, and returns the unvalidated response. */
   async send(message: VoterQuery, options: QueryOptions): Promise<unknown> {
-    const { current = true, isReport = false } = options
+    const { isLinearizable = true, isReport = false } = options
     let deadlineMs = this.#options.clock.monotonicMs() + (options.timeoutMs ?? queryTimeoutMs)
     let lastError: SoukError | null = null
     for (let attempt = 0; ; attempt += 1) {
@@ -112,7 +114,7 @@ export class VoterReads {
       if (voter !== null) {
         try {
           const timeoutMs = Math.min(remainingMs, queryAttemptTimeoutMs)
-          return await this.#queryAt(voter, message, { current, timeoutMs, isReport })
+          return await this.#queryAt(voter, message, { isLinearizable, timeoutMs, isReport })
         } catch (error) {
           // Don't retry a query that is rejected as invalid, because every voter would reject it.
           if (!isSoukError(error) || error.code === 'invalid-request') throw error
@@ -153,9 +155,9 @@ export class VoterReads {
   }
 
   async #queryAt(voter: MemberId, message: VoterQuery, options: Required<QueryOptions>) {
-    const { current, timeoutMs, isReport } = options
-    if (voter === this.#options.selfId) return this.queryLocally(message, current, timeoutMs)
-    const request = { query: message, current }
+    const { isLinearizable, timeoutMs, isReport } = options
+    if (voter === this.#options.selfId) return this.queryLocally(message, isLinearizable, timeoutMs)
+    const request = { query: message, isLinearizable }
     const sent = this.#options.rpc.request(voter, voterQueryRpc, request, {
       timeoutMs: timeoutMs + (isReport ? reportTimeoutMs : 0),
     })
@@ -178,13 +180,13 @@ export class VoterReads {
     }
   }
 
-  /** Serves a query from this node's rows. With `current`, it first waits until the read index is applied. */
-  async queryLocally(message: VoterQuery, current: boolean, timeoutMs: number): Promise<unknown> {
+  /** Serves a query from this node's rows. With `isLinearizable`, it first waits until the read index is applied. */
+  async queryLocally(message: VoterQuery, isLinearizable: boolean, timeoutMs: number): Promise<unknown> {
     const { primaryTracker, raftDriver, selfId, clock } = this.#options
     if (!primaryTracker.voters().includes(selfId)) throw noPrimary('this node is not a voter')
     // A voter that has stopped applying the log must not respond, because its rows may be wrong or stale.
     if (raftDriver.halted !== null) throw noPrimary('this voter has stopped applying the log')
-    if (current) {
+    if (isLinearizable) {
       const index = await withTimeout(clock, this.#readIndex(timeoutMs), timeoutMs, () =>
         noPrimary('no quorum confirmed the read'),
       )

@@ -69,11 +69,11 @@ export class LogRows {
 
   /** Returns how this node receives changes: from the log (voters and learners) or by broadcast (all other members). */
   replicationMode(): 'log' | 'broadcast' {
-    return this.meta.get<'log' | 'broadcast'>('feed', 'broadcast')
+    return this.meta.get<'log' | 'broadcast'>('replication_mode', 'broadcast')
   }
 
   setReplicationMode(mode: 'log' | 'broadcast'): void {
-    this.meta.set('feed', mode)
+    this.meta.set('replication_mode', mode)
   }
 
   /** Returns why these rows are marked as diverged, or null. A full snapshot clears the mark. */
@@ -86,11 +86,11 @@ export class LogRows {
   }
 
   /** Returns the persisted cluster time (the replicated clock by which rows expire), or 0 if there is none. */
-  logTimeMs(): number {
-    return this.meta.get('log_time_ms', 0)
+  clusterTimeMs(): number {
+    return this.meta.get('cluster_time_ms', 0)
   }
 
-  setLogTimeMs(timeMs: number): void {
-    this.meta.set('log_time_ms', timeMs)
+  setClusterTimeMs(timeMs: number): void {
+    this.meta.set('cluster_time_ms', timeMs)
   }
 }

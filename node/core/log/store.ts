@@ -3,7 +3,6 @@ import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../u
 import { emptyConfig } from '../raft/config.ts'
 import type { HardState, LogEntry, LogReader, RaftConfig, RaftEffects } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
-import { zeroFreePages } from '../sqlite/free-pages.ts'
 import type { Schema } from '../sqlite/open.ts'
 import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
@@ -12,55 +11,33 @@ import { LogTail, entrySizeBytes } from './tail.ts'
 export const logSchema: Schema = {
   title: 'log.db',
   applicationId: 0x536f756b, // "Souk"
-  migrations: [
-    `
-    CREATE TABLE node (
-      id INTEGER PRIMARY KEY CHECK (id = 1),
-      member_id TEXT NOT NULL,
-      private_key BLOB NOT NULL,
-      cluster_id TEXT,
-      starts INTEGER NOT NULL,
-      term INTEGER NOT NULL,
-      vote TEXT,
-      snapshot_index INTEGER NOT NULL,
-      snapshot_term INTEGER NOT NULL,
-      snapshot_config TEXT NOT NULL
-    );
-    CREATE TABLE entries (
-      "index" INTEGER PRIMARY KEY,
-      term INTEGER NOT NULL,
-      kind TEXT NOT NULL,
-      data TEXT NOT NULL
-    );
-    CREATE TABLE peer_starts (
-      peer TEXT PRIMARY KEY,
-      starts INTEGER NOT NULL,
-      last_term INTEGER NOT NULL,
-      last_index INTEGER NOT NULL
-    ) WITHOUT ROWID;
-    `,
-    `
-    CREATE TABLE lives (
-      starts INTEGER PRIMARY KEY,
-      id TEXT NOT NULL UNIQUE,
-      age INTEGER NOT NULL
-    );
-    INSERT INTO lives SELECT starts, lower(hex(randomblob(16))), 0 FROM node WHERE starts > 0;
-    DROP TABLE peer_starts;
-    CREATE TABLE peer_lives (
-      peer TEXT PRIMARY KEY,
-      starts INTEGER NOT NULL,
-      id TEXT NOT NULL,
-      age INTEGER NOT NULL,
-      last_term INTEGER NOT NULL,
-      last_index INTEGER NOT NULL
-    ) WITHOUT ROWID;
-    ALTER TABLE node DROP COLUMN starts;
-    ALTER TABLE node ADD COLUMN superseded TEXT;
-    ALTER TABLE node ADD COLUMN successions TEXT NOT NULL DEFAULT '[]';
-    `,
-    zeroFreePages,
-  ],
+  migrations: {
+    core: [
+      `CREATE TABLE node (
+        id INTEGER PRIMARY KEY CHECK (id = 1),
+        member_id TEXT NOT NULL,
+        private_key BLOB NOT NULL,
+        cluster_id TEXT,
+        term INTEGER NOT NULL,
+        vote TEXT,
+        snapshot_index INTEGER NOT NULL,
+        snapshot_term INTEGER NOT NULL,
+        snapshot_config TEXT NOT NULL,
+        stale_reason TEXT,
+        recovery_records TEXT NOT NULL DEFAULT '[]'
+      );
+      CREATE TABLE entries ("index" INTEGER PRIMARY KEY, term INTEGER NOT NULL, kind TEXT NOT NULL, data TEXT NOT NULL);
+      CREATE TABLE incarnations (starts INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, age INTEGER NOT NULL);
+      CREATE TABLE peer_incarnations (
+        peer TEXT PRIMARY KEY,
+        starts INTEGER NOT NULL,
+        id TEXT NOT NULL,
+        age INTEGER NOT NULL,
+        last_term INTEGER NOT NULL,
+        last_index INTEGER NOT NULL
+      ) WITHOUT ROWID;`,
+    ],
+  },
 }
 
 type NodeRow = {
@@ -72,7 +49,7 @@ type NodeRow = {
   snapshot_index: number
   snapshot_term: number
   snapshot_config: string
-  successions: string
+  recovery_records: string
 }
 type Write = Pick<RaftEffects, 'hardState' | 'truncateFrom'> & { append: readonly LogEntry[] }
 
@@ -135,7 +112,7 @@ export class LogStore implements LogReader {
   constructor(connection: Connection, incarnationId: IncarnationId | null) {
     this.#connection = connection
     if (incarnationId !== null) this.#beginIncarnation(incarnationId)
-    const sql = 'SELECT starts, id, age FROM lives ORDER BY starts DESC LIMIT 1'
+    const sql = 'SELECT starts, id, age FROM incarnations ORDER BY starts DESC LIMIT 1'
     this.#incarnation = connection.one<Incarnation>(sql) ?? { starts: 0, id: '' as IncarnationId, age: 0 }
     this.#writtenAge = this.#incarnation.age
     const row = connection.one<NodeRow>('SELECT * FROM node')
@@ -145,7 +122,7 @@ export class LogStore implements LogReader {
       privateKey: new Uint8Array(row.private_key),
       clusterId: row.cluster_id as ClusterId | null,
     }
-    this.#recoveryRecords = JSON.parse(row.successions) as RecoveryRecord[]
+    this.#recoveryRecords = JSON.parse(row.recovery_records) as RecoveryRecord[]
     this.#hardState = { term: row.term, vote: row.vote as MemberId | null }
     const config = JSON.parse(row.snapshot_config) as RaftConfig
     this.#snapshot = { index: row.snapshot_index, term: row.snapshot_term, config }
@@ -309,8 +286,11 @@ export class LogStore implements LogReader {
 
   #beginIncarnation(id: IncarnationId): void {
     this.#connection.transaction(() => {
-      this.#connection.run('INSERT INTO lives SELECT coalesce(max(starts), 0) + 1, ?, 0 FROM lives', id)
-      const sql = 'DELETE FROM lives WHERE starts <= (SELECT max(starts) FROM lives) - ?'
+      this.#connection.run(
+        'INSERT INTO incarnations SELECT coalesce(max(starts), 0) + 1, ?, 0 FROM incarnations',
+        id,
+      )
+      const sql = 'DELETE FROM incarnations WHERE starts <= (SELECT max(starts) FROM incarnations) - ?'
       this.#connection.run(sql, incarnationsMax)
     })
   }
@@ -324,12 +304,12 @@ export class LogStore implements LogReader {
    * counter that grows while the node writes.
    */
   hasIncarnation({ id, age }: { id: IncarnationId; age: number }): boolean {
-    return this.#connection.one('SELECT 1 FROM lives WHERE id = ? AND age >= ?', id, age) !== undefined
+    return this.#connection.one('SELECT 1 FROM incarnations WHERE id = ? AND age >= ?', id, age) !== undefined
   }
 
   peerIncarnation(peer: MemberId): KnownIncarnation | null {
     const sql =
-      'SELECT starts, id, age, last_term AS lastTerm, last_index AS lastIndex FROM peer_lives WHERE peer = ?'
+      'SELECT starts, id, age, last_term AS lastTerm, last_index AS lastIndex FROM peer_incarnations WHERE peer = ?'
     return this.#connection.one<KnownIncarnation>(sql, peer) ?? null
   }
 
@@ -344,14 +324,15 @@ export class LogStore implements LogReader {
   ): void {
     const own = { ...this.#incarnation, age: this.#writtenAge + (incrementAge ? 1 : 0) }
     this.#connection.transaction(() => {
-      if (incrementAge) this.#connection.run('UPDATE lives SET age = ? WHERE starts = ?', own.age, own.starts)
+      if (incrementAge)
+        this.#connection.run('UPDATE incarnations SET age = ? WHERE starts = ?', own.age, own.starts)
       for (const [peer, incarnation] of known) {
         if (incarnation === null) {
-          this.#connection.run('DELETE FROM peer_lives WHERE peer = ?', peer)
+          this.#connection.run('DELETE FROM peer_incarnations WHERE peer = ?', peer)
           continue
         }
         const { starts, id, age, lastTerm, lastIndex } = incarnation
-        const sql = `INSERT OR REPLACE INTO peer_lives (peer, starts, id, age, last_term, last_index)
+        const sql = `INSERT OR REPLACE INTO peer_incarnations (peer, starts, id, age, last_term, last_index)
            VALUES (?, ?, ?, ?, ?, ?)`
         this.#connection.run(sql, peer, starts, id, age, lastTerm, lastIndex)
       }
@@ -365,13 +346,13 @@ export class LogStore implements LogReader {
   }
 
   setRecoveryRecords(records: readonly RecoveryRecord[]): void {
-    this.#connection.run('UPDATE node SET successions = ?', JSON.stringify(records))
+    this.#connection.run('UPDATE node SET recovery_records = ?', JSON.stringify(records))
     this.#recoveryRecords = records
   }
 
   /** Marks the data directory as stale, so that the node refuses to start from it. */
   markStale(reason: string): void {
-    this.#connection.run('UPDATE node SET superseded = ?', reason)
+    this.#connection.run('UPDATE node SET stale_reason = ?', reason)
   }
 
   writtenRows(): number {

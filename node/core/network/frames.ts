@@ -54,13 +54,13 @@ const frameSchemas = {
   /** Acknowledges an accepted hello. */
   welcome: z.object({ kind: z.literal('welcome') }),
   /** Rejects a proof or hello. The connection then closes. */
-  refused: z.object({ kind: z.literal('refused'), fault: wireErrorSchema }),
+  refused: z.object({ kind: z.literal('refused'), error: wireErrorSchema }),
   raft: z.object({ kind: z.literal('raft'), message: raftMessageSchema as z.ZodType<RaftMessage> }),
   gossip: z.object({ kind: z.literal('gossip'), topic: text(), message: opaque }),
   request: z.object({ kind: z.literal('request'), id, request: rawRequest }),
   /** A successful response, and an error response. */
-  answer: z.object({ kind: z.literal('answer'), id, value: opaque }),
-  fault: z.object({ kind: z.literal('fault'), id, fault: wireErrorSchema }),
+  response: z.object({ kind: z.literal('response'), id, value: opaque }),
+  error: z.object({ kind: z.literal('error'), id, error: wireErrorSchema }),
   /** A liveness probe, and its response. */
   ping: z.object({ kind: z.literal('ping') }),
   pong: z.object({ kind: z.literal('pong') }),

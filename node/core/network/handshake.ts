@@ -13,7 +13,7 @@ import type { ClusterId, MemberId } from '../../util/ids.ts'
  * The supported range of peer protocol versions. Two nodes need one version in common, so each release also supports the
  * previous release's newest.
  */
-export const peerProtocol = { oldest: 5, newest: 5 } as const
+export const peerProtocol = { oldest: 6, newest: 6 } as const
 /**
  * The handshake reports at most this many of the latest `souk recover` runs, each of which replaced a cluster. The report
  * tells surviving members of those replaced clusters to stop.
@@ -41,7 +41,7 @@ function formatVersions({ oldest, newest }: Versions): string {
 export const proofSchema = z.object({
   /** The sender's newest supported protocol version. */
   protocol: z.int(),
-  oldestProtocol: z.int().optional(),
+  oldestProtocol: z.int(),
   /** One signature per key in the sender's keyring. */
   signatures: z.array(text().max(64)).max(16),
 })
@@ -56,13 +56,13 @@ export const helloSchema = z.object({
   origin: clusterIdSchema.optional(),
   node: text().max(63),
   url: text().max(300).optional(),
-  /** `starts` counts the node's starts, and `life` is the random id of its current run. Both are already durable. */
+  /** `starts` counts the node's starts, and `incarnation` is the random id of its current run. Both are already durable. */
   starts: z.int().min(1),
-  life: incarnationIdSchema,
+  incarnation: incarnationIdSchema,
   /** The receiver's latest run known to the sender. If the receiver has no record of it, its data is an old copy. */
   knows: z.object({ id: incarnationIdSchema, age: index }).nullable(),
   /** Signed records of the clusters that this one replaced by `souk recover`. They make the old members stop. */
-  successions: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),
+  recoveryRecords: z.array(recoveryRecordSchema).max(recoveryRecordsMax).readonly(),
   /** The sender's last log entry, for detecting a member whose log was rolled back. */
   lastTerm: term,
   lastIndex: index,
@@ -101,7 +101,7 @@ export function makeProof(
  * @throws `conflict` if no protocol version is shared, `forbidden` if no signature is valid.
  */
 export function checkProof(signer: ProofSigner, proof: Proof, from: MemberId, to: MemberId): void {
-  const { protocol: newest, oldestProtocol: oldest = newest } = proof
+  const { protocol: newest, oldestProtocol: oldest } = proof
   if (newest < peerProtocol.oldest || oldest > peerProtocol.newest)
     throw new SoukError(
       'conflict',

@@ -140,7 +140,7 @@ export class Link {
   }
 
   #handle(frame: Frame): void {
-    if (frame.kind === 'refused') return this.#onRejected(frame.fault)
+    if (frame.kind === 'refused') return this.#onRejected(frame.error)
     if (this.#refused) return
     if (frame.kind === 'proof') return this.#onProof(frame.proof)
     if (this.#proof === null)
@@ -166,10 +166,10 @@ export class Link {
         return
       case 'request':
         return this.#serve(frame.id, frame.request)
-      case 'answer':
+      case 'response':
         return this.requests.onResponse(frame.id, frame.value)
-      case 'fault':
-        return this.requests.onError(frame.id, frame.fault)
+      case 'error':
+        return this.requests.onError(frame.id, frame.error)
     }
   }
 
@@ -206,7 +206,7 @@ export class Link {
     if (this.#refused) return
     this.#refused = true
     this.#peerHello = null
-    this.#pipe.send({ kind: 'refused', fault: errorToWire(error) })
+    this.#pipe.send({ kind: 'refused', error: errorToWire(error) })
     this.#host.linkRefused(this, error)
     this.#host.clock.timer(rejectionGraceMs, () => this.#pipe.close(error.message))
   }
@@ -239,7 +239,7 @@ export class Link {
 
   #respond(id: number, kind: string, value: unknown): void {
     if (this.#closed) return
-    const result = this.#pipe.send({ kind: 'answer', id, value })
+    const result = this.#pipe.send({ kind: 'response', id, value })
     if (result === 'queued' || result === 'closed') return
     // The response could not be queued. Do not reply `overloaded`, which promises that the request had no effect: it has
     // run, so the peer must see an unknown outcome.
@@ -250,6 +250,6 @@ export class Link {
   }
 
   #respondWithError(id: number, error: unknown): void {
-    if (!this.#closed) this.#pipe.send({ kind: 'fault', id, fault: errorToWire(error) })
+    if (!this.#closed) this.#pipe.send({ kind: 'error', id, error: errorToWire(error) })
   }
 }

@@ -98,7 +98,7 @@ export class PeerTable {
     const hasClusterChanged =
       this.#localHello !== null &&
       (this.#localHello.clusterId !== own.clusterId ||
-        this.#localHello.successions.length !== own.successions.length)
+        this.#localHello.recoveryRecords.length !== own.recoveryRecords.length)
     this.#localHello = own
     if (!hasClusterChanged) return
     for (const connection of this.#all()) {
@@ -252,8 +252,8 @@ export class PeerTable {
     connection.opened.resolve()
     this.#options.onOpen?.(connection)
     const known = this.#connected.get(link.peer)
-    // Call `peerConnected` only for a peer that was disconnected or has restarted (`life` is the id of its run).
-    if (known?.hello.life !== hello.life) {
+    // Call `peerConnected` only for a peer that was disconnected or has restarted (`incarnation` is the id of its run).
+    if (known?.hello.incarnation !== hello.incarnation) {
       const info = { id: link.peer, hello }
       this.#connected.set(link.peer, info)
       this.#handlers?.peerConnected(info)

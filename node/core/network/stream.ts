@@ -22,8 +22,8 @@ const queuedFramesMax: { readonly [Kind in Frame['kind']]: number } = {
   request: 3,
   relay: 3,
   // Responses are dropped last, because their work has already been done.
-  answer: 4,
-  fault: 4,
+  response: 4,
+  error: 4,
   ping: 4,
   pong: 4,
   // Handshake frames are few and essential.

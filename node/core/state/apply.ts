@@ -11,9 +11,9 @@ import { isDeterministicError, type InvalidCommand } from './entries.ts'
 
 /** Advances the stored cluster time. Runs for every command, including duplicates and rejected ones. */
 function advanceClusterTime(tables: LogRows, stampMs: number): void {
-  const rowMs = tables.logTimeMs()
+  const rowMs = tables.clusterTimeMs()
   const timeMs = applyClusterTimeMs(rowMs, stampMs)
-  if (timeMs !== rowMs) tables.setLogTimeMs(timeMs)
+  if (timeMs !== rowMs) tables.setClusterTimeMs(timeMs)
 }
 
 /**
@@ -27,14 +27,14 @@ export function applyEntry(
   index: LogIndex,
 ): ApplyOutcome {
   assert(command.v === commandVersion, 'a command of another format version must not be applied')
-  advanceClusterTime(tables, command.logTimeMs)
+  advanceClusterTime(tables, command.clusterTimeMs)
   const first = commands.findStoredResult(tables, command)
   if (first !== null) return { result: first }
   const { id, atMs, body } = command
   const definition = commands.get(body)
   const isForDay = definition.isRepeatableForDay === true && !isRandomCommandId(id)
   // Reject the command if no more results can be kept for 24 hours. Don't store the rejection, so a retry can work.
-  if (isForDay && !tables.results.hasDayCapacity(tables.logTimeMs()))
+  if (isForDay && !tables.results.hasDayCapacity(tables.clusterTimeMs()))
     return failed(
       'overloaded',
       'too many changes with an Idempotency-Key within 24 hours: wait, or send none',
@@ -43,7 +43,7 @@ export function applyEntry(
   const { result } = outcome
   if (result.ok && definition.derive !== undefined) return outcome
   const stored = result.ok ? (definition.shrink?.(result.value) ?? result) : result
-  if (isForDay) tables.results.putForDay(id, tables.logTimeMs(), stored)
+  if (isForDay) tables.results.putForDay(id, tables.clusterTimeMs(), stored)
   else tables.results.put(id, index, stored)
   return outcome
 }
@@ -68,8 +68,8 @@ export function applyOrReject(
 
 /** Stores and returns an error result for a command that can't be applied. */
 export function rejectEntry(tables: LogRows, invalid: InvalidCommand, index: LogIndex): ApplyOutcome {
-  const { id, logTimeMs, failure } = invalid
-  advanceClusterTime(tables, logTimeMs)
+  const { id, clusterTimeMs, failure } = invalid
+  advanceClusterTime(tables, clusterTimeMs)
   const outcome = notApplicable(failure)
   if (tables.results.get(id) === null) tables.results.put(id, index, outcome.result)
   return outcome

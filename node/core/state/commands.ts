@@ -4,7 +4,7 @@ import { compiled } from '../../util/id-schemas.ts'
 import type { ClusterRows } from '../cluster/members-table.ts'
 import {
   envelopeSchema,
-  unsupportedCommand,
+  unsupported,
   type AnyCommand,
   type Command,
   type CommandBody,
@@ -21,19 +21,17 @@ function describeIssue({ issues: [issue] }: z.ZodError, prefix: string): string 
 export class CommandTable {
   /** The command definitions by kind. Their table types are erased, because `defineModule` has already checked them. */
   readonly byKind = new Map<string, AnyCommand<LogRows>>()
-  /**
-   * The highest level among this release's commands. A node announces it, so that newer commands are not proposed before
-   * every member supports them.
-   */
+  /** The release's feature level. A node announces it, so that nothing of that level is sent before every member has it. */
   readonly featureLevel: number
 
-  /** @throws InvariantError if two commands have the same kind. */
-  constructor(commands: readonly AnyCommand[]) {
+  /** @throws InvariantError if two commands have the same kind, or one has a level above `featureLevel`. */
+  constructor(commands: readonly AnyCommand[], featureLevel: number) {
     for (const command of commands) {
       assert(!this.byKind.has(command.kind), `the command ${command.kind} is defined once`)
+      assert(command.level <= featureLevel, `the application has the feature level of ${command.kind}`)
       this.byKind.set(command.kind, command as AnyCommand<LogRows>)
     }
-    this.featureLevel = Math.max(...commands.map(({ level }) => level))
+    this.featureLevel = featureLevel
   }
 
   /** Returns the definition of a command that `parse` has accepted. */
@@ -73,7 +71,7 @@ export class CommandTable {
         const parsed = this.parse(command)
         if ('reason' in parsed) return new SoukError('invalid-request', parsed.reason)
         const { level } = this.get(command.body)
-        return rows.members.featureLevel() >= level ? null : unsupportedCommand(command.body)
+        return rows.members.featureLevel() >= level ? null : unsupported(command.body)
       },
       storedResult: (command) => this.findStoredResult(rows, command),
     }

@@ -39,7 +39,7 @@ export class ConsistencyChecker {
     options.raftDriver.applied.on((batch) => {
       for (const digest of collectEffects(batch, digestMismatch)) this.#compareDigests(digest)
     })
-    options.rpc.handle(stateDigestRpc, async (_from, { mark }) => this.#handleDigestRequest(mark))
+    options.rpc.handle(stateDigestRpc, async (_from, { claim }) => this.#handleDigestRequest(claim))
   }
 
   start(): void {
@@ -62,7 +62,7 @@ export class ConsistencyChecker {
    */
   #isDue(): boolean {
     const { shop, raftDriver, clusterTime } = this.#options
-    if (clusterTime.nowMs() - shop.logTimeMs() >= clusterTimePersistIntervalMs) return true
+    if (clusterTime.nowMs() - shop.clusterTimeMs() >= clusterTimePersistIntervalMs) return true
     const [last, newest] = shop.stateDigests().slice(-2)
     if (last === undefined || newest === undefined) return true
     return raftDriver.appliedIndex > newest.index || newest.index > last.index + 1
@@ -80,10 +80,10 @@ export class ConsistencyChecker {
       .finally(() => (this.#isComparing = false))
   }
 
-  async #fetchDigest(voter: MemberId, mark: StateDigest): Promise<Digest | null> {
+  async #fetchDigest(voter: MemberId, claim: StateDigest): Promise<Digest | null> {
     const { selfId, rpc } = this.#options
-    if (voter === selfId) return mark.digest
-    const response = await rpc.tryRequest(voter, stateDigestRpc, { mark }, { timeoutMs: requestTimeoutMs })
+    if (voter === selfId) return claim.digest
+    const response = await rpc.tryRequest(voter, stateDigestRpc, { claim }, { timeoutMs: requestTimeoutMs })
     return response?.digest ?? null
   }
 

@@ -1,4 +1,8 @@
-import type { Baseline, StorageDefinition } from './layout.ts'
+import type { StorageDefinition } from './layout.ts'
+
+const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'
+const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;`
+const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;`
 
 /** The core's own tables and `meta` keys. */
 export const coreStorage: StorageDefinition = {
@@ -10,7 +14,7 @@ export const coreStorage: StorageDefinition = {
     catalog_versions: { scope: 'every-node', backup: false, scrub: false, catalog: 'derived' },
     // Not scrubbed (compared between voters), because different releases may word the same result differently.
     command_results: { scope: 'voters', backup: false, scrub: false },
-    day_results: { scope: 'voters', scrub: false },
+    idempotency_results: { scope: 'voters', scrub: false },
   },
   meta: {
     catalog: { scope: 'every-node', catalog: 'derived' },
@@ -20,42 +24,39 @@ export const coreStorage: StorageDefinition = {
     timelines: 'every-node',
     former_members: 'every-node',
     // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the node itself.
-    log_time_ms: { scope: 'every-node', scrub: false },
+    cluster_time_ms: { scope: 'every-node', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
-    feed: { scope: 'voters', backup: false, scrub: false },
-    state_marks: { scope: 'voters', backup: false, scrub: false },
+    replication_mode: { scope: 'voters', backup: false, scrub: false },
+    state_digests: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },
   },
-  local: { tables: ['sessions', 'counts', 'erased_users'], meta: ['cluster_id'] },
-}
-
-const createMeta = 'CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;'
-const countHome = `INSERT INTO counts VALUES ('home ' || NEW.home, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1;`
-const uncountHome = `UPDATE counts SET count = count - 1 WHERE name = 'home ' || OLD.home;`
-
-/** The first migration of `shop.db` and `local.db`, for an application with no released migrations of its own. */
-export const coreBaseline: Baseline = {
-  shop: [
-    `${createMeta}
-    CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
-    CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
-    CREATE TABLE catalog_versions (version INTEGER PRIMARY KEY, size_bytes INTEGER NOT NULL, json TEXT NOT NULL);
-    CREATE TABLE command_results (id TEXT PRIMARY KEY, "index" INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
-    CREATE INDEX command_results_by_index ON command_results ("index");
-    CREATE TABLE day_results (
-      number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, log_time_ms INTEGER NOT NULL, json TEXT NOT NULL
-    );`,
-  ],
-  local: [
-    `${createMeta}
-    CREATE TABLE erased_users (user TEXT PRIMARY KEY) WITHOUT ROWID;
-    CREATE TABLE sessions (
-      user TEXT PRIMARY KEY, epoch INTEGER NOT NULL, home TEXT NOT NULL, last_active_at_ms REAL NOT NULL
-    ) WITHOUT ROWID;
-    CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
-    CREATE TRIGGER sessions_inserted AFTER INSERT ON sessions BEGIN ${countHome} END;
-    CREATE TRIGGER sessions_moved AFTER UPDATE OF home ON sessions WHEN OLD.home <> NEW.home
-      BEGIN ${uncountHome} ${countHome} END;
-    CREATE TRIGGER sessions_deleted AFTER DELETE ON sessions BEGIN ${uncountHome} END;`,
-  ],
+  local: { tables: ['home_assignments', 'counts', 'erased_users'], meta: ['cluster_id'] },
+  migrations: {
+    shop: [
+      `${createMeta}
+      CREATE TABLE members (id TEXT PRIMARY KEY, joined_index INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE TABLE removed_members (id TEXT PRIMARY KEY, position INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE TABLE catalog_versions (version INTEGER PRIMARY KEY, size_bytes INTEGER NOT NULL, json TEXT NOT NULL);
+      CREATE TABLE command_results (id TEXT PRIMARY KEY, "index" INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE INDEX command_results_by_index ON command_results ("index");
+      CREATE TABLE idempotency_results (
+        number INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, cluster_time_ms INTEGER NOT NULL, json TEXT NOT NULL
+      );`,
+    ],
+    local: [
+      `${createMeta}
+      -- Tombstones, so that a stale replica cannot bring back an erased user's data.
+      CREATE TABLE erased_users (user TEXT PRIMARY KEY) WITHOUT ROWID;
+      CREATE TABLE home_assignments (
+        user TEXT PRIMARY KEY, epoch INTEGER NOT NULL, home TEXT NOT NULL, last_active_at_ms REAL NOT NULL
+      ) WITHOUT ROWID;
+      -- Row counts, such as the users per home server. Every choice of a home server needs them, and counting 100,000 rows
+      -- takes about 10 ms.
+      CREATE TABLE counts (name TEXT PRIMARY KEY, count INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE TRIGGER home_assignments_inserted AFTER INSERT ON home_assignments BEGIN ${countHome} END;
+      CREATE TRIGGER home_assignments_moved AFTER UPDATE OF home ON home_assignments WHEN OLD.home <> NEW.home
+        BEGIN ${uncountHome} ${countHome} END;
+      CREATE TRIGGER home_assignments_deleted AFTER DELETE ON home_assignments BEGIN ${uncountHome} END;`,
+    ],
+  },
 }

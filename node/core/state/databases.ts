@@ -125,7 +125,7 @@ export function readClusterId(connections: Connections, name: StoreName): Cluste
 
 /** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
 export function readStaleReason({ log }: Connections): string | null {
-  return log.one<{ superseded: string | null }>('SELECT superseded FROM node')?.superseded ?? null
+  return log.one<{ reason: string | null }>('SELECT stale_reason AS reason FROM node')?.reason ?? null
 }
 
 /** Opens a database that no log or snapshot can rebuild. Without it the node must rejoin as a new member. */

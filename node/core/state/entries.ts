@@ -6,7 +6,7 @@ import { commandVersion, envelopeSchema, type Command } from '../log/commands.ts
 import type { CommandTable } from './commands.ts'
 
 /** A command of a known kind whose body fails validation. */
-export type InvalidCommand = Pick<Command, 'id' | 'logTimeMs'> & { readonly failure: Error }
+export type InvalidCommand = Pick<Command, 'id' | 'clusterTimeMs'> & { readonly failure: Error }
 
 /**
  * A parsed log entry: a valid or invalid command, an `unknown` one from a newer release, at which this node stops applying
@@ -19,7 +19,7 @@ export type ReadEntry =
   | { readonly kind: 'unreadable'; readonly failure: Error }
 
 /** The envelope fields needed to store a rejection. */
-const minimalEnvelopeSchema = envelopeSchema.pick({ id: true, logTimeMs: true })
+const minimalEnvelopeSchema = envelopeSchema.pick({ id: true, clusterTimeMs: true })
 
 /** Returns whether `raw` is a command whose version or kind this release does not know. */
 function isUnknownCommand(commands: CommandTable, raw: unknown): boolean {

@@ -1,8 +1,9 @@
 /** What the modules declare about their storage, combined into the layout of `shop.db` and `local.db`. */
 
 import { assert } from '../../util/errors.ts'
-import { openMemory, type Migration, type Schema } from '../sqlite/open.ts'
-import { coreBaseline, coreStorage } from './core-schema.ts'
+import type { Migration } from '../sqlite/migrations.ts'
+import { openMemory, type Schema } from '../sqlite/open.ts'
+import { coreStorage } from './core-schema.ts'
 
 /**
  * Which nodes store the rows: all nodes, or only the voters. Rows of scope `every-node` are copied to non-voters, so they
@@ -43,22 +44,13 @@ export type StorageDefinition = {
   readonly meta: Declarations<Scope | Declaration>
   /** The module's tables and `meta` keys in `local.db`, which the core does not replicate. */
   readonly local?: { readonly tables: readonly string[]; readonly meta?: readonly string[] }
-  /**
-   * Schema migrations, keyed by the schema version that each produces. All modules share one sequence of versions, which
-   * continues after the application's `Baseline` migrations.
-   */
-  readonly migrations?: Partial<PerDatabase<{ readonly [version: number]: Migration }>>
+  /** The module's migrations of each database. The first creates its tables. Never edit or remove a released one. */
+  readonly migrations?: Partial<PerDatabase<readonly Migration[]>>
   /** A file that exports `runningDigest: RunningDigestSpec`. A worker thread loads it, so it should import little. */
   readonly runningDigest?: URL
   /** Queries for one number each, which are run on a snapshot and reported as its `stats`. */
   readonly snapshotStats?: Declarations<string>
 }
-
-/**
- * The migrations that an application has already released, which run before those of its modules. They also create the
- * core's tables.
- */
-export type Baseline = PerDatabase<readonly Migration[]>
 
 /** The storage of an application. Plain data, so that worker threads get it without loading the modules. */
 export type Layout = {
@@ -104,16 +96,11 @@ function normalize(declarations: Declarations<Scope | Declaration>): Declaration
   return Object.fromEntries(Object.entries(declarations).map(([name, each]) => [name, expand(each)]))
 }
 
-function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: Baseline): Schema {
-  const title = `${name}.db`
-  const migrations = [...baseline[name]]
-  // Migrations are keyed by version number, so `Object.entries` returns them in ascending order.
-  const added = merge<Migration>(owners, `${title} migration`, (owner) => owner.migrations?.[name])
-  for (const [version, migration] of Object.entries(added)) {
-    const next = migrations.push(migration)
-    assert(Number(version) === next, `the next migration of ${title} must be ${next}, not ${version}`)
-  }
-  return { title, applicationId: applicationIds[name], migrations }
+function createSchema(owners: readonly Owner[], database: 'shop' | 'local'): Schema {
+  const migrations = merge(owners, 'the name', (owner) => ({
+    [owner.name]: owner.migrations?.[database] ?? [],
+  }))
+  return { title: `${database}.db`, applicationId: applicationIds[database], migrations }
 }
 
 /**
@@ -122,7 +109,7 @@ function createSchema(owners: readonly Owner[], name: keyof Baseline, baseline: 
  */
 function checkOwners(schema: Schema, declared: readonly string[]): void {
   const database = openMemory(schema.title, schema, undefined)
-  const sql = `SELECT name FROM pragma_table_list WHERE type <> 'shadow' AND name NOT GLOB 'sqlite_*' AND name <> 'meta'`
+  const sql = `SELECT name FROM pragma_table_list WHERE name NOT GLOB 'sqlite_*' AND name NOT IN ('meta', 'migrations')`
   const tables = database.prepare<[], string>(sql).pluck().all()
   database.close()
   for (const table of tables)
@@ -134,14 +121,11 @@ function checkOwners(schema: Schema, declared: readonly string[]): void {
 /**
  * Combines the storage of the core and of `modules`.
  *
- * @throws InvariantError if a table has no owner, a table or key has two, or a migration number is missing or used twice.
+ * @throws InvariantError if a table has no owner, a table or key has two, or two modules have the same name.
  */
-export function createLayout(modules: readonly Owner[], baseline: Baseline = coreBaseline): Layout {
+export function createLayout(modules: readonly Owner[]): Layout {
   const owners = [{ name: 'core', ...coreStorage }, ...modules]
-  const schemas = {
-    shop: createSchema(owners, 'shop', baseline),
-    local: createSchema(owners, 'local', baseline),
-  }
+  const schemas = { shop: createSchema(owners, 'shop'), local: createSchema(owners, 'local') }
   const tables = normalize(merge(owners, 'table', (owner) => owner.tables))
   checkOwners(schemas.shop, Object.keys(tables))
   checkOwners(schemas.local, Object.keys(merge(owners, 'local table', ({ local }) => toSet(local?.tables))))

@@ -9,14 +9,14 @@ import { addRows } from './rows.ts'
 export class LocalDatabase {
   readonly #connection: Connection
   readonly #meta: Meta
-  readonly records: AssignmentTable
+  readonly assignments: AssignmentTable
   readonly #modules: Application['modules']
 
   constructor({ modules, layout }: Application, connection: Connection) {
     this.#connection = connection
     this.#meta = new Meta(connection, layout.localMeta)
     this.#modules = modules
-    this.records = new AssignmentTable(connection)
+    this.assignments = new AssignmentTable(connection)
     for (const module of modules) addRows(this, module.localRows?.({ connection, meta: this.#meta }))
   }
 
@@ -46,7 +46,7 @@ export class LocalDatabase {
   /** Deletes a user's home assignment and the user's data in all modules, and writes a permanent tombstone. */
   eraseUser(user: UserId): void {
     this.transaction(() => {
-      this.records.delete(user)
+      this.assignments.delete(user)
       this.#connection.run('INSERT OR IGNORE INTO erased_users (user) VALUES (?)', user)
       for (const module of this.#modules) module.eraseLocalUser?.(this, user)
     })

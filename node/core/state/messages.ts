@@ -11,7 +11,7 @@ export type StateDigest = z.infer<typeof stateDigestSchema>
 
 /** Sends the requester's state digest at a log index, and returns the receiver's digest at the same index. */
 export const stateDigestRpc = rpc('state-digest', {
-  request: z.object({ mark: stateDigestSchema }),
+  request: z.object({ claim: stateDigestSchema }),
   /** Null if the receiver has not applied the log through that index, no longer has the digest, or has halted. */
   response: z.object({ digest: digestSchema.nullable() }),
 })
@@ -19,7 +19,7 @@ export const stateDigestRpc = rpc('state-digest', {
 /** Returns a voter's digest of the row range that starts after the primary key `after`. */
 export const scrubRangeRpc = rpc('scrub-range', {
   request: z.object({
-    /** The format version of `shop.db`. Rows of different formats can't be compared. */
+    /** The number of migrations that `shop.db` has had. Rows of different schemas can't be compared. */
     format: index,
     /** The unit of `position` in the response, which says how current the rows are: log index or catalog version. */
     scope: z.enum(['log', 'catalog']),
@@ -67,7 +67,7 @@ export const snapshotReadRpc = rpc('snapshot-read', {
 })
 
 /** Raft's InstallSnapshot: tells a voter or learner to download a full snapshot. Responds after installing it. */
-export const snapshotInstallRpc = rpc('snapshot-take', {
+export const snapshotInstallRpc = rpc('snapshot-install', {
   request: z.object({
     snapshot: text().max(64),
     index,
@@ -76,7 +76,7 @@ export const snapshotInstallRpc = rpc('snapshot-take', {
     catalogVersion: index,
     sizeBytes: index,
     /** How long the sender took to create the snapshot. The receiver pauses its catalog updates longer if it was slow. */
-    makingMs: index.optional(),
+    creationMs: index,
   }),
   response: z.object({ installed: z.boolean() }),
 })

@@ -47,7 +47,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
       finish: () => storage.unmark('recovering'),
       readClusterId: (name: StoreName) => readClusterId(connections, name),
       /** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
-      superseded: () => readStaleReason(connections),
+      staleReason: () => readStaleReason(connections),
       /**
        * Rewrites `shop.db` for the new cluster: `member` becomes the only member, and the catalog version and applied index
        * skip ahead, so that the old cluster's numbers are not reused.
@@ -58,7 +58,7 @@ export function openForRecovery<Modules extends readonly Module[]>(
       rebindLocal: (clusterId: ClusterId, member: MemberId) =>
         stores.local.transaction(() => {
           for (const module of application.modules) module.forgetMembers?.(stores.local)
-          connections.local.run('UPDATE sessions SET epoch = epoch + 1, home = ?', member)
+          connections.local.run('UPDATE home_assignments SET epoch = epoch + 1, home = ?', member)
           setClusterId(connections.local, clusterId)
         }),
       /**
@@ -82,9 +82,9 @@ function rebindLog(stores: Stores & StoreHandles, record: RecoveryRecord, logSta
   stores.shop.flush()
   log.transaction(() => {
     log.run('DELETE FROM entries')
-    log.run('DELETE FROM peer_lives')
+    log.run('DELETE FROM peer_incarnations')
     log.run(
-      `UPDATE node SET cluster_id = ?, successions = ?, superseded = NULL, term = ?, vote = NULL,
+      `UPDATE node SET cluster_id = ?, recovery_records = ?, stale_reason = NULL, term = ?, vote = NULL,
        snapshot_index = ?, snapshot_term = ?, snapshot_config = ?`,
       record.to,
       JSON.stringify(mergeRecoveryRecords(known, [record]) ?? known),

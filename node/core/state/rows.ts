@@ -24,11 +24,11 @@ export class CoreRows extends LogRows {
 
   /** Returns the state digests taken at the latest `state.check` entries, oldest first. */
   stateDigests(): readonly StateDigest[] {
-    return this.meta.get<readonly StateDigest[]>('state_marks', [])
+    return this.meta.get<readonly StateDigest[]>('state_digests', [])
   }
 
   setStateDigests(digests: readonly StateDigest[]): void {
-    this.meta.set('state_marks', digests)
+    this.meta.set('state_digests', digests)
   }
 
   /** Prepares to apply the log from its first entry, by clearing the rows that this node pulled as a non-voter. */

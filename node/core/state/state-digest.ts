@@ -20,25 +20,26 @@ const digestsRetained = 4
 
 /** Returns a member's fields in canonical order. */
 function toMemberTuple(member: MemberRecord): unknown[] {
-  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, capacityShare, zone } = member
-  const text = [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level ?? null]
-  // Omit unset weights and zones, so that releases without them compute the same digest.
-  return [...text, ...[capacityShare, zone].filter((value) => value !== undefined)]
+  const { id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, weight, zone } = member
+  return [id, node, url, p2p, eligible, draining, capacity, joinedIndex, level, weight, zone]
 }
 
 /** Computes a SHA-256 of the state that commands depend on. Cheap, because large tables keep running digests. */
 export function computeStateDigest(rows: ShopDatabase): Digest {
-  const { modules, digestPrefix } = rows.application
   const { version, digest } = rows.versions.current()
   const { members } = rows
-  const parts = new Map<string, unknown>([
-    ['catalogVersion', [version, digest]],
-    ['clusterTime', rows.logTimeMs()],
-    ['members', [members.version(), members.all().map(toMemberTuple), members.removed()]],
-    ...modules.map((module) => [module.name, module.digest?.(rows)] as const),
-  ])
-  const state = [...new Set([...digestPrefix, ...parts.keys()])].map((name) => parts.get(name))
-  return hash('sha256', JSON.stringify(state.filter((part) => part !== undefined)), 'hex') as Digest
+  const core = [
+    version,
+    digest,
+    rows.clusterTimeMs(),
+    members.version(),
+    members.all().map(toMemberTuple),
+    members.removed(),
+  ]
+  // Sorted by name, so that a release may reorder its modules. JSON omits the parts that are undefined.
+  const modules = rows.application.modules.toSorted((one, other) => (one.name < other.name ? -1 : 1))
+  const parts = Object.fromEntries(modules.map((module) => [module.name, module.digest?.(rows)]))
+  return hash('sha256', JSON.stringify([core, parts]), 'hex') as Digest
 }
 
 /**
@@ -46,7 +47,7 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
  * command's result must be the same on all voters.
  */
 export const checkState = command('state.check', {
-  level: 2,
+  level: 1,
   /** `claim` is the proposer's digest from an earlier check. */
   body: z.object({ claim: stateDigestSchema.nullable() }),
   apply(tables: ShopDatabase, { claim }, { index }) {

@@ -18,6 +18,7 @@ import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../uti
 import { logSchema } from '../log/store.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
+import { findFormatRefusal, readFormatVersion } from '../sqlite/format.ts'
 import { openFile, openMemory, syncDirectory, ownerOnly, type Schema } from '../sqlite/open.ts'
 import { removeInStepsSync } from './large-files.ts'
 import type { Layout } from './layout.ts'
@@ -126,6 +127,17 @@ export function makeDirectory(path: string): void {
   }
 }
 
+/**
+ * Returns why this release can't use a data directory's format, or null if it can. It changes nothing in the directory.
+ * `restart` says how to start without the data.
+ */
+export function findDirectoryRefusal(directory: string, restart = 'move the directory aside'): string | null {
+  // The files of an interrupted creation or restore are incomplete, and the next attempt deletes them.
+  if (['creating', 'restoring'].some((marker) => existsSync(join(directory, marker)))) return null
+  const version = readFormatVersion(join(directory, 'log.db'), logSchema.applicationId)
+  return version === null ? null : findFormatRefusal(version, restart)
+}
+
 type Lock = { readonly file: OpenFile; release(): void }
 
 /** Locks the directory through an exclusive SQLite lock on `lock.db`, which the OS releases when the process dies. */
@@ -161,13 +173,16 @@ export class DirectoryStorage implements StorageBackend {
 
   /**
    * Creates the directory (except for `recover`), locks it, and cleans up after a crash.
-   * @throws StorageError if it is locked, or if a recovery or restore is unfinished and `purpose` is not to resume it.
+   * @throws StorageError if it is locked or has another format, or if a recovery or restore is unfinished and `purpose` is
+   * not to resume it.
    */
   constructor({ schemas }: Layout, directory: string, purpose: 'run' | 'recover' | 'restore' = 'run') {
     this.#schemas = { ...schemas, log: logSchema }
     this.title = directory
     this.directory = directory
     if (purpose === 'recover' && !existsSync(directory)) throw new StorageError(directory, 'there is no node')
+    const refusal = findDirectoryRefusal(directory)
+    if (refusal !== null) throw new StorageError(directory, refusal)
     try {
       makeDirectory(directory)
       this.#lock = lockDirectory(directory)

@@ -17,6 +17,18 @@ export const accountRecordSchema = z.object({
 /** An account as voters store it, including the password hash. */
 export type AccountRecord = z.infer<typeof accountRecordSchema>
 
+/**
+ * The events about an account. Their subject is its id. The subject version of `account.email-changed` is the number of the
+ * change, and that of `account.password-forgotten` the account's `sessionsSince`, so that a later revocation voids the link.
+ */
+export const accountEventTypes = [
+  'account.created',
+  'account.email-changed',
+  'account.password-changed',
+  'account.password-forgotten',
+  'account.deleted',
+] as const
+
 /** Most previous e-mail addresses that are stored per account. */
 export const previousEmailsMax = 5
 

@@ -5,7 +5,8 @@ import type { Core } from '../../core/wiring.ts'
 import { emptyDigest } from '../../util/digest.ts'
 import { normalizeEmail, type Digest, type LogIndex, type UserId } from '../../util/ids.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
-import type { AccountRecord, RevokedToken } from './account.ts'
+import type { AppendEvent } from '../events/events-table.ts'
+import type { accountEventTypes, AccountRecord, RevokedToken } from './account.ts'
 import type { AddressTable } from './addresses-table.ts'
 import type { EmailChangeTable } from './email-changes-table.ts'
 import type { ErasureTable } from './erasures-table.ts'
@@ -40,14 +41,21 @@ const purgeBatchSize = 4
 /** Tables `accounts`, `erased_accounts` and `revoked_tokens`. */
 export class AccountTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof accountEventTypes>
   readonly #meta: Meta
   readonly #erasures: ErasureTable
   readonly #newestErased: CachedMax
   readonly #newestLoggedOut: CachedMax
   readonly #newestRevoked: CachedMax
 
-  constructor(connection: Connection, meta: Meta, erasures: ErasureTable) {
+  constructor(
+    connection: Connection,
+    meta: Meta,
+    erasures: ErasureTable,
+    appendEvent: AppendEvent<typeof accountEventTypes>,
+  ) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
     this.#meta = meta
     this.#erasures = erasures
     const loggedOut = `SELECT max(${sessionsSince}) AS max FROM accounts WHERE ${sessionsSince} IS NOT NULL`
@@ -81,6 +89,7 @@ export class AccountTable {
   }
 
   put(account: AccountRecord): void {
+    const before = this.get(account.id)
     this.#connection.run(
       `INSERT INTO accounts (id, email_key, json) VALUES (?, ?, ?)
        ON CONFLICT (id) DO UPDATE SET email_key = excluded.email_key, json = excluded.json`,
@@ -89,20 +98,30 @@ export class AccountTable {
       JSON.stringify(account),
     )
     this.#newestLoggedOut.invalidate()
+    if (before === null) this.#appendEvent('account.created', account.id)
+    else if (before.passwordHash !== account.passwordHash)
+      this.#appendEvent('account.password-changed', account.id)
   }
 
   /** Returns the cluster times of the account's recent password reset requests, oldest first. */
   getResetRequestTimes(id: UserId): readonly number[] {
-    const row = this.#connection.one<{ forgotten: string | null }>(
-      'SELECT forgotten FROM accounts WHERE id = ?',
+    const row = this.#connection.one<{ times: string | null }>(
+      'SELECT reset_request_times AS times FROM accounts WHERE id = ?',
       id,
     )
-    return JSON.parse(row?.forgotten ?? '[]') as number[]
+    return JSON.parse(row?.times ?? '[]') as number[]
   }
 
-  /** Stores an account's password reset request times, if it exists. An SQL trigger then adds an event to the feed. */
+  /** Stores an account's password reset request times, and appends the newest request's event, if the account exists. */
   setResetRequestTimes(id: UserId, timesMs: readonly number[]): void {
-    this.#connection.run('UPDATE accounts SET forgotten = ? WHERE id = ?', JSON.stringify(timesMs), id)
+    const account = this.get(id)
+    if (account === null) return
+    this.#connection.run(
+      'UPDATE accounts SET reset_request_times = ? WHERE id = ?',
+      JSON.stringify(timesMs),
+      id,
+    )
+    this.#appendEvent('account.password-forgotten', id, account.sessionsSince ?? 0)
   }
 
   /** Deletes the account and leaves a permanent tombstone, because any node may still hold data of it. */
@@ -111,6 +130,7 @@ export class AccountTable {
     this.#connection.run('INSERT INTO erased_accounts (user, erased_index) VALUES (?, ?)', id, index)
     this.#newestLoggedOut.invalidate()
     this.#newestErased.invalidate()
+    this.#appendEvent('account.deleted', id)
   }
 
   isErased(id: UserId): boolean {
@@ -140,16 +160,16 @@ export class AccountTable {
   }
 
   appendRevoked({ index, tokens }: RevokedTokens): void {
-    const endsAtMs = Math.max(...tokens.map(({ expiresAtMs }) => expiresAtMs))
-    const sql = 'INSERT INTO revoked_tokens ("index", ends_at_ms, tokens) VALUES (?, ?, ?)'
-    this.#connection.run(sql, index, endsAtMs, JSON.stringify(tokens))
+    const expiresAtMs = Math.max(...tokens.map((token) => token.expiresAtMs))
+    const sql = 'INSERT INTO revoked_tokens ("index", expires_at_ms, tokens) VALUES (?, ?, ?)'
+    this.#connection.run(sql, index, expiresAtMs, JSON.stringify(tokens))
     this.#newestRevoked.invalidate()
   }
 
   /** Deletes a few of the oldest rows whose tokens all expired before `timeMs`. */
   dropRevokedBefore(timeMs: number): void {
     const sql = `DELETE FROM revoked_tokens WHERE "index" IN
-      (SELECT "index" FROM revoked_tokens WHERE ends_at_ms < ? ORDER BY ends_at_ms, "index" LIMIT ?)`
+      (SELECT "index" FROM revoked_tokens WHERE expires_at_ms < ? ORDER BY expires_at_ms, "index" LIMIT ?)`
     this.#connection.run(sql, timeMs, purgeBatchSize)
     this.#newestRevoked.invalidate()
   }

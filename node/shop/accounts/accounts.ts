@@ -51,14 +51,17 @@ const emailLengthMax = 254
 
 /** Finds an account by its e-mail, ignoring case. */
 export const accountByEmail = query('account-by-email', {
+  level: 1,
   request: z.object({ email: text().max(emailLengthMax) }),
   response: accountRecordSchema.nullable(),
 })
-const accountById = query('account', {
+const accountById = query('account-by-id', {
+  level: 1,
   request: z.object({ user: userIdSchema }),
   response: accountRecordSchema.nullable(),
 })
-const accountsAfter = query('accounts', {
+const accountsAfter = query('accounts-after', {
+  level: 1,
   request: z.object({ after: userIdSchema.nullable() }),
   response: z.array(accountSummarySchema).max(accountsPerPage),
 })
@@ -226,7 +229,11 @@ export class UserService {
       logger.debug({ code: error.code }, 'no quorum confirmed a profile; falling back to a stale read')
     }
     try {
-      const found = await log.query(accountById, { user }, { current: false, timeoutMs: staleReadTimeoutMs })
+      const found = await log.query(
+        accountById,
+        { user },
+        { isLinearizable: false, timeoutMs: staleReadTimeoutMs },
+      )
       // If the stale read finds no account, return a minimal profile, because the replica may only be lagging.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {

@@ -8,6 +8,7 @@ import type { AccountContext } from './accounts-table.ts'
 import { saveAddress, deleteAddress } from './commands.ts'
 
 const addressesQuery = query('addresses', {
+  level: 1,
   request: z.object({ user: userIdSchema }),
   response: z.array(savedAddressSchema).max(addressesMax),
 })

@@ -3,7 +3,7 @@ import type { UserId } from '../../util/ids.ts'
 import type { Address } from '../../util/postal-address.ts'
 import type { SavedAddress } from './account.ts'
 
-/** Tables `addresses` and `adopted_guests`: the saved addresses and linked guests of accounts. */
+/** Tables `addresses` and `linked_guests`: the saved addresses and linked guests of accounts. */
 export class AddressTable {
   readonly #connection: Connection
 
@@ -34,24 +34,24 @@ export class AddressTable {
   }
 
   linkGuest(guest: UserId, account: UserId): void {
-    this.#connection.run('INSERT INTO adopted_guests (guest, account) VALUES (?, ?)', guest, account)
+    this.#connection.run('INSERT INTO linked_guests (guest, account) VALUES (?, ?)', guest, account)
   }
 
   /** Returns the guests linked to the account, newest first. */
   listGuests(account: UserId, limit: number): UserId[] {
-    const sql = 'SELECT guest FROM adopted_guests WHERE account = ? ORDER BY guest DESC LIMIT ?'
+    const sql = 'SELECT guest FROM linked_guests WHERE account = ? ORDER BY guest DESC LIMIT ?'
     return this.#connection.all<{ guest: UserId }>(sql, account, limit).map(({ guest }) => guest)
   }
 
   /** Returns the linked guest with the next higher id, the first one for null, or null after the last. */
   guestAfter(account: UserId, after: UserId | null): UserId | null {
-    const sql = 'SELECT guest FROM adopted_guests WHERE account = ? AND guest > ? ORDER BY guest LIMIT 1'
+    const sql = 'SELECT guest FROM linked_guests WHERE account = ? AND guest > ? ORDER BY guest LIMIT 1'
     return this.#connection.one<{ guest: UserId }>(sql, account, after ?? '')?.guest ?? null
   }
 
   /** Returns the account that a guest is linked to, or else the user itself. */
   findOwner(user: UserId): UserId {
-    const sql = 'SELECT account FROM adopted_guests WHERE guest = ?'
+    const sql = 'SELECT account FROM linked_guests WHERE guest = ?'
     return this.#connection.one<{ account: UserId }>(sql, user)?.account ?? user
   }
 }

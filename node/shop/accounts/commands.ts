@@ -91,7 +91,7 @@ export const setPassword = command('account.password', {
 
 /** Changes the e-mail address unless another account has it, and revokes all sessions and reset links. */
 export const setEmail = command('account.email', {
-  level: 11,
+  level: 1,
   body: z.object({
     user: userIdSchema,
     previousHash: text().max(300),
@@ -104,7 +104,7 @@ export const setEmail = command('account.email', {
     if ((tables.accounts.byEmail(email) ?? account).id !== account.id)
       return failed('email-taken', 'an account with this e-mail address exists already')
     if (email !== account.email) {
-      const timeMs = tables.logTimeMs()
+      const timeMs = tables.clusterTimeMs()
       if (tables.emailChanges.countSince(account.id, timeMs - emailChangeWindowMs) >= emailChangesMax)
         return failed('too-many-requests', `an e-mail address can change ${emailChangesMax} times a day`)
       tables.emailChanges.append(account.id, account.email, timeMs)
@@ -114,8 +114,8 @@ export const setEmail = command('account.email', {
 })
 
 /** Revokes all sessions of an account. */
-export const revokeSessions = command('account.log-off', {
-  level: 4,
+export const revokeSessions = command('account.revoke-sessions', {
+  level: 1,
   body: z.object({ user: userIdSchema }),
   result: revocationResultSchema,
   apply(tables: AccountRows, { user }, { index }) {
@@ -129,11 +129,11 @@ export const revokeSessions = command('account.log-off', {
  * Records a password reset request, rate-limited per account. The result is always null, so it reveals neither whether the
  * account exists nor whether the limit was hit.
  */
-export const recordPasswordReset = command('account.password-forgotten', {
-  level: 8,
+export const recordPasswordReset = command('account.record-password-reset', {
+  level: 1,
   body: z.object({ user: userIdSchema }),
   apply(tables: AccountRows, { user }) {
-    const timeMs = tables.logTimeMs()
+    const timeMs = tables.clusterTimeMs()
     const recent = tables.accounts
       .getResetRequestTimes(user)
       .filter((atMs) => atMs > timeMs - resetRequestWindowMs)
@@ -157,18 +157,18 @@ export function deleteAccount(tables: AccountRows, account: AccountRecord, index
 
 /** Stores revoked tokens for all members to pull, and purges expired ones. */
 export const revokeTokens = command('tokens.revoke', {
-  level: 4,
+  level: 1,
   body: z.object({ tokens: z.array(revokedTokenSchema).min(1).max(revokedTokensMax) }),
   apply(tables: AccountRows, { tokens }, { index }) {
     tables.accounts.appendRevoked({ index, tokens })
-    tables.accounts.dropRevokedBefore(tables.logTimeMs() - revokedGraceMs)
+    tables.accounts.dropRevokedBefore(tables.clusterTimeMs() - revokedGraceMs)
     return succeeded(null)
   },
 })
 
 /** Inserts or replaces a saved address, up to `addressesMax` per account. */
 export const saveAddress = command('address.save', {
-  level: 7,
+  level: 1,
   body: z.object({ user: userIdSchema, address: savedAddressSchema }),
   apply(tables: AccountRows, { user, address }) {
     if (tables.accounts.get(user) === null) return failed('not-found', 'no such account')
@@ -184,7 +184,7 @@ export const saveAddress = command('address.save', {
 
 /** Deletes a saved address. Idempotent. */
 export const deleteAddress = command('address.delete', {
-  level: 7,
+  level: 1,
   body: z.object({ user: userIdSchema, id: savedAddressSchema.shape.id }),
   apply(tables: AccountRows, { user, id }) {
     const address = tables.addresses.addresses(user).find((saved) => saved.id === id)
@@ -194,8 +194,8 @@ export const deleteAddress = command('address.delete', {
 })
 
 /** Links a guest to an account, which then owns the guest's orders. The first link wins. */
-export const linkGuest = command('guest.adopt', {
-  level: 7,
+export const linkGuest = command('guest.link', {
+  level: 1,
   body: z.object({ guest: userIdSchema, account: userIdSchema }),
   apply(tables: AccountRows, { guest, account }) {
     if (!isGuest(guest) || tables.accounts.get(account) === null)

@@ -1,4 +1,4 @@
-/** The inputs of the accounts digest. Voters of different releases compare it, so these formats must never change. */
+/** The inputs of the accounts digest. Voters compare it during a rolling upgrade, so these formats must not change. */
 
 import type { RunningDigestSpec } from '../../core/state/layout.ts'
 import type { UserId } from '../../util/ids.ts'
@@ -37,6 +37,6 @@ export const runningDigest: RunningDigestSpec = {
   tables: {
     accounts: ({ json }: Row) => accountText(JSON.parse(json) as AccountRecord),
     addresses: ({ account, id, json }: Row) => addressText(account, { ...(JSON.parse(json) as Address), id }),
-    adopted_guests: ({ guest, account }: Row) => guestLinkText(guest, account),
+    linked_guests: ({ guest, account }: Row) => guestLinkText(guest, account),
   },
 }

@@ -1,29 +1,19 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { normalizeEmail, type UserId } from '../../util/ids.ts'
-import { appendEvent } from '../schema/append-event.ts'
-import { previousEmailsMax } from './account.ts'
+import type { AppendEvent } from '../events/events-table.ts'
+import { previousEmailsMax, type accountEventTypes } from './account.ts'
 
 /** Identifies a change of an e-mail address. `number` counts the account's changes, and is never reused. */
 export type EmailChangeId = { readonly account: UserId; readonly number: number }
 
-/** The migration that creates `email_changes`. An erasure sets `previous` and `previous_key` to null. */
-export const emailChangesSql = `
-  CREATE TABLE email_changes (
-    account TEXT NOT NULL,
-    number INTEGER NOT NULL,
-    at_ms INTEGER NOT NULL,
-    previous TEXT,
-    previous_key TEXT,
-    PRIMARY KEY (account, number)
-  );
-  CREATE INDEX email_changes_by_previous ON email_changes (previous_key);`
-
 /** Table `email_changes`: the addresses that an account had before its newest changes. */
 export class EmailChangeTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof accountEventTypes>
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, appendEvent: AppendEvent<typeof accountEventTypes>) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
   }
 
   /** Records a change, appends its event, and deletes the account's oldest change beyond the limit. */
@@ -35,7 +25,7 @@ export class EmailChangeTable {
     connection.run(sql, account, number, atMs, previous, normalizeEmail(previous))
     const trimSql = 'DELETE FROM email_changes WHERE account = ? AND number <= ?'
     connection.run(trimSql, account, number - previousEmailsMax)
-    appendEvent(connection, 'account.email-changed', account, number)
+    this.#appendEvent('account.email-changed', account, number)
   }
 
   countSince(account: UserId, timeMs: number): number {

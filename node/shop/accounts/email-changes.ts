@@ -1,7 +1,6 @@
 import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, UserId } from '../../util/ids.ts'
 import { accountRecordSchema } from './account.ts'
-import type { AccountContext } from './accounts-table.ts'
 import { cleanEmail, type UserService } from './accounts.ts'
 import { setEmail } from './commands.ts'
 
@@ -9,17 +8,10 @@ type EmailChange = { readonly user: UserId; readonly email: string; readonly pas
 
 /** Changes the e-mail addresses of accounts. */
 export class EmailChangeService {
-  readonly #context: AccountContext
   readonly #users: UserService
 
-  constructor(context: AccountContext, users: UserService) {
-    this.#context = context
+  constructor(users: UserService) {
     this.#users = users
-  }
-
-  /** Returns false while a member runs a release that can't change addresses. */
-  isSupported(): boolean {
-    return this.#context.log.supports(setEmail)
   }
 
   /**

@@ -44,15 +44,6 @@ export class ErasureTable {
       }))
   }
 
-  /**
-   * Returns whether the account was erased by `account.erase`, which keeps the contact data of open orders until they
-   * close, rather than by `account.delete`.
-   */
-  keepsOpenOrders(account: UserId): boolean {
-    const sql = 'SELECT 1 FROM erased_accounts JOIN erasures ON "index" = erased_index WHERE user = ?'
-    return this.#connection.one(sql, account) !== undefined
-  }
-
   /** Returns the next unfinished job, or null. The order is deterministic across voters. */
   nextJob(): ErasureJob | null {
     const sql = 'SELECT account, user, after_index AS afterIndex FROM erasure_jobs ORDER BY account LIMIT 1'

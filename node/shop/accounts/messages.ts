@@ -9,17 +9,17 @@ import { revokedTokenSchema, revokedTokensMax } from './account.ts'
 const index = z.int().min(0)
 
 /** Returns session revocations and erasures in log order. */
-const revocationsRpc = rpc('accounts-since', {
+const revocationsRpc = rpc('revocation-changes', {
   request: z.object({ afterIndex: index }),
   response: z.object({
-    /** Each user's sessions that began before `index` are revoked. Guests who logged in to an account are listed too. */
-    loggedOff: z.array(z.object({ index, user: userIdSchema })),
+    /** Each user's sessions that began before `index` are revoked. */
+    loggedOut: z.array(z.object({ index, user: userIdSchema })),
     erased: z.array(z.object({ index, user: userIdSchema })),
     /**
      * Log entries that erased personal data, with the orders that staff selected for erasure. The guests that these entries
      * erased are in the response's `erased` field.
      */
-    erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })).optional(),
+    erasures: z.array(z.object({ index, orders: z.array(orderIdSchema) })),
     revoked: z.array(z.object({ index, tokens: z.array(revokedTokenSchema) })),
     throughIndex: index,
   }),
@@ -34,8 +34,7 @@ export const revocationsTopic = topic('revocations', {
 export const revocationChanges = changes({
   kind: 'revocations',
   label: 'revoked sessions',
-  field: 'accountsIndex',
-  isFieldRequired: true,
+  field: 'revocationsIndex',
   rpc: revocationsRpc,
 })
 
@@ -43,4 +42,4 @@ export const revocationChanges = changes({
  * Adds to the member list message the log index through which the sender has session revocations, so that a starting node
  * knows how far it must catch up.
  */
-export const accountsMemberList = fields(memberListSchema, { accountsIndex: index })
+export const revocationsMemberList = fields(memberListSchema, { revocationsIndex: index })

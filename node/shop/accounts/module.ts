@@ -1,25 +1,29 @@
+import { z } from 'zod'
 import { defineModule } from '../../core/module.ts'
+import { text } from '../../util/id-schemas.ts'
+import type { UserId } from '../../util/ids.ts'
 import { cartsModule } from '../carts/module.ts'
+import { accountEventTypes, accountRecordSchema } from './account.ts'
 import { AccountTable } from './accounts-table.ts'
 import { UserService } from './accounts.ts'
 import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { accountCommands } from './commands.ts'
-import { EmailChangeTable, emailChangesSql } from './email-changes-table.ts'
+import { EmailChangeTable } from './email-changes-table.ts'
 import { EmailChangeService } from './email-changes.ts'
 import { ErasureTable } from './erasures-table.ts'
-import { accountsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
+import { revocationsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { RevocationTable } from './revocations-table.ts'
 
 /** Accounts, addresses and session revocation. */
 export const accountsModule = defineModule({
   name: 'accounts',
   needs: [cartsModule],
-  fields: [accountsMemberList],
+  fields: [revocationsMemberList],
   tables: {
     accounts: 'voters',
     addresses: 'voters',
-    adopted_guests: 'voters',
+    linked_guests: 'voters',
     email_changes: 'voters',
     revoked_tokens: 'voters',
     erased_accounts: 'voters',
@@ -27,19 +31,66 @@ export const accountsModule = defineModule({
     erasure_jobs: 'voters',
   },
   meta: { accounts_digest: { scope: 'voters', scrub: false } },
-  migrations: { shop: { 26: { additive: emailChangesSql } } },
+  migrations: {
+    shop: [
+      `-- reset_request_times holds the times of the last hour's password reset requests.
+      CREATE TABLE accounts (
+        id TEXT PRIMARY KEY, email_key TEXT NOT NULL UNIQUE, json TEXT NOT NULL, reset_request_times TEXT
+      ) WITHOUT ROWID;
+      -- The accounts that revoked all their sessions. Every node pulls these.
+      CREATE INDEX accounts_by_sessions ON accounts (json_extract(json, '$.sessionsSince'))
+        WHERE json_extract(json, '$.sessionsSince') IS NOT NULL;
+      CREATE TABLE addresses (
+        number INTEGER PRIMARY KEY, account TEXT NOT NULL, id TEXT NOT NULL, json TEXT NOT NULL, UNIQUE (account, id)
+      );
+      -- Guests that are linked to an account, which owns their orders.
+      CREATE TABLE linked_guests (guest TEXT PRIMARY KEY, account TEXT NOT NULL) WITHOUT ROWID;
+      CREATE INDEX linked_guests_by_account ON linked_guests (account);
+      -- An erasure sets previous and previous_key to null.
+      CREATE TABLE email_changes (
+        account TEXT NOT NULL,
+        number INTEGER NOT NULL,
+        at_ms INTEGER NOT NULL,
+        previous TEXT,
+        previous_key TEXT,
+        PRIMARY KEY (account, number)
+      );
+      CREATE INDEX email_changes_by_previous ON email_changes (previous_key);
+      -- Individually revoked sessions, up to 100 per log entry. A row is retained until its last session would have expired.
+      CREATE TABLE revoked_tokens ("index" INTEGER PRIMARY KEY, expires_at_ms REAL NOT NULL, tokens TEXT NOT NULL);
+      CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
+      -- Tombstones with only the random id, so that a node that was offline still erases the account's data.
+      CREATE TABLE erased_accounts (user TEXT PRIMARY KEY, erased_index INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE INDEX erased_accounts_by_index ON erased_accounts (erased_index);
+      -- The ids of the guests and orders that a log entry erased.
+      CREATE TABLE erasures ("index" INTEGER PRIMARY KEY, guests TEXT NOT NULL, orders TEXT NOT NULL);
+      -- Erased accounts with more orders than one entry erases.
+      CREATE TABLE erasure_jobs (account TEXT PRIMARY KEY, user TEXT NOT NULL, after_index INTEGER NOT NULL) WITHOUT ROWID;`,
+    ],
+    local: [
+      `-- Sessions that were revoked at this node must still be proposed to the log, which replicates them to every node.
+      CREATE TABLE revoked_tokens (
+        id TEXT PRIMARY KEY, expires_at_ms REAL NOT NULL, is_in_log INTEGER NOT NULL
+      ) WITHOUT ROWID;
+      CREATE INDEX revoked_tokens_by_expiry ON revoked_tokens (expires_at_ms);
+      CREATE INDEX revoked_tokens_uncommitted ON revoked_tokens (id) WHERE is_in_log = 0;
+      -- An account's sessions that began before this log index are revoked.
+      CREATE TABLE sessions_since (user TEXT PRIMARY KEY, "index" INTEGER NOT NULL) WITHOUT ROWID;`,
+    ],
+  },
   local: {
     tables: ['revoked_tokens', 'sessions_since'],
-    meta: ['accounts_watermark', 'erased_index', 'purged_index'],
+    meta: ['revocations_watermark', 'erased_index', 'purged_index'],
   },
   runningDigest: new URL('./digest.ts', import.meta.url),
   snapshotStats: { accounts: 'SELECT count(*) FROM accounts' },
-  rows: ({ connection, meta }) => {
+  rows: ({ connection, meta }, { events }) => {
+    const appendEvent = events.createAppender(accountEventTypes)
     const erasures = new ErasureTable(connection)
     return {
-      accounts: new AccountTable(connection, meta, erasures),
+      accounts: new AccountTable(connection, meta, erasures, appendEvent),
       addresses: new AddressTable(connection),
-      emailChanges: new EmailChangeTable(connection),
+      emailChanges: new EmailChangeTable(connection, appendEvent),
       erasures,
     }
   },
@@ -47,12 +98,33 @@ export const accountsModule = defineModule({
   changes: [revocationChanges],
   topics: [revocationsTopic],
   commands: accountCommands,
+  events: {
+    types: accountEventTypes,
+    payload: {
+      /** The account's current state. Absent if it was deleted. */
+      account: accountRecordSchema.pick({ id: true, email: true, name: true }),
+      /** For `account.email-changed`: the address before the change, which should be told. Absent if it was erased. */
+      previousEmail: text(),
+      /** For a password reset: the account's `sessionsSince`. Absent if its sessions were revoked after the request. */
+      sessionsSince: z.int().min(0),
+    },
+    load: ({ accounts, emailChanges }, { type, subject, subjectVersion }) => {
+      const found = accounts.get(subject as UserId)
+      if (found === null) return {}
+      const { id, email, name, sessionsSince = 0 } = found
+      const account = name === undefined ? { id, email } : { id, email, name }
+      if (type === 'account.email-changed')
+        return { account, previousEmail: emailChanges.getPrevious({ account: id, number: subjectVersion }) }
+      const isResetValid = type === 'account.password-forgotten' && subjectVersion === sessionsSince
+      return isResetValid ? { account, sessionsSince } : { account }
+    },
+  },
   digest: ({ accounts }) => accounts.digest(),
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ emailChanges }, user) => emailChanges.deleteAll(user),
   eraseLocalUser: ({ revocations }, user) => revocations.erase(user),
   create: (core, { carts }) => {
     const users = new UserService(core, carts)
-    return { users, addresses: new AddressBook(core), emailChanges: new EmailChangeService(core, users) }
+    return { users, addresses: new AddressBook(core), emailChanges: new EmailChangeService(users) }
   },
 })

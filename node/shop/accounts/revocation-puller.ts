@@ -4,14 +4,11 @@ import { writeDurably } from '../../core/sqlite/group-commit.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountContext } from './accounts-table.ts'
-import { accountsMemberList, revocationChanges } from './messages.ts'
+import { revocationsMemberList, revocationChanges } from './messages.ts'
 
 /** Most logged-out accounts, and most erased accounts, in one page of revocations: at most 3 MB with their guests. */
 const accountsPerPageMax = 500
-/**
- * Most guests whose sessions are revoked along with those of the account that they logged in to. The newest guests are
- * chosen, because older ones expire anyway.
- */
+/** Most linked guests that are erased along with their account, newest first. The account's erasure job lists them all. */
 const guestsPerAccountMax = 50
 /** Most token revocation entries in one page of revocations. With up to 100 tokens each, that is 350 kB. */
 const revokedPerPageMax = 50
@@ -38,8 +35,8 @@ export function followRevocations(context: AccountContext, eraser: Eraser): void
     since: ({ afterIndex }) => readPage(stores, afterIndex),
     store: (page) => applyPage(stores, page, eraser),
   })
-  fields.provide(accountsMemberList, () => ({ accountsIndex: stores.local.revocations.watermark() }))
-  members.received.on((list) => puller.pullThrough(accountsMemberList.read(list).accountsIndex))
+  fields.provide(revocationsMemberList, () => ({ revocationsIndex: stores.local.revocations.watermark() }))
+  members.received.on((list) => puller.pullThrough(revocationsMemberList.read(list).revocationsIndex))
   const createdAtMs = clock.monotonicMs()
   readiness.add(() => {
     const isWaiting = clock.monotonicMs() - createdAtMs < catchUpTimeoutMs
@@ -48,11 +45,11 @@ export function followRevocations(context: AccountContext, eraser: Eraser): void
 }
 
 async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise<void> {
-  const { loggedOff, revoked, erased, erasures = [], throughIndex } = page
+  const { loggedOut, revoked, erased, erasures, throughIndex } = page
   // Revoke sessions before erasing users: erasing may wait for a cart's lock, and a stolen session must end at once.
-  if (loggedOff.length > 0 || revoked.length > 0)
+  if (loggedOut.length > 0 || revoked.length > 0)
     await writeDurably(local, () => {
-      for (const { user, index } of loggedOff) local.revocations.revokeBefore(user, index)
+      for (const { user, index } of loggedOut) local.revocations.revokeBefore(user, index)
       for (const { tokens } of revoked) local.revocations.revoke(tokens, { isInLog: true })
     })
   const users = [...new Set(erased.map(({ user }) => user))]
@@ -67,30 +64,29 @@ async function applyPage({ local }: Stores, page: Page, eraser: Eraser): Promise
 
 function readPage({ shop }: Stores, afterIndex: LogIndex): Page {
   const newest = shop.accounts.newestIndex()
-  const loggedOff = shop.accounts.loggedOutSince(afterIndex, accountsPerPageMax)
+  const loggedOut = shop.accounts.loggedOutSince(afterIndex, accountsPerPageMax)
   const erased = shop.accounts.erasedSince(afterIndex, accountsPerPageMax)
   const revoked = shop.accounts.revokedSince(afterIndex, revokedPerPageMax)
   const erasures = shop.erasures.since(afterIndex, erasuresPerPageMax)
   const throughIndex = pageEnd(newest, [
     { rows: erasures, limit: erasuresPerPageMax },
-    { rows: loggedOff, limit: accountsPerPageMax },
+    { rows: loggedOut, limit: accountsPerPageMax },
     { rows: erased, limit: accountsPerPageMax },
     { rows: revoked, limit: revokedPerPageMax },
   ])
   // Leave later rows to their own page, or each page of a long list would repeat the start of the other lists.
   const inPage = <Row extends { readonly index: LogIndex }>(rows: readonly Row[]): Row[] =>
     rows.filter(({ index }) => index <= throughIndex)
-  const withGuests = (accounts: Page['erased']): Page['erased'] =>
-    inPage(accounts).flatMap(({ index, user: account }) => {
-      const users = [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)]
-      return users.map((user) => ({ index, user }))
-    })
+  const erasedAccounts = inPage(erased).flatMap(({ index, user: account }) => {
+    const users = [account, ...shop.addresses.listGuests(account, guestsPerAccountMax)]
+    return users.map((user) => ({ index, user }))
+  })
   const erasedGuests = inPage(erasures).flatMap(({ index, guests }) =>
     guests.map((user) => ({ index, user })),
   )
   return {
-    loggedOff: withGuests(loggedOff),
-    erased: [...withGuests(erased), ...erasedGuests],
+    loggedOut: inPage(loggedOut),
+    erased: [...erasedAccounts, ...erasedGuests],
     erasures: inPage(erasures).map(({ index, orders }) => ({ index, orders })),
     revoked: inPage(revoked) as Page['revoked'],
     throughIndex,

@@ -95,10 +95,10 @@ export class RevocationTable {
 
   /** Returns the log index through which this node has pulled revocations and erasures. */
   watermark(): LogIndex {
-    return this.#meta.get('accounts_watermark', 0)
+    return this.#meta.get('revocations_watermark', 0)
   }
 
   setWatermark(index: LogIndex): void {
-    this.#meta.set('accounts_watermark', index)
+    this.#meta.set('revocations_watermark', index)
   }
 }

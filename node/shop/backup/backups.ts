@@ -26,7 +26,7 @@ const requestTimeoutMs = 30_000
 const applyWaitMs = 5_000
 
 /** A linearizable query for the applied log index, which covers every command applied before the query began. */
-const appliedIndexQuery = query('applied-index', { request: z.object({}), response: z.int() })
+const appliedIndexQuery = query('applied-index', { level: 1, request: z.object({}), response: z.int() })
 
 type OpenedSnapshot = ResponseOf<typeof backupOpenRpc> & { readonly voter: MemberId }
 
@@ -88,7 +88,7 @@ export class BackupService {
     for await (const bytes of this.#images(catalogVersion)) {
       if (bytes === null) missingImages += 1
       else {
-        yield { kind: 'picture', bytes }
+        yield { kind: 'image', bytes }
         images += 1
       }
     }
@@ -104,7 +104,7 @@ export class BackupService {
       index,
       catalogVersion,
       carts: cartExport.users,
-      pictures: images,
+      images,
       missingImages,
       unreached,
       ...contents,

@@ -1,7 +1,7 @@
 /**
  * The backup file format, written and read sequentially.
  *
- * "soukbak1" then parts: kind (1 byte), length (4 bytes, big-endian), bytes
+ * "soukbak", the format version (1 byte), then parts: kind (1 byte), length (4 bytes, big-endian), bytes
  *
  * The order is carts, the snapshot of `shop.db`, images, summary. The last part is the SHA-256 of all preceding bytes.
  */
@@ -10,12 +10,14 @@ import { createHash } from 'node:crypto'
 import { zstdCompressSync, zstdDecompressSync } from 'node:zlib'
 import { z } from 'zod'
 import { formerMemberSchema } from '../../core/cluster/timelines/timelines-table.ts'
+import { findFormatRefusal, formatVersion } from '../../core/sqlite/format.ts'
 import { SoukError } from '../../util/errors.ts'
 import { clusterIdSchema, nodeNameSchema } from '../../util/id-schemas.ts'
 import { cartCopySchema, shopContentsSchema, type CartCopy } from './messages.ts'
 
-const magic = Buffer.from('soukbak1')
-const kinds = ['digest', 'carts', 'shop', 'summary', 'picture'] as const
+const magic = Buffer.from('soukbak')
+const fileHeader = Buffer.of(...magic, formatVersion)
+const kinds = ['digest', 'carts', 'shop', 'summary', 'image'] as const
 const headerSizeBytes = 5
 /**
  * Maximum size of one section of a backup file. Valid sections are much smaller. The limit keeps a corrupt length field
@@ -33,8 +35,8 @@ const count = z.int().min(0)
 export const summarySchema = shopContentsSchema.extend({
   /** The id of the source cluster. */
   cluster: clusterIdSchema,
-  /** The source cluster's members, so that a restored shop can detect if they still run. Empty in 0.5 backups. */
-  members: z.array(formerMemberSchema).default([]),
+  /** The source cluster's members, so that a restored shop can detect if they still run. */
+  members: z.array(formerMemberSchema),
   /** Cluster time of the database snapshot. The carts were read slightly earlier. */
   atMs: z.number(),
   /** Index of the last log entry included. */
@@ -42,9 +44,9 @@ export const summarySchema = shopContentsSchema.extend({
   catalogVersion: count,
   /** Number of users with a cart. */
   carts: count,
-  pictures: count.default(0),
+  images: count,
   /** Number of referenced images that no member could provide. */
-  missingImages: count.default(0),
+  missingImages: count,
   /** Members whose carts could not be fetched. */
   unreached: z.array(nodeNameSchema),
 })
@@ -74,10 +76,10 @@ function encodeHeader({ kind, bytes }: Part): Buffer {
   return head
 }
 
-/** Yields the bytes of a backup file: the magic number, the given parts, and the checksum. */
+/** Yields the bytes of a backup file: its header, the given parts, and the checksum. */
 export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<Uint8Array> {
-  const digest = createHash('sha256').update(magic)
-  yield magic
+  const digest = createHash('sha256').update(fileHeader)
+  yield fileHeader
   for await (const part of parts) {
     const head = encodeHeader(part)
     digest.update(head).update(part.bytes)
@@ -100,9 +102,10 @@ function* readParts(read: (sizeBytes: number) => Uint8Array): Generator<Part> {
     if (bytes.byteLength < sizeBytes) throw corruptBackup('it is truncated')
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
-  const start = readExactly(magic.length)
-  if (!start.equals(magic)) throw corruptBackup('it has the wrong magic number')
-  digest.update(start)
+  if (!readExactly(magic.length).equals(magic)) throw corruptBackup('it has the wrong magic number')
+  const refusal = findFormatRefusal(readExactly(1).readUInt8(), 'create a new shop and import its products')
+  if (refusal !== null) throw new SoukError('invalid-request', `this backup can't be restored: ${refusal}`)
+  digest.update(fileHeader)
   for (;;) {
     const head = readExactly(headerSizeBytes)
     const kind = kinds[head.readUInt8()]
@@ -125,7 +128,7 @@ export type OpenFile = () => (sizeBytes: number) => Uint8Array
 /** A backup file whose checksum has been verified. */
 export type Backup = { readonly summary: Summary; readonly parts: () => Generator<Part> }
 
-/** Reads the whole file and verifies its checksum. @throws `invalid-request` if the file is corrupt or truncated. */
+/** Reads the whole file and verifies its checksum. @throws `invalid-request` if the file is corrupt, truncated or of another format. */
 export function verifyBackup(open: OpenFile): Backup {
   let last: Part | null = null
   for (const part of readParts(open())) last = part

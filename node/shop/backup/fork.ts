@@ -3,8 +3,9 @@
 import { skipAhead } from '../../core/cluster/timelines/timeline.ts'
 import type { FormerMember } from '../../core/cluster/timelines/timelines-table.ts'
 import type { ClusterId } from '../../util/ids.ts'
-import type { FeedRows } from '../events/commands.ts'
+import type { FeedRows } from '../events/events-table.ts'
 import type { ShopTimeline } from '../events/timeline.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
 
 /** Describes a restore or recovery: the new cluster `id` continues the data of `parent`, whose members were `members`. */
 export type Fork = {
@@ -26,15 +27,14 @@ export function skipOrderNumbers(newest: number, id: ClusterId): number {
  * Call it in a transaction. The caller must also skip the catalog version and the log index (`skipAhead`), because settings
  * revisions and session tokens contain log indexes.
  */
-export function forkTimeline(tables: FeedRows, { id, parent, members }: Fork): void {
+export function forkTimeline(tables: OrderRows & FeedRows, { id, parent, members }: Fork): void {
   const { orders, events, timelines } = tables
   const forkOrder = orders.numberCount()
   orders.skipTo(skipOrderNumbers(forkOrder, id))
-  const forkEvent = events.isStarted() ? events.newest() : 0
+  const forkEvent = events.newest()
   // Start beyond the replaced cluster's first event id too, because a non-voter stores no events (`forkEvent` is 0).
   const firstEvent = skipAhead(Math.max(forkEvent, timelines.current<ShopTimeline>()?.firstEvent ?? 0), id)
-  // Record the new timeline before skipping the event ids, because the SQL trigger that trims the event feed reads the list
-  // of timelines.
+  // Record the new timeline before skipping the event ids, or the skipped ids would count toward the feed's retention limit.
   const timeline: ShopTimeline = { id, parent, forkOrder, forkEvent, firstEvent }
   timelines.append(timeline, members)
   events.skipTo(firstEvent)

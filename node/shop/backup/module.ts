@@ -3,6 +3,7 @@ import { accountsModule } from '../accounts/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { eventsModule } from '../events/module.ts'
 import { imagesModule } from '../images/module.ts'
+import { ordersModule } from '../orders/module.ts'
 import { BackupService } from './backups.ts'
 import { BeaconExchange } from './beacons.ts'
 import { backupCartsRpc, backupHeartbeat, backupOpenRpc } from './messages.ts'
@@ -11,7 +12,7 @@ import { BackupScheduler, type ScheduleSettings } from './schedule.ts'
 /** Online backups of the whole shop, on demand and on a schedule. */
 export const backupModule = defineModule({
   name: 'backup',
-  needs: [catalogModule, imagesModule, accountsModule, eventsModule],
+  needs: [catalogModule, imagesModule, accountsModule, ordersModule, eventsModule],
   fields: [backupHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
   tables: {},

@@ -40,7 +40,7 @@ export class CartActivation {
   }
 
   #epoch(user: UserId): number | null {
-    return this.#context.homes.record(user)?.epoch ?? null
+    return this.#context.homes.assignment(user)?.epoch ?? null
   }
 
   isActive(user: UserId): boolean {

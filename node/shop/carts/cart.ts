@@ -9,8 +9,8 @@ import {
   userIdSchema,
   variantIdSchema,
 } from '../../util/id-schemas.ts'
-import type { Sku, VariantId } from '../../util/ids.ts'
 import { currencySchema } from '../../util/money.ts'
+import { variantReferenceShape } from '../catalog/variant.ts'
 
 /** Largest quantity of one cart change. */
 export const quantityMax = 999
@@ -22,7 +22,7 @@ export const orderLinesMax = 500
  */
 export const shownCartLengthMax = 64 + 1 + Math.ceil((orderLinesMax * 5 * 4) / 3) + 1 + 16
 
-const lineShape = { sku: skuSchema.nullable(), variant: variantIdSchema, title: text(), quantity: z.int() }
+const lineShape = { ...variantReferenceShape, title: text(), quantity: z.int() }
 const linesSchema = z.array(z.object(lineShape))
 
 /** Schema of a priced shopping cart. Amounts are in minor units of `currency`. */
@@ -67,16 +67,25 @@ export type CartLineView = CartView['merged'][number]
 /** The result of a cart change. `acks` counts durable replicas, including this one; `wanted` is `--cart-acks`. */
 export type CartChangeResult = { cart: CartView; acks: number; wanted: number }
 
-/**
- * Names the variant of a cart change. The home server resolves a `sku` with its cart and catalog. In `set` and `remove`, a
- * `sku` may also be an id, because the URL of a cart item takes both.
- */
-export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
-/** A change to one line of a cart. `set` with quantity 0 removes the line. */
-type LineChange = VariantSelector &
-  ({ readonly kind: 'add' | 'set'; readonly quantity: number } | { readonly kind: 'remove' })
-/** A shopper's change to a cart. */
-export type CartChange = LineChange | { readonly kind: 'clear' }
+const byId = { variant: variantIdSchema }
+/** `item` is a variant's id or its SKU, as in the URL of a cart item. */
+const byItem = { item: text().min(1).max(255) }
+const add = { kind: z.literal('add'), quantity: z.int().min(1).max(quantityMax) }
+const set = { kind: z.literal('set'), quantity: z.int().min(0).max(quantityMax) }
+const remove = { kind: z.literal('remove') }
+
+/** Schema of a cart change. The home server resolves a `sku` or an `item` with its cart and catalog. */
+export const cartChangeSchema = z.union([
+  z.object({ ...add, ...byId }),
+  z.object({ ...add, sku: skuSchema }),
+  z.object({ ...set, ...byId }),
+  z.object({ ...set, ...byItem }),
+  z.object({ ...remove, ...byId }),
+  z.object({ ...remove, ...byItem }),
+  z.object({ kind: z.literal('clear') }),
+])
+/** A shopper's change to a cart. `set` with quantity 0 removes the line. */
+export type CartChange = z.infer<typeof cartChangeSchema>
 
 /** Emitted when a subscribed cart changes. */
 export const cartEvent = userEvent<CartView>('cart')

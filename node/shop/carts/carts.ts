@@ -16,14 +16,7 @@ import type { CartChange, CartChangeResult, CartView } from './cart.ts'
 import type { CartContext } from './carts-table.ts'
 import { GuestMerger, type Mutation } from './guests.ts'
 import { MergedNotices } from './merged-notices.ts'
-import {
-  cartChangeRpc,
-  cartViewRpc,
-  cartsHeartbeat,
-  type ViewPurpose,
-  decodeChange,
-  encodeChange,
-} from './messages.ts'
+import { cartChangeRpc, cartViewRpc, cartsHeartbeat, type ViewPurpose } from './messages.ts'
 import { awaitsOutcome, getSales } from './order-outcome.ts'
 import { checkForSale } from './pricing.ts'
 import { CartRedactor } from './redaction.ts'
@@ -92,12 +85,12 @@ export class CartService {
     this.#callView = homes.route(cartViewRpc, {
       isVisit: ({ purpose }) => purpose === 'visit',
       handle: async ({ user, purpose }, from) => {
-        if (purpose === 'follow') this.subscribed.emit(user, from)
+        if (purpose === 'subscribe') this.subscribed.emit(user, from)
         return { cart: await this.viewAtHome(user, purpose === 'visit') }
       },
     })
     this.#callChange = homes.route(cartChangeRpc, {
-      handle: ({ user, change, key }) => this.changeAtHome(user, decodeChange(change), key),
+      handle: ({ user, change, key }) => this.changeAtHome(user, change, key),
     })
     this.#connect()
   }
@@ -170,7 +163,7 @@ export class CartService {
 
   /** Changes the cart on its home server. Idempotent per `key`. Throws like `HomeCaller`. */
   change(user: UserId, change: CartChange, key?: string): Promise<CartChangeResult> {
-    const request = { user, change: encodeChange(change) }
+    const request = { user, change }
     if (key === undefined) return this.#callChange(request, { kind: 'unkeyed' })
     return this.#callChange({ ...request, key }, { kind: 'keyed' })
   }
@@ -277,7 +270,7 @@ export class CartService {
     // Check for an erased user first: erasure also deletes the home assignment, and the request must then fail instead of
     // moving on to another home server.
     this.#store.checkNotErased(user)
-    throw notHome(this.#context.homes.record(user))
+    throw notHome(this.#context.homes.assignment(user))
   }
 
   /** Locks the cart on the home server, runs `edit` in a transaction, and replicates the change. */

@@ -6,18 +6,18 @@ import { dayMs, guestDay, isGuest, type UserId } from '../../util/ids.ts'
 const guestGraceDays = 7
 
 /** Returns whether the user is a guest older than `guestCartDays`, whose requests are rejected. */
-export function isExpiredGuest(user: UserId, logTimeMs: number, guestCartDays: number): boolean {
-  return isGuest(user) && toDay(logTimeMs) - guestDay(user) > guestCartDays
+export function isExpiredGuest(user: UserId, clusterTimeMs: number, guestCartDays: number): boolean {
+  return isGuest(user) && toDay(clusterTimeMs) - guestDay(user) > guestCartDays
 }
 
 /** Returns whether the user is a guest past the grace period, whose data is deleted and no longer replicated. */
-export function isOverdueGuest(user: UserId, logTimeMs: number, guestCartDays: number): boolean {
-  return isExpiredGuest(user, logTimeMs, guestCartDays + guestGraceDays)
+export function isOverdueGuest(user: UserId, clusterTimeMs: number, guestCartDays: number): boolean {
+  return isExpiredGuest(user, clusterTimeMs, guestCartDays + guestGraceDays)
 }
 
 /** Returns the earliest creation day (days since 1970) of the guests that are retained. */
-export function firstRetainedDay(logTimeMs: number, guestCartDays: number): number {
-  return toDay(logTimeMs) - guestCartDays - guestGraceDays
+export function firstRetainedDay(clusterTimeMs: number, guestCartDays: number): number {
+  return toDay(clusterTimeMs) - guestCartDays - guestGraceDays
 }
 
 function toDay(timeMs: number): number {

@@ -5,9 +5,8 @@ import { homeAssignmentSchema, homeRequestFields } from '../../core/homes/messag
 import { frameSizeBytesMax } from '../../core/network/frames.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { batches } from '../../util/batches.ts'
-import { memberIdSchema, text, userIdSchema, skuSchema } from '../../util/id-schemas.ts'
-import type { Sku, VariantId } from '../../util/ids.ts'
-import { cartViewSchema, quantityMax, type CartChange } from './cart.ts'
+import { memberIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { cartChangeSchema, cartViewSchema } from './cart.ts'
 
 /** Most carts in one message, which bounds the work per event loop tick. */
 export const cartsPerMessageMax = 100
@@ -31,16 +30,16 @@ export const keySchema = text().min(1).max(200)
 
 /**
  * - `visit`: a read by the shopper, which counts as activity.
- * - `look`: a read by someone else, such as staff, which does not.
- * - `follow`: like `look`, and subscribes to `cart-news` for a limited time.
+ * - `inspect`: a read by someone else, such as staff, which does not.
+ * - `subscribe`: like `inspect`, and the reader gets each `cart-update` for a limited time.
  */
-const viewPurposeSchema = z.enum(['visit', 'look', 'follow'])
+const viewPurposeSchema = z.enum(['visit', 'inspect', 'subscribe'])
 /** Why a cart is read. */
 export type ViewPurpose = z.infer<typeof viewPurposeSchema>
 
 const cartTransferSchema = z.object({
   user: userIdSchema,
-  record: homeAssignmentSchema.nullable(),
+  assignment: homeAssignmentSchema.nullable(),
   /** Content hash of the sender's whole document. */
   hash,
   /** The full state or a delta. Null makes the item a probe for `hash`. */
@@ -60,7 +59,7 @@ const cartTransferSchema = z.object({
       state: base64,
       edits: z.array(base64).max(editsMax),
       isUnfinished: z.boolean(),
-      isMerged: z.boolean().optional(),
+      isMerged: z.boolean(),
     })
     .optional(),
 })
@@ -90,38 +89,14 @@ export const cartViewRpc = rpc('cart-view', {
   response: z.object({ cart: cartViewSchema }),
 })
 
-/** `sku` holds the variant's id unless `isSku` is set. */
-const selector = { sku: skuSchema, isSku: z.literal(true).optional() }
-const changeSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('add'), ...selector, quantity: z.int().min(1).max(quantityMax) }),
-  z.object({ kind: z.literal('set'), ...selector, quantity: z.int().min(0).max(quantityMax) }),
-  z.object({ kind: z.literal('remove'), ...selector }),
-  z.object({ kind: z.literal('clear') }),
-])
-
-/** Converts a change to its form in `cart-change`. */
-export function encodeChange(change: CartChange): z.infer<typeof changeSchema> {
-  if (change.kind === 'clear') return change
-  if ('sku' in change) return { ...change, isSku: true }
-  const { variant, ...rest } = change
-  return { ...rest, sku: variant as string as Sku }
-}
-
-/** The inverse of `encodeChange`. */
-export function decodeChange(change: z.infer<typeof changeSchema>): CartChange {
-  if (change.kind === 'clear') return change
-  const { sku, isSku, ...rest } = change
-  return isSku === true ? { ...rest, sku } : { ...rest, variant: sku as string as VariantId }
-}
-
 /** Changes a cart at its home server. */
 export const cartChangeRpc = rpc('cart-change', {
-  request: z.object({ ...homeRequestFields, change: changeSchema, key: keySchema.optional() }),
+  request: z.object({ ...homeRequestFields, change: cartChangeSchema, key: keySchema.optional() }),
   response: z.object({ cart: cartViewSchema, acks: z.int(), wanted: z.int() }),
 })
 
 /** An update from the home server to a subscriber. A null cart means that the home server has changed. */
-export const cartUpdateRpc = rpc('cart-news', {
+export const cartUpdateRpc = rpc('cart-update', {
   request: z.object({ user: userIdSchema, cart: cartViewSchema.nullable() }),
   response: z.object({}),
 })
@@ -131,12 +106,12 @@ export const cartPushRpc = rpc('cart-push', {
   request: z.object({
     items: z.array(cartTransferSchema).max(cartsPerMessageMax),
     membersVersion: index,
-    incarnation: incarnationIdSchema.optional(),
+    incarnation: incarnationIdSchema,
   }),
   response: z.object({
     acks: z.array(cartAckSchema),
     /** Home assignments that are newer than those in the request. */
-    records: z.array(z.object({ user: userIdSchema, record: homeAssignmentSchema })),
+    assignments: z.array(z.object({ user: userIdSchema, assignment: homeAssignmentSchema })),
     membersVersion: index,
   }),
   // Accept pushes from removed members, which may hold the only copy of acknowledged changes. This is no security risk,
@@ -148,7 +123,7 @@ export const cartPushRpc = rpc('cart-push', {
 export const cartPullRpc = rpc('cart-pull', {
   request: z.object({ user: userIdSchema, membersVersion: index }),
   response: z.object({
-    record: homeAssignmentSchema.nullable(),
+    assignment: homeAssignmentSchema.nullable(),
     bytes: base64.nullable(),
     hash: hash.nullable(),
     /** The version of the responder's member list. */
@@ -196,7 +171,7 @@ export const cartsHeartbeat = fields(heartbeatSchema, {
   carts: z.int().min(0),
   undeliveredCarts: z.int().min(0),
   underReplicatedCarts: z.int().min(0),
-  oldestUndeliveredMs: z.int().min(0).optional(),
-  oldestUnderReplicatedMs: z.int().min(0).optional(),
-  cartWatermark: cartWatermarkSchema.optional(),
+  oldestUndeliveredMs: z.int().min(0),
+  oldestUnderReplicatedMs: z.int().min(0),
+  cartWatermark: cartWatermarkSchema,
 })

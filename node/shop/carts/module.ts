@@ -23,26 +23,33 @@ export const cartsModule = defineModule({
   fields: [cartsHeartbeat],
   tables: {},
   meta: {},
-  local: { tables: ['carts', 'cart_sales'], meta: ['cart_watermark', 'sales_watermark'] },
+  local: { tables: ['carts', 'cart_sales'], meta: ['cart_cursors', 'sales_watermark'] },
   migrations: {
-    local: {
-      8: {
-        additive: `
-          ALTER TABLE carts ADD COLUMN sequence INTEGER NOT NULL DEFAULT 0;
-          CREATE INDEX carts_by_sequence ON carts (sequence);
-          CREATE TABLE cart_sales (
-            user TEXT NOT NULL,
-            tag TEXT NOT NULL,
-            "order" TEXT NOT NULL,
-            PRIMARY KEY (user, tag)
-          ) WITHOUT ROWID;`,
-      },
-      9: {
-        additive: `
-          ALTER TABLE carts ADD COLUMN merged_hash TEXT;
-          CREATE INDEX carts_unmerged ON carts (user) WHERE is_unfinished = 1 AND merged_hash IS NOT hash;`,
-      },
-    },
+    local: [
+      `-- A change is appended to the edits column, to avoid rewriting the whole document. The small columns come first,
+      -- because SQLite reads a row from its beginning.
+      CREATE TABLE carts (
+        user TEXT PRIMARY KEY,
+        hash TEXT NOT NULL,
+        merged_hash TEXT,
+        sequence INTEGER NOT NULL,
+        is_unfinished INTEGER NOT NULL,
+        edits BLOB NOT NULL,
+        state BLOB NOT NULL
+      );
+      CREATE INDEX carts_by_sequence ON carts (sequence);
+      CREATE INDEX carts_unmerged ON carts (user) WHERE is_unfinished = 1 AND merged_hash IS NOT hash;
+      INSERT INTO counts VALUES ('carts', 0);
+      CREATE TRIGGER carts_inserted AFTER INSERT ON carts BEGIN
+        UPDATE counts SET count = count + 1 WHERE name = 'carts';
+      END;
+      CREATE TRIGGER carts_deleted AFTER DELETE ON carts BEGIN
+        UPDATE counts SET count = count - 1 WHERE name = 'carts';
+      END;
+      CREATE TABLE cart_sales (
+        user TEXT NOT NULL, tag TEXT NOT NULL, "order" TEXT NOT NULL, PRIMARY KEY (user, tag)
+      ) WITHOUT ROWID;`,
+    ],
   },
   localRows: ({ connection, meta }) => ({
     carts: new CartTable(connection, meta),
@@ -63,7 +70,7 @@ export const cartsModule = defineModule({
     carts.delete(user)
     sales.delete(user)
   },
-  forgetMembers: ({ carts }) => carts.setWatermark(null),
+  forgetMembers: ({ carts }) => carts.setCursors(null),
   counters: {
     cart_changes_total: 'Cart changes that this node acknowledged as home server.',
     cart_changes_under_replicated_total: 'Cart changes acknowledged with fewer replicas than --cart-acks.',

@@ -33,9 +33,9 @@ function findInCatalog({ variants }: Scope, sku: Sku): VariantId {
 }
 
 /** Returns the variant that an id or a SKU names, preferring the cart's lines to the catalog. */
-function findItem(scope: Scope, sku: Sku, isRemoval: boolean): VariantId {
+function findItem(scope: Scope, item: string, isRemoval: boolean): VariantId {
   const { variants, document } = scope
-  const asId = sku as string as VariantId
+  const [asId, sku] = [item as VariantId, item as Sku]
   if (document.contents().lines.some(({ variant }) => variant === asId)) return asId
   const lines = findLines(scope, sku)
   // After a variant was deleted and created again, a client that knows only SKUs must be able to remove the dead line.
@@ -65,16 +65,19 @@ export function resolveChange(
   change: CartChange,
   toKey: ((edit: CartEdit) => RequestKey) | null,
 ): CartEdit {
-  if (!('sku' in change)) return change
-  const { sku, ...rest } = change
-  const toEdit = (variant: VariantId): CartEdit => ({ ...rest, variant })
+  if (change.kind === 'clear' || 'variant' in change) return change
+  const name: string = change.kind === 'add' ? change.sku : change.item
+  const toEdit = (variant: VariantId): CartEdit =>
+    change.kind === 'remove'
+      ? { kind: 'remove', variant }
+      : { kind: change.kind, variant, quantity: change.quantity }
   const checkKey = (edit: CartEdit) => (toKey === null ? 'unused' : scope.document.checkKey(toKey(edit)))
-  const literal = toEdit(sku as string as VariantId)
+  const literal = toEdit(name as VariantId)
   if (checkKey(literal) !== 'unused') {
-    const edits = listEarlierMeanings(scope, sku).map(toEdit)
+    const edits = listEarlierMeanings(scope, name as Sku).map(toEdit)
     // If no edit is the same, the cart rejects the key as reused.
     return edits.find((edit) => checkKey(edit) === 'same-edit') ?? literal
   }
-  if (rest.kind === 'add') return toEdit(findInCatalog(scope, sku))
-  return toEdit(findItem(scope, sku, rest.kind === 'remove' || rest.quantity === 0))
+  if (change.kind === 'add') return toEdit(findInCatalog(scope, change.sku))
+  return toEdit(findItem(scope, name, change.kind === 'remove' || change.quantity === 0))
 }

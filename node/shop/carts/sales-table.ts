@@ -17,8 +17,7 @@ export class SalesTable {
 
   /** Returns the log index through which this node has stored the sales. */
   watermark(): LogIndex {
-    // Before 0.8.0, sales were written into the carts themselves, through `sold_watermark`.
-    return Math.max(this.#meta.get('sales_watermark', 0), this.#meta.get('sold_watermark', 0))
+    return this.#meta.get('sales_watermark', 0)
   }
 
   setWatermark(index: LogIndex): void {

@@ -27,6 +27,7 @@ const recentSalesMax = 10
 
 /** Finds the orders that bought any of the cart entries with these ids (`tags`). The orders module handles it. */
 export const salesQuery = query('sold-entries', {
+  level: 1,
   request: z.object({ tags: z.array(tagSchema) }),
   response: z.array(z.object({ order: orderIdSchema, tags: z.array(tagSchema) })),
 })

@@ -95,7 +95,7 @@ export class CartSubscriptions {
     subscription.isRenewing = true
     subscription.home = this.#context.homes.knownHome(user)
     subscription.renewAtMs = this.#context.clock.monotonicMs() + renewIntervalMs
-    this.#carts.view(user, 'follow').then(
+    this.#carts.view(user, 'subscribe').then(
       (cart) => {
         subscription.isRenewing = false
         subscription.home = this.#context.homes.knownHome(user)

@@ -20,7 +20,7 @@ function findRefusedPrices(document: CartDocument): ReadonlyMap<VariantId, numbe
       outcome?.status === 'refused' &&
       (outcome.reason === 'price-changed' || outcome.reason === 'not-for-sale')
     if (!isRepriced) return []
-    return [{ intent, prices: new Map(intent.lines.map(({ sku, unitPrice }) => [sku, unitPrice])) }]
+    return [{ intent, prices: new Map(intent.lines.map(({ variant, unitPrice }) => [variant, unitPrice])) }]
   })
   const newest = candidates.toSorted((one, other) => other.intent.createdAtMs - one.intent.createdAtMs)[0]
   return newest?.prices ?? noPrices
@@ -66,7 +66,7 @@ export function buildCartView(
     withPreviousPrice(priceLine(context, line), agreed.get(line.variant)),
   )
   const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
-  const assignment = homes.record(user)
+  const assignment = homes.assignment(user)
   return {
     user,
     items,

@@ -27,8 +27,6 @@ type CatalogChange = {
   readonly changes: readonly ProductChange[]
   readonly by: string
   readonly node?: NodeName | undefined
-  /** True for `catalog.change`, which must write exactly the rows that release 0.9 writes. */
-  readonly isLegacy?: boolean
   /** If set, requests copies of the remote images of the products that the changes name. */
   readonly copiesImages?: true | undefined
   /** New image copies, by the product that uses them. */
@@ -128,8 +126,7 @@ function put(
   const { handle } = change
   const { products, variants } = batch.tables
   const created = new Set<VariantId>()
-  const context = { createId: () => createVariantId(batch, created), isLegacy: batch.body.isLegacy === true }
-  const merged = mergeFields(change, before?.product ?? null, context)
+  const merged = mergeFields(change, before?.product ?? null, () => createVariantId(batch, created))
   if ('reason' in merged) return rejected(handle, merged)
   const { othersCount } = merged
   const added = batch.body.imageCopies?.get(handle)
@@ -225,7 +222,7 @@ export function applyCatalogChange(
     batch,
     body.changes.map((change) => applyChange(batch, change)),
   )
-  if (batch.toCopy.size > 0) tables.copyRequests.append([...batch.toCopy], tables.logTimeMs())
+  if (batch.toCopy.size > 0) tables.copyRequests.append([...batch.toCopy], tables.clusterTimeMs())
   const changes = [...batch.touched]
     .filter(([, { before, after }]) => before !== null || after !== null)
     .map(([handle, { after }]) => ({ handle, product: after?.stored ?? null }))

@@ -1,6 +1,6 @@
 import type { Money } from '../../util/money.ts'
 import type { ImageCopy, Product, StoredProduct } from './product.ts'
-import { isIdSku, type Variant, getVariantId } from './variant.ts'
+import type { Variant } from './variant.ts'
 
 type StoredVariant = StoredProduct['variants'][number]
 
@@ -26,12 +26,12 @@ function canonicalOptions(
 function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>): StoredVariant {
   const { id, sku, title, options, price, compareAtPrice } = variant
   const stored: StoredVariant = {
+    id,
     sku,
     title,
     options: canonicalOptions(options, positions),
     price: copyMoney(price),
   }
-  if (!isIdSku(variant)) stored.id = id
   if (compareAtPrice !== null) stored.compareAtPrice = copyMoney(compareAtPrice)
   if (variant.image !== null) stored.image = variant.image
   if (variant.barcode !== null) stored.barcode = variant.barcode
@@ -48,8 +48,7 @@ function encodeVariant(variant: Variant, positions: ReadonlyMap<string, number>)
 
 /**
  * Returns the canonical form of a product, whose JSON every node stores and hashes. Its keys have a fixed order. It omits
- * SEO texts and variant attributes that have their defaults, and an id that equals the SKU. A product of an earlier release
- * is therefore canonical as it is, and an upgrade changes no digest.
+ * SEO texts and variant attributes that have their defaults, which keeps rows and broadcasts small.
  */
 export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[] = []): StoredProduct {
   const positions = new Map(product.options.map(({ name }, position) => [name, position]))
@@ -75,7 +74,7 @@ export function encodeProduct(product: Product, imageCopies: readonly ImageCopy[
 
 function decodeVariant(stored: StoredVariant): Variant {
   return {
-    id: getVariantId({ sku: stored.sku, variant: stored.id }),
+    id: stored.id,
     sku: stored.sku,
     title: stored.title,
     options: stored.options,

@@ -11,11 +11,9 @@ import { every } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
-import { updateCatalog, writeCatalog } from './commands.ts'
+import { writeCatalog } from './commands.ts'
 import {
   catalogHistoryEntrySchema,
-  listTaxClasses,
-  setsUnitPrice,
   type CatalogHistoryEntry,
   type CatalogChangeResult,
   type Product,
@@ -59,6 +57,7 @@ const prepareListsIntervalMs = 400
 export type CatalogPreview = CatalogChangeResult & { readonly history: readonly CatalogHistoryEntry[] }
 
 const historyQuery = query('catalog-history', {
+  level: 1,
   request: z.object({
     handle: handleSchema.optional(),
     limit: z.int().min(1).max(200),
@@ -226,47 +225,25 @@ export class CatalogService {
     id?: CommandId,
     options: { readonly ownVersion?: number; readonly copiesImages?: boolean } = {},
   ): Promise<CatalogChangeResult> {
-    const value = await this.#propose(
-      changes,
-      by,
-      id ?? this.#options.log.freshCommandId(),
-      options.copiesImages === true,
-    )
-    await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
-    return value
-  }
-
-  async #propose(
-    changes: readonly ProductChange[],
-    by: string,
-    id: CommandId,
-    copiesImages: boolean,
-  ): Promise<CatalogChangeResult> {
     const { log, nodeConfig } = this.#options
     const body = {
       changes: [...changes],
-      ...(copiesImages ? { copiesImages } : {}),
+      ...(options.copiesImages === true ? { copiesImages: true as const } : {}),
       by,
       node: nodeConfig.node,
     }
-    return await log.propose(this.#selectCommand(changes), id, body, { timeoutMs: changeTimeoutMs })
-  }
-
-  /** @throws SoukError `conflict` if the changes set a tax class or a unit price while a member runs release 0.10. */
-  #selectCommand(changes: readonly ProductChange[]): typeof writeCatalog | typeof updateCatalog {
-    if (this.#options.log.supports(writeCatalog)) return writeCatalog
-    if (changes.some(setsUnitPrice))
-      throw new SoukError('conflict', "not every member's release supports unit prices yet")
-    // No variant has a class or a measurement yet, so it does no harm that `catalog.update` drops their nulls.
-    if (!changes.some((change) => listTaxClasses(change).length > 0)) return updateCatalog
-    throw new SoukError('conflict', "not every member's release supports tax classes yet")
+    const value = await log.propose(writeCatalog, id ?? log.freshCommandId(), body, {
+      timeoutMs: changeTimeoutMs,
+    })
+    await this.#waitUntilApplied(options.ownVersion ?? value.version, localWaitMs)
+    return value
   }
 
   /** Performs a dry run of the changes on the local replica. */
   preview(changes: readonly ProductChange[]): CatalogPreview {
     const { commands, shop, clock, log } = this.#options
-    const body = { kind: this.#selectCommand(changes).kind, changes, by: 'preview' }
-    const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), logTimeMs: shop.logTimeMs() }
+    const body = { kind: writeCatalog.kind, changes, by: 'preview' }
+    const envelope = { id: log.freshCommandId(), atMs: clock.wallMs(), clusterTimeMs: shop.clusterTimeMs() }
     const outcome = dryRun(commands, shop, { v: commandVersion, ...envelope, body })
     const { result } = outcome
     if (!result.ok) throw new SoukError(result.code, result.message, result.data)
@@ -282,7 +259,7 @@ export class CatalogService {
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
       // Without a quorum, fall back to a stale read from any voter: the history is only informational.
-      return await log.query(historyQuery, request, { current: false, timeoutMs: historyTimeoutMs })
+      return await log.query(historyQuery, request, { isLinearizable: false, timeoutMs: historyTimeoutMs })
     }
   }
 }

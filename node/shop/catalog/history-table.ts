@@ -1,7 +1,11 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { decodeCursor, encodeCursor } from '../../core/sqlite/cursor.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { CatalogHistoryEntry } from './product.ts'
 import type { CatalogHistoryPage, CatalogHistoryQuery } from './queries.ts'
+
+/** The events about a product. Their subject is its handle. */
+export const productEventTypes = ['product.created', 'product.updated', 'product.deleted'] as const
 
 /** Maximum entries kept in the catalog's change history (about 40 MB). Every voter keeps the same entries. */
 export const historyEntriesMax = 200_000
@@ -13,14 +17,19 @@ type Row = { id: number; json: string }
 /** The `catalog_history` table: every product change with its time and author. Only the state machine writes it. */
 export class HistoryTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof productEventTypes>
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, appendEvent: AppendEvent<typeof productEventTypes>) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
   }
 
   append(entries: readonly CatalogHistoryEntry[]): void {
     const sql = 'INSERT INTO catalog_history (handle, json) VALUES (?, ?)'
-    for (const entry of entries) this.#connection.run(sql, entry.handle, JSON.stringify(entry))
+    for (const entry of entries) {
+      this.#connection.run(sql, entry.handle, JSON.stringify(entry))
+      this.#appendEvent(`product.${entry.change}`, entry.handle)
+    }
     const trimSql = 'DELETE FROM catalog_history WHERE id <= (SELECT max(id) FROM catalog_history) - ?'
     this.#connection.run(trimSql, historyEntriesMax)
   }

@@ -22,14 +22,6 @@ export type Merged = {
   readonly othersCount: number
 }
 
-/** What a merge needs from the command. */
-export type MergeContext = {
-  /** Returns an unused variant id. */
-  readonly createId: () => VariantId
-  /** True for `catalog.change`, which gives a new variant no title and drops no option values. */
-  readonly isLegacy: boolean
-}
-
 /** Returns whether a change keeps the variants that it does not name. */
 export function keepsOtherVariants(change: ProductChange): boolean {
   return change.op === 'merge' && change.keepsOtherVariants === true
@@ -116,7 +108,7 @@ function patchVariant(
 function mergeVariants(
   change: Upsert,
   before: readonly Variant[],
-  { createId, isLegacy }: MergeContext,
+  createId: () => VariantId,
 ): MergedVariants | Rejection {
   const patches = change.fields.variants ?? before
   const matches = matchVariants(patches, before)
@@ -131,7 +123,7 @@ function mergeVariants(
     const price = patch.price ?? base?.price
     if (price === undefined) return invalid(`variant ${describeVariant(patch)} is new and has no price`)
     const id = patch.id ?? match?.id ?? createId()
-    const title = patch.title ?? base?.title ?? (isLegacy ? '' : variantTitle(patch.options ?? {}))
+    const title = patch.title ?? base?.title ?? variantTitle(patch.options ?? {})
     named.push(patchVariant(base ?? newVariant, patch, { id, title, price }))
   }
   if (kept === undefined) return { variants: named, named, others }
@@ -145,23 +137,23 @@ function mergeVariants(
 
 /**
  * Applies a change to a product's fields. If `options` is omitted, the existing options are extended to cover the variants,
- * and lose their unused values if variants are deleted.
+ * and lose their unused values if variants are deleted. `createId` returns an unused variant id.
  */
 export function mergeFields(
   change: Upsert,
   before: ProductFields | null,
-  context: MergeContext,
+  createId: () => VariantId,
 ): Merged | Rejection {
   const patch = change.fields
   const inherited = change.op === 'merge' ? before : null
   const title = patch.title ?? inherited?.title
   if (title === undefined) return invalid('a new product needs a title')
   if (patch.variants === undefined && inherited === null) return invalid('a new product needs variants')
-  const merged = mergeVariants(change, before?.variants ?? [], context)
+  const merged = mergeVariants(change, before?.variants ?? [], createId)
   if ('reason' in merged) return merged
   const { variants, named, others } = merged
   const base = inherited ?? productDefaults
-  const isDerived = keepsOtherVariants(change) || (patch.options === undefined && !context.isLegacy)
+  const isDerived = keepsOtherVariants(change) || patch.options === undefined
   const options =
     isDerived && others.length > 0
       ? selectUsedOptions([...base.options], variants)

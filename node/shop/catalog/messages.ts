@@ -33,13 +33,13 @@ export const catalogPullRpc = rpc('catalog-pull', {
 })
 
 /** Requests a member's running and recent import jobs: one job by id, or summaries of all. */
-export const importJobsRpc = rpc('imports', {
+export const importJobsRpc = rpc('import-jobs', {
   request: z.object({ id: text().max(100).nullable() }),
   response: z.object({ imports: z.array(z.looseObject({}) as z.ZodType<object>).max(100) }),
 })
 
 /** Starts importing a previewed file that the member still stores. */
-export const importPreviewedRpc = rpc('import-kept', {
+export const importPreviewedRpc = rpc('import-previewed', {
   request: z.object({ id: text().max(100), by: text().max(200) }),
   /** `id` is the new job's id, or null if the member does not have the file. */
   response: z.object({ id: text().max(100).nullable() }),

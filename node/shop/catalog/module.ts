@@ -1,10 +1,13 @@
 import { defineModule } from '../../core/module.ts'
+import { text } from '../../util/id-schemas.ts'
+import type { Handle } from '../../util/ids.ts'
 import { currencyModule } from '../currency/module.ts'
+import { eventsModule } from '../events/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
-import { legacyChangeCatalog, updateCatalog, writeCatalog } from './commands.ts'
+import { writeCatalog } from './commands.ts'
 import { CopyRequestTable } from './copy-requests-table.ts'
-import { HistoryTable } from './history-table.ts'
+import { HistoryTable, productEventTypes } from './history-table.ts'
 import { ImportFinder } from './import-finder.ts'
 import {
   catalogDigestRpc,
@@ -25,40 +28,59 @@ import { VariantTable } from './variants-table.ts'
 /** Products and search. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
   name: 'catalog',
-  needs: [currencyModule, settingsModule],
+  needs: [currencyModule, settingsModule, eventsModule],
   rpcs: [catalogDigestRpc, catalogPullRpc, importJobsRpc, importPreviewedRpc],
   topics: [catalogTopic],
-  commands: [writeCatalog, updateCatalog, legacyChangeCatalog],
+  commands: [writeCatalog],
   tables: {
     // The generic scrubber skips `products`, because `CatalogScrubber` checks them against the catalog digest.
     products: { scope: 'every-node', catalog: 'source', scrub: false },
     variants: { scope: 'every-node', catalog: 'derived' },
-    // A node remembers only the changes since it has run release 0.10, so the rows may differ between nodes.
+    // No command reads these labels, so a damaged one is no reason to halt a node.
     former_variants: { scope: 'every-node', catalog: 'derived', scrub: false },
-    // Unused. Release 0.10 expects the table in a snapshot and after a rollback, so it can't be dropped yet.
-    product_search: { scope: 'every-node', catalog: 'derived' },
     catalog_history: 'voters',
     image_copy_requests: 'voters',
   },
   meta: {},
   migrations: {
-    shop: {
-      20: {
-        additive: `
-          ALTER TABLE variants ADD COLUMN merchant_sku TEXT;
-          CREATE INDEX variants_by_merchant_sku ON variants (merchant_sku, status) WHERE merchant_sku IS NOT NULL;
-          CREATE TABLE image_copy_requests (id INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL, handles TEXT NOT NULL);
-          CREATE TABLE former_variants (
-            id INTEGER PRIMARY KEY,
-            variant TEXT NOT NULL UNIQUE,
-            sku TEXT,
-            title TEXT NOT NULL
-          );
-          CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
-      },
-    },
+    shop: [
+      `CREATE TABLE products (
+        id INTEGER PRIMARY KEY,
+        handle TEXT NOT NULL UNIQUE,
+        title_key TEXT NOT NULL,
+        category TEXT NOT NULL,
+        vendor TEXT NOT NULL,
+        status TEXT NOT NULL,
+        price INTEGER NOT NULL,
+        created_version INTEGER NOT NULL,
+        tags TEXT NOT NULL,
+        json TEXT NOT NULL
+      );
+      CREATE TABLE variants (
+        id TEXT PRIMARY KEY,
+        sku TEXT,
+        handle TEXT NOT NULL,
+        title TEXT NOT NULL,
+        variant_title TEXT NOT NULL,
+        image TEXT,
+        price INTEGER NOT NULL,
+        status TEXT NOT NULL
+      ) WITHOUT ROWID;
+      CREATE INDEX variants_by_sku ON variants (sku, status) WHERE sku IS NOT NULL;
+      -- Only voters have the history of product changes: the log carries it, and the broadcast carries only products.
+      CREATE TABLE catalog_history (id INTEGER PRIMARY KEY, handle TEXT NOT NULL, json TEXT NOT NULL);
+      CREATE INDEX catalog_history_by_handle ON catalog_history (handle, id);
+      CREATE TABLE image_copy_requests (id INTEGER PRIMARY KEY, at_ms INTEGER NOT NULL, handles TEXT NOT NULL);
+      CREATE TABLE former_variants (
+        id INTEGER PRIMARY KEY,
+        variant TEXT NOT NULL UNIQUE,
+        sku TEXT,
+        title TEXT NOT NULL
+      );
+      CREATE INDEX former_variants_by_sku ON former_variants (sku) WHERE sku IS NOT NULL;`,
+    ],
   },
-  rows: ({ connection }) => {
+  rows: ({ connection }, { events }) => {
     const variants = new VariantTable(connection)
     const products = new ProductTable(connection, variants)
     const columns = new ProductColumns(connection, products)
@@ -69,13 +91,21 @@ export const catalogModule = defineModule({
     return {
       products,
       variants,
-      history: new HistoryTable(connection),
+      history: new HistoryTable(connection, events.createAppender(productEventTypes)),
       copyRequests: new CopyRequestTable(connection),
       textIndex,
       ranking,
       lists,
       facets,
     }
+  },
+  events: {
+    types: productEventTypes,
+    payload: {
+      /** The product's current stored JSON. Absent if it was deleted. */
+      product: text(),
+    },
+    load: ({ products }, { subject }) => ({ product: products.text(subject as Handle) }),
   },
   digest: null,
   counters: {

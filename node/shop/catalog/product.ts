@@ -51,9 +51,13 @@ const imageCopySchema = z.tuple([text().max(16), text().max(100)])
 /** The hashed URL of an image at another host, and the URL of its copy in the cluster. */
 export type ImageCopy = z.infer<typeof imageCopySchema>
 
-const storedVariantSchema = variantPatchSchema
-  .required({ sku: true, title: true, options: true, price: true })
-  .refine(({ id, sku }) => id !== undefined || sku !== null, 'a variant has an id or a SKU')
+const storedVariantSchema = variantPatchSchema.required({
+  id: true,
+  sku: true,
+  title: true,
+  options: true,
+  price: true,
+})
 const storedProductSchema = productFieldsSchema.partial({ seoTitle: true, seoDescription: true }).extend({
   variants: z.array(storedVariantSchema).min(1).max(variantsMax),
   /** Every change is translated by these, so that importing a file again does not bring its remote URLs back. */
@@ -73,37 +77,28 @@ const productPatchSchema = productFieldsSchema
 export type ProductPatch = z.infer<typeof productPatchSchema>
 
 /** A precondition: the expected `catalogVersion`, `'*'` (the product must exist) or `'none'` (it must not exist). */
-export const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
+const ifMatchSchema = z.union([z.int().min(0), z.literal('*'), z.literal('none')]).optional()
 
-function createChangeSchema<Fields extends z.ZodType>(fields: Fields) {
-  return z.discriminatedUnion('op', [
-    /** Omitted fields keep their values. A product that does not exist is created with defaults. */
-    z.object({
-      op: z.literal('merge'),
-      handle: handleSchema,
-      fields,
-      /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
-      keepsOtherVariants: z.literal(true).optional(),
-      ifMatch: ifMatchSchema,
-    }),
-    /** Omitted fields get their defaults. Variants keep their ids. */
-    z.object({ op: z.literal('replace'), handle: handleSchema, fields, ifMatch: ifMatchSchema }),
-    z.object({ op: z.literal('delete'), handle: handleSchema, ifMatch: ifMatchSchema }),
-  ])
-}
-
-/** A product change of release 0.10, which has no tax classes and no unit prices. */
-export const level10ChangeSchema = createChangeSchema(
-  productPatchSchema.extend({
-    variants: z
-      .array(variantPatchSchema.omit({ taxClass: true, unitPriceMeasurement: true }))
-      .min(1)
-      .max(variantsMax)
-      .optional(),
+/** Schema of an upsert or deletion of one product. */
+export const productChangeSchema = z.discriminatedUnion('op', [
+  /** Omitted fields keep their values. A product that does not exist is created with defaults. */
+  z.object({
+    op: z.literal('merge'),
+    handle: handleSchema,
+    fields: productPatchSchema,
+    /** If set, the variants that `fields.variants` does not name stay as they are. Otherwise they are deleted. */
+    keepsOtherVariants: z.literal(true).optional(),
+    ifMatch: ifMatchSchema,
   }),
-)
-/** An upsert or deletion of one product. */
-export const productChangeSchema = createChangeSchema(productPatchSchema)
+  /** Omitted fields get their defaults. Variants keep their ids. */
+  z.object({
+    op: z.literal('replace'),
+    handle: handleSchema,
+    fields: productPatchSchema,
+    ifMatch: ifMatchSchema,
+  }),
+  z.object({ op: z.literal('delete'), handle: handleSchema, ifMatch: ifMatchSchema }),
+])
 /** An upsert or deletion of one product. */
 export type ProductChange = z.infer<typeof productChangeSchema>
 
@@ -111,12 +106,6 @@ export type ProductChange = z.infer<typeof productChangeSchema>
 export function listTaxClasses(change: ProductChange): string[] {
   if (change.op === 'delete') return []
   return change.fields.variants?.flatMap(({ taxClass }) => taxClass ?? []) ?? []
-}
-
-/** Returns whether a change gives a variant a unit price. */
-export function setsUnitPrice(change: ProductChange): boolean {
-  if (change.op === 'delete') return false
-  return change.fields.variants?.some(({ unitPriceMeasurement }) => unitPriceMeasurement) ?? false
 }
 
 /** The outcome of one product change. `code` and `reason` explain a rejection. */

@@ -1,9 +1,7 @@
-/** Voters store the reasons with a command's result, so rewording one that `catalog.change` can give makes them disagree. */
-
 import type { ErrorCode } from '../../util/errors.ts'
 import type { Handle, VariantId } from '../../util/ids.ts'
 import type { ProductFields } from './product.ts'
-import { describeVariant, isIdSku, variantsMax, type Variant } from './variant.ts'
+import { describeVariant, variantsMax, type Variant } from './variant.ts'
 
 /** Why a product change was rejected. */
 export type Rejection = { readonly code: ErrorCode; readonly reason: string }
@@ -37,10 +35,6 @@ function checkCurrency(variant: Variant, currency: string): Rejection | null {
   return invalid(`the price of ${name} is in ${foreign.currency}, the shop's currency is ${currency}`)
 }
 
-function describeId(variant: Variant): string {
-  return `${isIdSku(variant) ? 'SKU' : 'variant id'} ${variant.id}`
-}
-
 /** Validates variant ids, currency and options. Returns null if the product is valid. */
 export function validateFields(
   handle: Handle,
@@ -51,13 +45,13 @@ export function validateFields(
   if (fields.variants.length > variantsMax) return invalid(`a product has at most ${variantsMax} variants`)
   const seen = new Set<VariantId>()
   for (const variant of fields.variants) {
-    if (seen.has(variant.id)) return invalid(`${describeId(variant)} occurs twice in the product`)
+    if (seen.has(variant.id)) return invalid(`variant id ${variant.id} occurs twice in the product`)
     seen.add(variant.id)
     const rejection = checkCurrency(variant, currency)
     if (rejection !== null) return rejection
     const owner = findOwner(variant.id)
     if (owner !== null && owner !== handle)
-      return { code: 'conflict', reason: `${describeId(variant)} belongs to product ${owner}` }
+      return { code: 'conflict', reason: `variant id ${variant.id} belongs to product ${owner}` }
   }
   return checkOptions(fields)
 }

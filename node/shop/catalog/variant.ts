@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { skuSchema, text, variantIdSchema } from '../../util/id-schemas.ts'
-import type { Sku, VariantId } from '../../util/ids.ts'
+import type { VariantId } from '../../util/ids.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { measurementSchema } from './unit-price.ts'
 
@@ -75,11 +75,6 @@ export function variantTitle(options: Variant['options']): string {
     .replace(/\p{Cs}$/u, '')
 }
 
-/** Returns whether a variant's id equals its SKU, as it does for every variant of a release before 0.10. */
-export function isIdSku({ id, sku }: Pick<Variant, 'id' | 'sku'>): boolean {
-  return (id as string) === sku
-}
-
 /**
  * Returns the `count`th id of a catalog version that was proposed at `atMs`. Ids ascend, which keeps index writes
  * sequential. The time keeps them apart from the ids of another shop's export, and from those that a restore has undone.
@@ -89,22 +84,5 @@ export function formatVariantId(atMs: number, version: number, count: number): V
   return `var_${time}_${version.toString(36)}_${count.toString(36)}` as VariantId
 }
 
-/** Returns the SKU to assume for a variant that the catalog lacks: its id, unless `formatVariantId` made that. */
-export function inferSku(id: VariantId): Sku | null {
-  return /^var_[0-9a-z]{9}_[0-9a-z]+_[0-9a-z]+$/.test(id) ? null : (id as string as Sku)
-}
-
-/** The fields that name a variant in an order or a message. Without `variant`, the id is `sku`, as before release 0.10. */
-export const variantReferenceShape = { sku: skuSchema.nullable(), variant: variantIdSchema.optional() }
-/** A variant's SKU, and its id unless that is the same. */
-export type VariantReference = { readonly sku: Sku | null; readonly variant?: VariantId | undefined }
-
-/** Returns the reference to a variant. */
-export function toVariantReference({ id, sku }: Pick<Variant, 'id' | 'sku'>): VariantReference {
-  return isIdSku({ id, sku }) ? { sku } : { sku, variant: id }
-}
-
-/** Returns the id of the variant that a reference names. */
-export function getVariantId({ sku, variant }: VariantReference): VariantId {
-  return variant ?? (sku as string as VariantId)
-}
+/** The fields that name a variant in a line of a cart or an order: its id, and the merchant's SKU. */
+export const variantReferenceShape = { variant: variantIdSchema, sku: skuSchema.nullable() }

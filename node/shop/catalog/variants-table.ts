@@ -4,19 +4,16 @@ import type { Handle, Sku, VariantId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { fullTitle, type Product } from './product.ts'
 import type { VariantInfo, VariantLabel } from './queries.ts'
-import { isIdSku, inferSku } from './variant.ts'
 
 /** Capacity of the variant cache (a few megabytes). */
 const cachedMax = 10_000
 /** The number of former variants that are retained for the carts that still have them (about 35 MB). */
 const formerVariantsMax = 250_000
+const infoColumns = 'id, sku, handle, title, variant_title AS variantTitle, image, price, status'
 
 /**
- * The `variants` table, an index of the products by variant, and `former_variants`. In `variants`, the column `sku` predates
- * variant ids and holds the id. `merchant_sku` holds the SKU if that differs, and is empty for a variant without one.
- *
- * `former_variants` has what a variant was before it was deleted or got another SKU. Nodes may differ in what they remember,
- * so no command may read it.
+ * The `variants` table, an index of the products by variant, and `former_variants`, which has what a variant was before it
+ * was deleted or got another SKU.
  */
 export class VariantTable {
   readonly #connection: Connection
@@ -33,8 +30,7 @@ export class VariantTable {
   get(id: VariantId): VariantInfo | null {
     const known = this.#cache.get(id)
     if (known !== undefined) return known
-    const sql = `SELECT sku AS id, nullif(ifnull(merchant_sku, sku), '') AS sku, handle, title,
-      variant_title AS variantTitle, image, price, status FROM variants WHERE variants.sku = ?`
+    const sql = `SELECT ${infoColumns} FROM variants WHERE id = ?`
     const info = this.#connection.one<VariantInfo>(sql, id) ?? null
     this.#cache.set(id, info)
     return info
@@ -42,19 +38,14 @@ export class VariantTable {
 
   /** Returns the handle of the product that has the variant. */
   findOwner(id: VariantId): Handle | null {
-    const sql = 'SELECT handle FROM variants WHERE sku = ?'
+    const sql = 'SELECT handle FROM variants WHERE id = ?'
     return this.#connection.one<{ handle: Handle }>(sql, id)?.handle ?? null
   }
 
   /** Returns up to `limit` variants with this SKU, those of active products first. */
   findBySku(sku: Sku, limit: number): VariantInfo[] {
-    const sql = 'SELECT sku AS id FROM variants WHERE merchant_sku = ? ORDER BY status LIMIT ?'
-    const others = this.#connection.all<{ id: VariantId }>(sql, sku, limit).map(({ id }) => id)
-    return [...new Set([sku as string as VariantId, ...others])]
-      .flatMap((id) => this.get(id) ?? [])
-      .filter((info) => info.sku === sku)
-      .sort((one, other) => Number(other.status === 'active') - Number(one.status === 'active'))
-      .slice(0, limit)
+    const sql = `SELECT ${infoColumns} FROM variants WHERE sku = ? ORDER BY status LIMIT ?`
+    return this.#connection.all<VariantInfo>(sql, sku, limit)
   }
 
   /** Returns up to `limit` variants that had this SKU before they were deleted or got another, latest first. */
@@ -68,8 +59,7 @@ export class VariantTable {
     const info = this.get(id)
     if (info !== null) return { sku: info.sku, title: fullTitle(info) }
     const sql = 'SELECT sku, title FROM former_variants WHERE variant = ?'
-    const sku = inferSku(id)
-    return this.#connection.one<VariantLabel>(sql, id) ?? { sku, title: sku ?? '' }
+    return this.#connection.one<VariantLabel>(sql, id) ?? { sku: null, title: '' }
   }
 
   /** Records the variants of `before` that `after` lacks, or has with another SKU. */
@@ -92,10 +82,10 @@ export class VariantTable {
     if (after === null) return
     for (const variant of after.variants)
       this.#connection.run(
-        `INSERT OR REPLACE INTO variants (sku, merchant_sku, handle, title, variant_title, image, price, status)
+        `INSERT OR REPLACE INTO variants (id, sku, handle, title, variant_title, image, price, status)
          VALUES (?, ?, ?, ?, ?, ?, ?, ?)`,
         variant.id,
-        isIdSku(variant) ? null : (variant.sku ?? ''),
+        variant.sku,
         after.handle,
         after.title,
         variant.title,
@@ -107,7 +97,7 @@ export class VariantTable {
 
   #deleteOthers({ handle, variants }: Product, remaining: ReadonlySet<VariantId>): void {
     // Matches the handle too, because the variant may have moved to another product in the same version.
-    const sql = 'DELETE FROM variants WHERE sku = ? AND handle = ?'
+    const sql = 'DELETE FROM variants WHERE id = ? AND handle = ?'
     for (const { id } of variants) if (!remaining.has(id)) this.#connection.run(sql, id, handle)
   }
 }

@@ -1,5 +1,5 @@
 import type { Meta } from '../../core/sqlite/meta.ts'
-import { legacyCurrency, type Currency } from '../../util/currencies.ts'
+import type { Currency } from '../../util/currencies.ts'
 
 /** The `shop.db` rows of the currency module. */
 export type CurrencyRows = { readonly currency: CurrencyTable }
@@ -14,19 +14,15 @@ export class CurrencyTable {
 
   /** Returns the currency code, or null before the cluster is created. */
   code(): string | null {
-    return this.#meta.get<string | null>('currency', null)
+    return this.get()?.code ?? null
   }
 
   /** Returns the currency with the minor-unit digits of its amounts, or null before the cluster is created. */
   get(): Currency | null {
-    const code = this.code()
-    if (code === null) return null
-    return { code, digits: this.#meta.get('currency_digits', legacyCurrency(code).digits) }
+    return this.#meta.get<Currency | null>('currency', null)
   }
 
-  /** Stores the currency. Without `digits` (decimal places), reads assume what releases before 0.6.0 used for it. */
-  set(code: string, digits?: number): void {
-    this.#meta.set('currency', code)
-    if (digits !== undefined) this.#meta.set('currency_digits', digits)
+  set({ code, digits }: Currency): void {
+    this.#meta.set('currency', { code, digits })
   }
 }

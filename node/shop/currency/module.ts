@@ -3,15 +3,12 @@
  * places is stored too, so that a release with newer currency data can't change what a stored amount means.
  */
 
-import { z } from 'zod'
-import { createCluster, createClusterSchema } from '../../core/cluster/commands.ts'
+import { createClusterSchema } from '../../core/cluster/commands.ts'
 import { fields } from '../../core/cluster/fields.ts'
-import { memberJoinSchema } from '../../core/cluster/member.ts'
 import { bootstrapSchema, joinSchema, memberListSchema } from '../../core/cluster/messages.ts'
-import { command } from '../../core/log/commands.ts'
 import { defineModule } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
-import { checkCurrencyFlag, initialCurrency, legacyCurrency, type Currency } from '../../util/currencies.ts'
+import { checkCurrencyFlag, initialCurrency, type Currency } from '../../util/currencies.ts'
 import { currencyDigitsSchema as digits, currencySchema as code } from '../../util/money.ts'
 import { noPrimary } from '../../util/timing.ts'
 import { CurrencyTable, type CurrencyRows } from './currency-table.ts'
@@ -20,14 +17,7 @@ const inBootstrap = fields(bootstrapSchema, { currency: code })
 const inCreate = fields(createClusterSchema, { currency: code, currencyDigits: digits })
 /** The joining node's `--currency`. */
 const inJoin = fields(joinSchema, { currency: code.optional() })
-const inMemberList = fields(memberListSchema, { currency: code, currencyDigits: digits.optional() })
-
-/** The first command of a cluster created before release 0.6.0. */
-export const legacyCreateCluster = command('cluster.begin', {
-  level: 1,
-  body: z.object({ currency: code, member: memberJoinSchema.omit({ zone: true }) }),
-  apply: createCluster.apply,
-})
+const inMemberList = fields(memberListSchema, { currency: code, currencyDigits: digits })
 
 function toFields(currency: Currency) {
   return { currency: currency.code, currencyDigits: currency.digits }
@@ -40,8 +30,8 @@ function createCurrencyService({ fields: messages, members, nodeConfig, stores }
   members.changed.on((list) => {
     known = stores.shop.currency.get() ?? known
     const { currency, currencyDigits }: Partial<ReturnType<typeof inMemberList.read>> = list
-    if (currency !== undefined)
-      known ??= { code: currency, digits: currencyDigits ?? legacyCurrency(currency).digits }
+    if (currency !== undefined && currencyDigits !== undefined)
+      known ??= { code: currency, digits: currencyDigits }
   })
   const checkBootstrap = ({ currency }: { currency: string }): string | null =>
     currency === initial.code
@@ -67,25 +57,18 @@ function createCurrencyService({ fields: messages, members, nodeConfig, stores }
 /** The shop's currency. */
 export const currencyModule = defineModule({
   name: 'currency',
-  commands: [legacyCreateCluster],
   fields: [inBootstrap, inCreate, inJoin, inMemberList],
   tables: {},
-  meta: { currency: 'every-node', currency_digits: 'every-node' },
+  meta: { currency: 'every-node' },
   rows: ({ meta }, { members }): CurrencyRows => {
     const table = new CurrencyTable(meta)
     members.storing.on((message) => {
       const { currency, currencyDigits } = inMemberList.read(message)
       // A restored shop keeps the currency of its backup.
-      if (table.code() === null) table.set(currency, currencyDigits)
+      if (table.code() === null) table.set({ code: currency, digits: currencyDigits })
     })
     return { currency: table }
   },
-  digest: (rows) => {
-    const currency = rows.currency.get()
-    if (currency === null) return null
-    // Omit the decimal places if releases before 0.6.0 assumed the same, so that older shops keep their state digest.
-    const isLegacy = currency.digits === legacyCurrency(currency.code).digits
-    return isLegacy ? currency.code : `${currency.code}/${currency.digits}`
-  },
+  digest: ({ currency }) => currency.get(),
   create: (core) => ({ currency: createCurrencyService(core) }),
 })

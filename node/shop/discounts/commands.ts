@@ -19,7 +19,7 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
 
 /** Creates or replaces a discount. */
 export const putDiscount = command('discount.put', {
-  level: 11,
+  level: 1,
   body: z.object({ fields: discountFieldsSchema, revision: revisionSchema }),
   result: discountSchema,
   apply({ discounts }: DiscountRows, { fields, revision }, { index }) {
@@ -32,7 +32,7 @@ export const putDiscount = command('discount.put', {
 
 /** Deletes a discount. The orders that used it keep their totals. */
 export const deleteDiscount = command('discount.delete', {
-  level: 11,
+  level: 1,
   body: z.object({ code: discountCodeSchema, revision: revisionSchema }),
   apply({ discounts }: DiscountRows, { code, revision }, { index }) {
     const before = discounts.get(code)

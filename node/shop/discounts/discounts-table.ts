@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
-import { appendEvent } from '../schema/append-event.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { SettingsTable } from '../settings/settings-table.ts'
 import {
   checkConditions,
@@ -12,13 +12,16 @@ import {
   type DiscountRefusal,
 } from './discount.ts'
 
+/** The events about a discount. Their subject is its code. */
+export const discountEventTypes = ['discount.created', 'discount.updated', 'discount.deleted'] as const
+
 /** The `shop.db` tables that discount commands use. */
 export type DiscountRows = AccountRows & { readonly discounts: DiscountTable }
 
 /** Who uses a code. `user` is the account, if the guest has logged in to one. */
 export type Customer = { readonly user: UserId; readonly email?: string | undefined }
 
-/** The row of `preferences` that tells every node whether a code exists. The dot keeps `preference.set` from writing it. */
+/** The row of `settings` that tells every node whether a code exists. The dot keeps `setting.set` from writing it. */
 const hasAnySetting = 'discounts.exist'
 
 type Row = { id: number; revision: LogIndex; uses: number; json: string }
@@ -40,10 +43,16 @@ function hashEmail(email: string): string {
 /** The `discounts` table, and `discount_uses`, which records the customers of codes that each may use once. */
 export class DiscountTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof discountEventTypes>
   readonly #settings: SettingsTable
 
-  constructor(connection: Connection, settings: SettingsTable) {
+  constructor(
+    connection: Connection,
+    settings: SettingsTable,
+    appendEvent: AppendEvent<typeof discountEventTypes>,
+  ) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
     this.#settings = settings
   }
 
@@ -78,13 +87,13 @@ export class DiscountTable {
       ON CONFLICT (code) DO UPDATE SET revision = excluded.revision, json = excluded.json`
     this.#connection.run(sql, fields.code, index, index, JSON.stringify(fields))
     this.#setHasAny(true, index)
-    appendEvent(this.#connection, type, fields.code)
+    this.#appendEvent(type, fields.code)
   }
 
   delete(code: string, index: LogIndex): void {
     this.#connection.run('DELETE FROM discounts WHERE code = ?', code)
     this.#setHasAny(this.list('', 1).length > 0, index)
-    appendEvent(this.#connection, 'discount.deleted', code)
+    this.#appendEvent('discount.deleted', code)
   }
 
   /** Returns the discount if `customer` can use it for a subtotal at the instant `at`, and otherwise the reason. */
@@ -111,7 +120,7 @@ export class DiscountTable {
     const [given = null, registered = null] = [email, own?.email].map((one) => one && hashEmail(one))
     const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
       SELECT ? UNION ALL SELECT ? UNION ALL SELECT ?
-      UNION ALL SELECT guest FROM adopted_guests WHERE account = ?
+      UNION ALL SELECT guest FROM linked_guests WHERE account = ?
       UNION ALL SELECT id FROM accounts WHERE email_key = ?)`
     return this.#connection.one(sql, id, user, given, registered, user, foldEmail(email ?? '')) !== undefined
   }

@@ -21,14 +21,17 @@ import {
 import type { Customer, DiscountRows } from './discounts-table.ts'
 
 const getQuery = query('discount', {
+  level: 1,
   request: z.object({ code: discountCodeSchema }),
   response: discountSchema.nullable(),
 })
 const listQuery = query('discounts', {
+  level: 1,
   request: z.object({ after: text().max(discountCodeLengthMax), limit: z.int().min(1).max(201) }),
   response: z.array(discountSchema),
 })
 const checkQuery = query('discount-check', {
+  level: 1,
   request: z.object({
     code: discountCodeSchema,
     subtotal: z.int(),
@@ -53,11 +56,6 @@ export class DiscountService {
     })
   }
 
-  /** Returns false while a member runs release 0.10, which would reject the queries. No code exists until then. */
-  #isSupported(): boolean {
-    return this.#context.log.supports(putDiscount)
-  }
-
   /** Returns whether the shop has a code. It reads the local replica, which normally lags by under a second. */
   hasAny(): boolean {
     return this.#context.shop.discounts.hasAny()
@@ -65,15 +63,13 @@ export class DiscountService {
 
   /** Returns a discount, or null. @throws `no-primary` */
   async get(code: string): Promise<Discount | null> {
-    if (!this.#isSupported() || !discountCodeSchema.safeParse(code).success) return null
+    if (!discountCodeSchema.safeParse(code).success) return null
     return await this.#context.log.query(getQuery, { code })
   }
 
   /** Returns up to 200 discounts by code. `next` is the `after` of the next page. @throws `no-primary` */
   async list(after: string, limit: number): Promise<{ items: Discount[]; next: string | null }> {
-    const found = this.#isSupported()
-      ? await this.#context.log.query(listQuery, { after, limit: limit + 1 })
-      : []
+    const found = await this.#context.log.query(listQuery, { after, limit: limit + 1 })
     const items = found.slice(0, limit)
     return { items, next: found.length > limit ? items.at(-1)!.code : null }
   }
@@ -88,8 +84,12 @@ export class DiscountService {
     subtotal: number,
     customer: Customer,
   ): Promise<AppliedDiscount | DiscountRefusal> {
-    if (!this.#isSupported() || !discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
-    return await this.#context.log.query(checkQuery, { code, subtotal, ...customer }, { current: false })
+    if (!discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
+    return await this.#context.log.query(
+      checkQuery,
+      { code, subtotal, ...customer },
+      { isLinearizable: false },
+    )
   }
 
   /**

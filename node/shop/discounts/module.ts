@@ -2,7 +2,8 @@ import { defineModule } from '../../core/module.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { deleteDiscount, putDiscount } from './commands.ts'
-import { DiscountTable } from './discounts-table.ts'
+import { discountSchema } from './discount.ts'
+import { DiscountTable, discountEventTypes } from './discounts-table.ts'
 import { DiscountService } from './discounts.ts'
 
 /** Discount codes. The log entry that places an order also counts its use. */
@@ -12,29 +13,36 @@ export const discountsModule = defineModule({
   tables: { discounts: 'voters', discount_uses: 'voters' },
   meta: {},
   migrations: {
-    shop: {
-      23: {
-        additive: `
-          CREATE TABLE discounts (
-            code TEXT PRIMARY KEY,
-            id INTEGER NOT NULL,
-            revision INTEGER NOT NULL,
-            uses INTEGER NOT NULL,
-            json TEXT NOT NULL
-          ) WITHOUT ROWID;
-          -- A customer is a user id, or the hash of an e-mail address.
-          CREATE TABLE discount_uses (
-            discount INTEGER NOT NULL,
-            customer TEXT NOT NULL,
-            "order" TEXT NOT NULL,
-            PRIMARY KEY (discount, customer)
-          ) WITHOUT ROWID;
-          CREATE INDEX discount_uses_by_order ON discount_uses ("order");`,
-      },
-    },
+    shop: [
+      `CREATE TABLE discounts (
+        code TEXT PRIMARY KEY,
+        id INTEGER NOT NULL,
+        revision INTEGER NOT NULL,
+        uses INTEGER NOT NULL,
+        json TEXT NOT NULL
+      ) WITHOUT ROWID;
+      -- A customer is a user id, or the hash of an e-mail address.
+      CREATE TABLE discount_uses (
+        discount INTEGER NOT NULL,
+        customer TEXT NOT NULL,
+        "order" TEXT NOT NULL,
+        PRIMARY KEY (discount, customer)
+      ) WITHOUT ROWID;
+      CREATE INDEX discount_uses_by_order ON discount_uses ("order");`,
+    ],
   },
-  rows: ({ connection }, { settings }) => ({ discounts: new DiscountTable(connection, settings) }),
+  rows: ({ connection }, { settings, events }) => ({
+    discounts: new DiscountTable(connection, settings, events.createAppender(discountEventTypes)),
+  }),
   commands: [putDiscount, deleteDiscount],
+  events: {
+    types: discountEventTypes,
+    payload: {
+      /** The discount's current state. Absent if it was deleted. */
+      discount: discountSchema,
+    },
+    load: ({ discounts }, { subject }) => ({ discount: discounts.get(subject) }),
+  },
   digest: null,
   create: (core) => ({ discounts: new DiscountService(core) }),
 })

@@ -50,7 +50,7 @@ function advanceJob(tables: OrderRows, job: ErasureJob): UserId[] {
 
 /** Erases an account and the first batch of its orders. */
 export const eraseAccount = command('account.erase', {
-  level: 9,
+  level: 1,
   /** `previousHash` is the hash that the owner's password was verified against. Staff omit it. */
   body: z.object({ user: userIdSchema, previousHash: text().max(300).optional() }),
   result: revocationResultSchema,
@@ -67,7 +67,7 @@ export const eraseAccount = command('account.erase', {
 
 /** Erases the next batch of orders of an unfinished account erasure, if there is any. */
 export const continueErasure = command('erasure.continue', {
-  level: 9,
+  level: 1,
   body: z.object({}),
   apply(tables: OrderRows, _body, { index }) {
     const job = tables.erasures.nextJob()
@@ -78,7 +78,7 @@ export const continueErasure = command('erasure.continue', {
 
 /** Erases orders, and the guests who placed them unless those have since logged in to an account. Skips unknown ids. */
 export const eraseOrders = command('orders.erase', {
-  level: 9,
+  level: 1,
   body: z.object({ orders: z.array(orderIdSchema).max(ordersPerCommandMax) }),
   apply(tables: OrderRows, { orders: ids }, { index }) {
     const orders = ids.flatMap((id) => tables.orders.getHead(id) ?? [])
@@ -92,7 +92,7 @@ export const eraseOrders = command('orders.erase', {
 
 /** Erases the addresses that accounts had before these changes. */
 export const erasePreviousEmails = command('previous-emails.erase', {
-  level: 11,
+  level: 1,
   body: z.object({ changes: emailChangesSchema }),
   apply({ emailChanges, erasures }: OrderRows, { changes }, { index }) {
     for (const change of changes) emailChanges.erasePrevious(change)
@@ -103,7 +103,7 @@ export const erasePreviousEmails = command('previous-emails.erase', {
 
 /** Erases the statements of withdrawals. Their ids are recorded with those of orders, so that a restore erases them again. */
 export const eraseWithdrawals = command('withdrawals.erase', {
-  level: 11,
+  level: 1,
   body: z.object({ ids: z.array(orderIdSchema).max(withdrawalsPerPageMax) }),
   apply({ withdrawals, erasures }: WithdrawalRows, { ids }, { index }) {
     for (const id of ids) withdrawals.erase(id)
@@ -117,7 +117,7 @@ export const eraseWithdrawals = command('withdrawals.erase', {
  * computes `issuedBefore` from the checkout settings of `revision`, because voters may differ in their time zone data.
  */
 export const expireBuyers = command('invoice-buyers.expire', {
-  level: 11,
+  level: 1,
   body: z.object({ issuedBefore: text().max(40), revision: z.int().min(0) }),
   apply({ invoices, pricing, erasures }: OrderRows, { issuedBefore, revision }, { index }) {
     if (revision !== pricing.settings().revision || !invoices.hasExpiredBuyers(issuedBefore))
@@ -146,16 +146,3 @@ export function eraseRestored(
   for (const id of orders) tables.withdrawals.erase(id)
   if (users.length + orders.length > 0) tables.erasures.append({ index, guests: [], orders: [] })
 }
-
-/** Applies log entries of release 0.5: erases the account and the contact data of all its orders, even open ones. */
-export const legacyDeleteAccount = command('account.delete', {
-  level: 1,
-  body: z.object({ user: userIdSchema, previousHash: text().max(300) }),
-  apply(tables: OrderRows, change, { index }) {
-    const account = checkAccount(tables, change)
-    if ('result' in account) return account
-    deleteAccount(tables, account, index)
-    tables.orders.eraseContacts(account.id)
-    return succeeded({ user: account.id, sessionsSince: index })
-  },
-})

@@ -33,15 +33,18 @@ const continueIntervalMs = 2_000
 
 /** Finds a page of the orders that belong to an account or have a contact e-mail. */
 const ordersOfPerson = query('orders-of-person', {
+  level: 1,
   request: z.object({ email: text().max(254), account: userIdSchema.nullable(), afterIndex: z.int().min(0) }),
   response: z.object({ orders: z.array(foundOrderSchema), next: z.int().nullable() }),
 })
 const changesFromEmail = query('changes-from-email', {
+  level: 1,
   request: z.object({ email: text().max(254) }),
   response: emailChangesSchema,
 })
 /** Finds a page of the withdrawals whose statement has an e-mail address. */
 const withdrawalsOfPerson = query('withdrawals-of-person', {
+  level: 1,
   request: z.object({ emailKey: text(), afterId: text().max(40) }),
   response: z.array(orderIdSchema),
 })
@@ -113,7 +116,6 @@ export class ErasureService {
   /** Calls `visit` with each page of the withdrawals with this e-mail, and returns their number. */
   async #visitWithdrawals(email: string, visit: (ids: OrderId[]) => Promise<void>): Promise<number> {
     const { log } = this.#context
-    if (!log.supports(eraseWithdrawals)) return 0
     const emailKey = toComparableEmail(email)
     for (let count = 0, afterId = ''; ;) {
       const ids = await log.query(withdrawalsOfPerson, { emailKey, afterId })
@@ -126,10 +128,8 @@ export class ErasureService {
   }
 
   async #findEmailChanges(email: string): Promise<z.infer<typeof emailChangesSchema>> {
-    const { log } = this.#context
     const stored = toStoredEmail(email)
-    if (!log.supports(erasePreviousEmails) || !isEmail(stored)) return []
-    return await log.query(changesFromEmail, { email: stored })
+    return isEmail(stored) ? await this.#context.log.query(changesFromEmail, { email: stored }) : []
   }
 
   async #eraseAccount(user: UserId): Promise<void> {

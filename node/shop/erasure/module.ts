@@ -9,7 +9,6 @@ import {
   erasePreviousEmails,
   eraseWithdrawals,
   expireBuyers,
-  legacyDeleteAccount,
 } from './commands.ts'
 import { ErasureService } from './erasures.ts'
 import { Purger } from './purger.ts'
@@ -18,15 +17,7 @@ import { Purger } from './purger.ts'
 export const erasureModule = defineModule({
   name: 'erasure',
   needs: [accountsModule, ordersModule, withdrawalsModule],
-  commands: [
-    eraseAccount,
-    continueErasure,
-    eraseOrders,
-    eraseWithdrawals,
-    erasePreviousEmails,
-    expireBuyers,
-    legacyDeleteAccount,
-  ],
+  commands: [eraseAccount, continueErasure, eraseOrders, eraseWithdrawals, erasePreviousEmails, expireBuyers],
   tables: {},
   meta: {},
   digest: null,

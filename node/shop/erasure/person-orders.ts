@@ -18,22 +18,21 @@ export const personOrdersReport: Report<Request, Page> = {
   url: import.meta.url,
   *read(reader, { email, account, afterIndex, limit }) {
     const key = toComparableEmail(email)
-    const sliceSql =
-      'SELECT decided_index FROM order_contacts WHERE decided_index > ? ORDER BY decided_index LIMIT ?'
-    const matchSql = `SELECT decided_index FROM order_contacts WHERE decided_index > ? AND decided_index <= ?
-      AND (accepts(contact ->> '$.email') OR +decided_index IN (SELECT decided_index FROM orders
-        WHERE user IN (SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?))
+    const sliceSql = 'SELECT log_index FROM order_contacts WHERE log_index > ? ORDER BY log_index LIMIT ?'
+    const matchSql = `SELECT log_index FROM order_contacts WHERE log_index > ? AND log_index <= ?
+      AND (accepts(contact ->> '$.email') OR +log_index IN (SELECT log_index FROM orders
+        WHERE user IN (SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?))
         OR (EXISTS (SELECT 1 FROM invoice_buyers WHERE id > 0) AND EXISTS (SELECT 1 FROM orders
           CROSS JOIN invoices ON invoices."order" = orders.id CROSS JOIN invoice_buyers ON invoice_buyers.id = invoices.id
-          WHERE orders.decided_index = order_contacts.decided_index AND accepts(email))))
-      ORDER BY decided_index LIMIT ?`
+          WHERE orders.log_index = order_contacts.log_index AND accepts(email))))
+      ORDER BY log_index LIMIT ?`
     const isPerson = (other: string | null): boolean => other !== null && toComparableEmail(other) === key
     const ids: OrderId[] = []
     for (let after = afterIndex, steps = 1; ; steps += 1) {
       const slice = reader.numbers(sliceSql, after, contactsPerStep)
       const last = slice.at(-1) ?? after
       const found = reader.filter(isPerson, matchSql, after, last, account, account, limit - ids.length)
-      const idSql = 'SELECT id FROM orders WHERE decided_index = ?'
+      const idSql = 'SELECT id FROM orders WHERE log_index = ?'
       ids.push(...found.flatMap((index) => reader.one<{ id: OrderId }>(idSql, index)?.id ?? []))
       if (ids.length === limit) return { ids, next: found.at(-1) ?? last }
       if (slice.length < contactsPerStep) return { ids, next: null }

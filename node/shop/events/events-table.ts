@@ -1,46 +1,63 @@
+import type { Events, StoredEvent } from '../../core/module.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
-import type { Meta } from '../../core/sqlite/meta.ts'
-import type { EventType } from './event.ts'
+import type { CoreRows } from '../../core/state/rows.ts'
+import { assert } from '../../util/errors.ts'
+import { countSkipped } from './timeline.ts'
 
-/**
- * A row of `shop_events`. For an order event, `statuses` is the length of the order's history at that time. For a password
- * reset, it is the log index at which the account's sessions were last revoked. For an e-mail change, it is the change's
- * number. Otherwise it is null.
- */
-export type EventRow = {
-  readonly number: number
-  readonly at_ms: number
-  readonly type: string
-  readonly subject: string
-  readonly statuses: number | null
-}
+/** How many events the feed retains: a month's worth at 60,000 a day. Each takes about 80 bytes. */
+const eventsMax = 2_000_000
 
-/** The `shop_events` table. SQL triggers on orders, accounts and products write nearly all of its rows. */
+/** The `shop.db` tables available to the event feed. */
+export type FeedRows = { readonly events: EventTable }
+
+/** A row of `shop_events`. `atMs` is cluster time. */
+export type EventRow = StoredEvent & { readonly atMs: number }
+
+/** Appends an event of one of `Types`. Only a command may call it, so that all voters assign the same numbers. */
+export type AppendEvent<Types extends readonly string[]> = (
+  type: Types[number],
+  subject: string,
+  subjectVersion?: number,
+) => void
+
+const select =
+  'SELECT number, at_ms AS atMs, type, subject, subject_version AS subjectVersion FROM shop_events'
+
+/** The `shop_events` table. */
 export class EventTable {
   readonly #connection: Connection
-  readonly #meta: Meta
+  readonly #rows: Pick<CoreRows, 'clusterTimeMs' | 'timelines'>
+  readonly #declared: ReadonlySet<string>
 
-  constructor(connection: Connection, meta: Meta) {
+  constructor(connection: Connection, rows: CoreRows, declarations: readonly Events[]) {
     this.#connection = connection
-    this.#meta = meta
+    this.#rows = rows
+    this.#declared = new Set(declarations.flatMap(({ types }) => types))
+    rows.members.created.on(() => {
+      // The first event of a restored shop's new cluster is `shop.restored`.
+      if (rows.timelines.current() === null) this.#insert(this.newest() + 1, 'shop.opened', 'shop')
+    })
   }
 
-  /** Returns true once the feed has started, after which all voters assign the same event numbers. */
-  isStarted(): boolean {
-    return this.#meta.get('feed_begun', false)
+  /** Returns the function that appends events of these types. @throws InvariantError if no module declares one of them. */
+  createAppender<Types extends readonly string[]>(types: Types): AppendEvent<Types> {
+    for (const type of types) assert(this.#declared.has(type), `no module declares the event type ${type}`)
+    return (type, subject, subjectVersion) => this.#insert(this.newest() + 1, type, subject, subjectVersion)
   }
 
-  /** Starts the feed. Drops earlier event rows, because each voter began writing them at its own software upgrade. */
-  start(number = 1, type: EventType = 'shop.opened'): void {
-    this.#connection.run('DELETE FROM shop_events')
-    this.#put(number, type)
-    this.#meta.set('feed_begun', true)
-  }
-
-  /** Appends a `shop.restored` event with this number, starting the feed if necessary. */
+  /** Appends a `shop.restored` event with this number. */
   skipTo(number: number): void {
-    if (this.isStarted()) this.#put(number, 'shop.restored')
-    else this.start(number, 'shop.restored')
+    this.#insert(number, 'shop.restored', 'shop')
+  }
+
+  /** Inserts an event, and deletes the oldest one if the feed is full. */
+  #insert(number: number, type: string, subject: string, subjectVersion = 0): void {
+    const sql =
+      'INSERT INTO shop_events (number, at_ms, type, subject, subject_version) VALUES (?, ?, ?, ?, ?)'
+    this.#connection.run(sql, number, this.#rows.clusterTimeMs(), type, subject, subjectVersion)
+    const oldest = this.oldest()
+    if (number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax)
+      this.#connection.run('DELETE FROM shop_events WHERE number = ?', oldest)
   }
 
   /** Returns true if `number` is a valid cursor: an event's number, or the number directly before an event. */
@@ -49,28 +66,26 @@ export class EventTable {
     return this.#connection.one(sql, number, number + 1) !== undefined
   }
 
-  #put(number: number, type: EventType): void {
-    const sql = "INSERT INTO shop_events (number, at_ms, type, subject) VALUES (?, ?, ?, 'shop')"
-    this.#connection.run(sql, number, this.#meta.get('log_time_ms', 0), type)
-  }
-
   /** Returns the number of the newest event, or 0 if there is none. */
   newest(): number {
     return this.#connection.numbers('SELECT max(number) FROM shop_events')[0] ?? 0
   }
 
+  /** Returns the number of the oldest event, or 0 if there is none. */
   oldest(): number {
-    return this.after(0, 1)[0]?.number ?? 0
+    return this.#connection.numbers('SELECT min(number) FROM shop_events')[0] ?? 0
   }
 
   /** Returns the events before a number, newest first. */
   before(number: number, limit: number): EventRow[] {
-    const sql = 'SELECT * FROM shop_events WHERE number < ? ORDER BY number DESC LIMIT ?'
-    return this.#connection.all<EventRow>(sql, number, limit)
+    return this.#connection.all<EventRow>(
+      `${select} WHERE number < ? ORDER BY number DESC LIMIT ?`,
+      number,
+      limit,
+    )
   }
 
   after(number: number, limit: number): EventRow[] {
-    const sql = 'SELECT * FROM shop_events WHERE number > ? ORDER BY number LIMIT ?'
-    return this.#connection.all<EventRow>(sql, number, limit)
+    return this.#connection.all<EventRow>(`${select} WHERE number > ? ORDER BY number LIMIT ?`, number, limit)
   }
 }

@@ -1,18 +1,36 @@
+import { z } from 'zod'
 import { defineModule } from '../../core/module.ts'
-import { ordersModule } from '../orders/module.ts'
-import { withdrawalsModule } from '../withdrawals/module.ts'
-import { startFeed } from './commands.ts'
 import { EventTable } from './events-table.ts'
 import { EventFeed } from './feed.ts'
+import type { ShopTimeline } from './timeline.ts'
 
 /** The event feed: every change of the shop, once and in log order. */
 export const eventsModule = defineModule({
   name: 'events',
-  needs: [ordersModule, withdrawalsModule],
   tables: { shop_events: 'voters' },
-  meta: { feed_begun: 'voters' },
-  rows: ({ connection, meta }) => ({ events: new EventTable(connection, meta) }),
-  commands: [startFeed],
-  digest: ({ events }) => (events.isStarted() ? events.newest() : undefined),
+  meta: {},
+  migrations: {
+    shop: [
+      `CREATE TABLE shop_events (
+        number INTEGER PRIMARY KEY,
+        at_ms INTEGER NOT NULL,
+        type TEXT NOT NULL,
+        subject TEXT NOT NULL,
+        subject_version INTEGER NOT NULL
+      );`,
+    ],
+  },
+  rows: ({ connection }, rows) => ({ events: new EventTable(connection, rows, rows.application.events) }),
+  events: {
+    types: ['shop.opened', 'shop.restored'],
+    payload: {
+      /** For `shop.restored`: the number of the last event that the restored data contains, if any. */
+      fork: z.int().min(1),
+    },
+    load: ({ timelines }, { number }) => ({
+      fork: timelines.all<ShopTimeline>().find(({ firstEvent }) => firstEvent === number)?.forkEvent || null,
+    }),
+  },
+  digest: ({ events }) => events.newest(),
   create: (core) => ({ feed: new EventFeed(core) }),
 })

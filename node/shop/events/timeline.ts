@@ -29,3 +29,10 @@ export function findFork(timelines: readonly ShopTimeline[], cursor: number): nu
     forkEvent > 0 && forkEvent < cursor && cursor - forkEvent < lostEventsMax
   return timelines.findLast(isAfter)?.forkEvent ?? null
 }
+
+/** Returns how many event numbers the restores and recoveries have skipped since the event `number`. */
+export function countSkipped(timelines: readonly ShopTimeline[], number: number): number {
+  return timelines
+    .filter(({ forkEvent }) => forkEvent >= number)
+    .reduce((sum, { forkEvent, firstEvent }) => sum + firstEvent - forkEvent - 1, 0)
+}

@@ -38,15 +38,15 @@ export class ImageService {
   constructor(context: ImageContext, inventory: ImageInventory) {
     this.#context = context
     this.#inventory = inventory
-    context.rpc.handle(imageStoreRpc, async (_from, { picture, file }) => {
+    context.rpc.handle(imageStoreRpc, async (_from, { name, file }) => {
       const bytes = Buffer.from(file, 'base64')
-      if (!isValidImageFile(picture, bytes))
+      if (!isValidImageFile(name, bytes))
         throw new SoukError('invalid-request', 'the file does not match the image hash')
-      await inventory.write(picture, bytes, context.clusterTime.nowMs())
+      await inventory.write(name, bytes, context.clusterTime.nowMs())
       return {}
     })
-    context.rpc.handle(imageGetRpc, async (_from, { picture }) => {
-      const file = await this.readLocal(picture)
+    context.rpc.handle(imageGetRpc, async (_from, { name }) => {
+      const file = await this.readLocal(name)
       return { file: file === null ? null : Buffer.from(file).toString('base64') }
     })
   }
@@ -69,7 +69,7 @@ export class ImageService {
   async #replicate(name: ImageName, file: Uint8Array): Promise<Omit<ImageUploadResult, 'name'>> {
     const { clock, logger, members, rpc, failureDetector, selfId, nodeConfig } = this.#context
     const wanted = nodeConfig.cartAcks
-    const request = { picture: name, file: Buffer.from(file).toString('base64') }
+    const request = { name, file: Buffer.from(file).toString('base64') }
     const endMs = clock.monotonicMs() + operationTimeoutMs
     const others = this.#rankPeers()
     const failed: MemberId[] = []
@@ -145,7 +145,7 @@ export class ImageService {
     const denied = new Set<MemberId>()
     for (const member of this.#rankPeers()) {
       if (clock.monotonicMs() > endMs) break
-      const response = await rpc.tryRequest(member, imageGetRpc, { picture: name }, transferOptions)
+      const response = await rpc.tryRequest(member, imageGetRpc, { name }, transferOptions)
       if (response === null) continue
       const file = Buffer.from(response.file ?? '', 'base64')
       if (!isValidImageFile(name, file)) {

@@ -24,14 +24,14 @@ export const imageListRpc = rpc('image-list', {
 })
 
 /** Stores an image. The response is sent once the file is durable. */
-export const imageStoreRpc = rpc('picture-keep', {
-  request: z.object({ picture: imageNameSchema, file }),
+export const imageStoreRpc = rpc('image-store', {
+  request: z.object({ name: imageNameSchema, file }),
   response: z.object({}),
 })
 
 /** Returns a member's copy of an image. */
-export const imageGetRpc = rpc('picture-get', {
-  request: z.object({ picture: imageNameSchema }),
+export const imageGetRpc = rpc('image-get', {
+  request: z.object({ name: imageNameSchema }),
   /** `file` is null if the member does not have the image. */
   response: z.object({ file: file.nullable() }),
 })

@@ -2,11 +2,14 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { CoreRows } from '../../core/state/rows.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { QuoteRows } from '../quotes/pricing-table.ts'
-import { appendEvent } from '../schema/append-event.ts'
 import type { Invoice, InvoiceDraft, InvoiceHead, InvoicePage, InvoiceQuery } from './invoice.ts'
 import { readLetterhead, type Letterhead } from './letterhead.ts'
 import { endOfTime } from './retention.ts'
+
+/** The events about an invoice or credit note. Their subject is its number. */
+export const invoiceEventTypes = ['invoice.issued'] as const
 
 const prefixes = { invoice: 'INV', 'credit-note': 'CN' } as const
 const sequenceDigits = 6
@@ -43,12 +46,14 @@ function toInvoice({ json, buyer, is_erased: isErased }: Row): Invoice {
 /** Tables `invoices`, whose rows never change, and `invoice_buyers`, which holds their personal data. */
 export class InvoiceTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof invoiceEventTypes>
   readonly #rows: OtherRows
   /** The brand's row holds the logo, so it is too large to parse for each document. */
   #cached: { readonly newestIndex: LogIndex; readonly letterhead: Letterhead } | null = null
 
-  constructor(connection: Connection, rows: OtherRows) {
+  constructor(connection: Connection, rows: OtherRows, appendEvent: AppendEvent<typeof invoiceEventTypes>) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
     this.#rows = rows
     connection.onReset(() => (this.#cached = null))
   }
@@ -148,7 +153,7 @@ export class InvoiceTable {
         JSON.stringify(buyer),
         number,
       )
-    appendEvent(this.#connection, 'invoice.issued', number)
+    this.#appendEvent('invoice.issued', number)
     return number
   }
 

@@ -3,7 +3,6 @@ import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { configureCheckout } from '../quotes/commands.ts'
 import {
   invoiceHeadSchema,
   invoiceNumberLengthMax,
@@ -17,14 +16,17 @@ import {
 import type { InvoiceRows } from './invoices-table.ts'
 
 const getQuery = query('invoice', {
+  level: 1,
   request: z.object({ number: text().max(invoiceNumberLengthMax) }),
   response: invoiceSchema.nullable(),
 })
 const pageQuery = query('invoices', {
+  level: 1,
   request: z.object({ query: invoiceQuerySchema }),
   response: z.object({ items: z.array(invoiceSchema), next: text().nullable() }),
 })
 const headsQuery = query('invoices-of-order', {
+  level: 1,
   request: z.object({ order: orderIdSchema }),
   response: z.array(invoiceHeadSchema),
 })
@@ -41,19 +43,13 @@ export class InvoiceService {
     log.handleQuery(headsQuery, ({ order }) => shop.invoices.listHeads(order))
   }
 
-  /** While a member runs release 0.10, there are no documents, and that member would reject the queries. */
-  #isSupported(): boolean {
-    return this.#context.log.supports(configureCheckout)
-  }
-
   /** Returns the document with this number, or null. @throws `no-primary` */
   async get(number: string): Promise<Invoice | null> {
-    return this.#isSupported() ? await this.#context.log.query(getQuery, { number }) : null
+    return await this.#context.log.query(getQuery, { number })
   }
 
   /** Returns a page of documents. @throws `no-primary`, or `invalid-request` for an unknown cursor */
   async list(wanted: InvoiceQuery): Promise<InvoicePage> {
-    if (!this.#isSupported()) return { items: [], next: null }
     return await this.#context.log.query(pageQuery, { query: wanted })
   }
 
@@ -62,8 +58,6 @@ export class InvoiceService {
    * @throws `no-primary`
    */
   async listOfOrder(order: OrderId, { stale = false } = {}): Promise<InvoiceHead[]> {
-    return this.#isSupported()
-      ? await this.#context.log.query(headsQuery, { order }, { current: !stale })
-      : []
+    return await this.#context.log.query(headsQuery, { order }, { isLinearizable: !stale })
   }
 }

@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { quotesModule } from '../quotes/module.ts'
-import { InvoiceTable } from './invoices-table.ts'
+import { invoiceSchema, omitRetainedBuyer } from './invoice.ts'
+import { InvoiceTable, invoiceEventTypes } from './invoices-table.ts'
 import { InvoiceService } from './invoices.ts'
 
 /** Invoices and credit notes: immutable, and numbered without gaps. */
@@ -10,37 +11,47 @@ export const invoicesModule = defineModule({
   tables: { invoices: 'voters', invoice_buyers: 'voters' },
   meta: {},
   migrations: {
-    shop: {
-      24: {
-        additive: `
-          CREATE TABLE invoices (
-            id INTEGER PRIMARY KEY,
-            number TEXT NOT NULL,
-            series TEXT NOT NULL,
-            sequence INTEGER NOT NULL,
-            kind TEXT NOT NULL,
-            "order" TEXT NOT NULL,
-            issued_at TEXT NOT NULL,
-            total INTEGER NOT NULL,
-            json TEXT NOT NULL,
-            UNIQUE (series, sequence)
-          );
-          CREATE UNIQUE INDEX invoices_by_number ON invoices (number);
-          CREATE INDEX invoices_by_order ON invoices ("order");
-          CREATE INDEX invoices_by_time ON invoices (issued_at);
-          CREATE INDEX invoices_by_kind ON invoices (kind, issued_at);
-          CREATE TABLE invoice_buyers (
-            id INTEGER PRIMARY KEY,
-            issued_at TEXT NOT NULL,
-            is_erased INTEGER NOT NULL,
-            email TEXT,
-            buyer TEXT NOT NULL
-          );
-          CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;`,
-      },
+    shop: [
+      `CREATE TABLE invoices (
+        id INTEGER PRIMARY KEY,
+        number TEXT NOT NULL,
+        series TEXT NOT NULL,
+        sequence INTEGER NOT NULL,
+        kind TEXT NOT NULL,
+        "order" TEXT NOT NULL,
+        issued_at TEXT NOT NULL,
+        total INTEGER NOT NULL,
+        json TEXT NOT NULL,
+        UNIQUE (series, sequence)
+      );
+      CREATE UNIQUE INDEX invoices_by_number ON invoices (number);
+      CREATE INDEX invoices_by_order ON invoices ("order");
+      CREATE INDEX invoices_by_time ON invoices (issued_at);
+      CREATE INDEX invoices_by_kind ON invoices (kind, issued_at);
+      CREATE TABLE invoice_buyers (
+        id INTEGER PRIMARY KEY,
+        issued_at TEXT NOT NULL,
+        is_erased INTEGER NOT NULL,
+        email TEXT,
+        buyer TEXT NOT NULL
+      );
+      CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;`,
+    ],
+  },
+  rows: ({ connection }, rows) => ({
+    invoices: new InvoiceTable(connection, rows, rows.events.createAppender(invoiceEventTypes)),
+  }),
+  events: {
+    types: invoiceEventTypes,
+    payload: {
+      /** The invoice or credit note. It has no buyer if the customer was erased. */
+      invoice: invoiceSchema,
+    },
+    load: ({ invoices }, { subject }) => {
+      const invoice = invoices.get(subject)
+      return { invoice: invoice && omitRetainedBuyer(invoice) }
     },
   },
-  rows: ({ connection }, rows) => ({ invoices: new InvoiceTable(connection, rows) }),
   digest: null,
   create: (core) => ({ invoices: new InvoiceService(core) }),
 })

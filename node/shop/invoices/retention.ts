@@ -1,5 +1,6 @@
 /** How long documents keep the name and address of an erased customer: whole years from the end of the year of issue. */
 
+import { Temporal } from '../../util/temporal.ts'
 import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
 
 type Retention = Pick<CheckoutSettings, 'invoiceRetentionYears' | 'timeZone'>

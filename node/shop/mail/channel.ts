@@ -2,13 +2,13 @@ import { hash } from 'node:crypto'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { FeedRows } from '../events/commands.ts'
 import { runSchema, type Progress, type Run } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
-import type { ShopEvent } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
+import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
@@ -69,7 +69,7 @@ export class MailChannel implements Channel<Attempt> {
     await log.propose(saveMailProgress, log.freshCommandId(), { progress })
   }
 
-  async send(reader: string, event: ShopEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {
+  async send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {
     const { composeMail, settings, clock, logger } = this.#context
     const audience = reader as Audience
     const source = { event: event.number, type: event.type, subject: event.subject, audience }

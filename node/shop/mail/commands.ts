@@ -8,7 +8,7 @@ import { failedMailsMax } from './status.ts'
 
 /** Replaces the delivery checkpoints of all audiences. */
 export const saveMailProgress = command('mail.checkpoint', {
-  level: 11,
+  level: 1,
   body: z.object({ progress: z.array(createProgressSchema(failedMailsMax)).max(audiences.length) }),
   apply({ mail }: { readonly mail: ProgressTable }, { progress }) {
     mail.put(progress)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
-import type { ShopEvent } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** Who an e-mail is for. Each audience reads the event feed on its own, so one's failure never repeats the other's e-mail. */
@@ -51,7 +51,7 @@ export type Mail = {
  * Renders the e-mail about an event, or returns null if the audience gets none. It has no side effects: the primary calls it
  * for each delivery attempt, and any node for a preview. If it rejects, the delivery is retried.
  */
-export type ComposeMail = (event: ShopEvent, audience: Audience) => Promise<Mail | null>
+export type ComposeMail = (event: FeedEvent, audience: Audience) => Promise<Mail | null>
 
 /** Maximum length of an e-mail address, in characters (RFC 5321). */
 export const mailAddressLengthMax = 254

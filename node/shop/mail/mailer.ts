@@ -5,7 +5,6 @@ import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
 import { collectReports, mergeDeliveries } from '../events/delivery/history.ts'
 import { MailChannel, mailRunSetting, type MailContext } from './channel.ts'
-import { saveMailProgress } from './commands.ts'
 import { audiences, mailSetting, type Audience } from './mail.ts'
 import { mailReportRpc, resendMailRpc } from './messages.ts'
 import type { SendMail } from './port.ts'
@@ -62,11 +61,7 @@ export class MailService {
 
   /** Asks all members about e-mail. */
   async status(): Promise<MailStatus> {
-    const isSupported = this.#context.log.supports(saveMailProgress)
-    const reports = [
-      this.#report(),
-      ...(isSupported ? await collectReports(this.#context, mailReportRpc, {}) : []),
-    ]
+    const reports = [this.#report(), ...(await collectReports(this.#context, mailReportRpc, {}))]
     const isOn = this.isOn()
     const primary = isOn ? reports.find(({ queues }) => queues.length > 0) : undefined
     return {
@@ -116,11 +111,10 @@ export class MailService {
     return { id: Buffer.from(random.bytes(16)).toString('hex'), after: next }
   }
 
-  /** Starts the run at the end of the feed, if this node has an SMTP server and every member can store checkpoints. */
+  /** Starts the run at the end of the feed, if this node has an SMTP server. */
   #switchOn(): void {
-    const { smtp, members, log, settings, logger } = this.#context
-    if (this.#isSwitchingOn || smtp() === null || this.isOn()) return
-    if (!members.selfIsMember() || !log.supports(saveMailProgress)) return
+    const { smtp, members, settings, logger } = this.#context
+    if (this.#isSwitchingOn || smtp() === null || this.isOn() || !members.selfIsMember()) return
     this.#isSwitchingOn = true
     this.#newRun()
       .then((run) => settings.update(mailRunSetting, (current) => current ?? run))

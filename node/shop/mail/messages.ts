@@ -3,7 +3,7 @@ import { query } from '../../core/module.ts'
 import { rpc } from '../../core/network/messages.ts'
 import { text } from '../../util/id-schemas.ts'
 import { readerStateSchema, recentDeliveriesMax } from '../events/delivery/delivery.ts'
-import { shopEventSchema } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
 import { audiences } from './mail.ts'
 import { mailDeliverySchema } from './status.ts'
 
@@ -26,11 +26,14 @@ export const resendMailRpc = rpc('mail-resend', {
   response: z.object({}),
 })
 
-/** The most events in one response to `mailEventsQuery`, so that large orders fit in a network frame. */
+/** The most events in one response to the query `mail-events`, so that large orders fit in a network frame. */
 export const eventsPerQuery = 10
 
-/** Reads the events before a number that may have an e-mail, newest first. `next` is null at the start of the feed. */
-export const mailEventsQuery = query('mail-events', {
-  request: z.object({ before: z.int().min(0), limit: z.int().min(1).max(eventsPerQuery) }),
-  response: z.object({ events: z.array(shopEventSchema).max(eventsPerQuery), next: z.int().nullable() }),
-})
+/** Defines the query for the events before a number that may have an e-mail, newest first. `next` is null at the start of the feed. */
+export function defineMailEventsQuery(event: z.ZodType<FeedEvent>) {
+  return query('mail-events', {
+    level: 1,
+    request: z.object({ before: z.int().min(0), limit: z.int().min(1).max(eventsPerQuery) }),
+    response: z.object({ events: z.array(event).max(eventsPerQuery), next: z.int().nullable() }),
+  })
+}

@@ -1,10 +1,9 @@
 import { SoukError } from '../../util/errors.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
-import { matchesTypeFilter, type ShopEvent } from '../events/event.ts'
+import { matchesTypeFilter, type FeedEvent } from '../events/event.ts'
 import type { MailContext } from './channel.ts'
-import { saveMailProgress } from './commands.ts'
 import { audiences, mailedEvents, type Audience, type Mail } from './mail.ts'
-import { eventsPerQuery, mailEventsQuery } from './messages.ts'
+import { defineMailEventsQuery, eventsPerQuery } from './messages.ts'
 
 /** Feed rows that one query scans, which takes a few milliseconds. */
 const rowsPerQuery = 2_000
@@ -14,16 +13,18 @@ const queriesPerPageMax = 25
 const mailsPerPageMin = 15
 
 /** An e-mail as it would be sent now, with its event. */
-type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
+type Preview = { readonly event: FeedEvent; readonly audience: Audience; readonly mail: Mail }
 type Page<Item> = { readonly items: Item[]; readonly next: number | null }
 
 /** Renders the e-mails of past events on demand, at any node. Nothing is stored, so erased data never appears. */
 export class MailPreviews {
   readonly #context: MailContext
+  readonly #query: ReturnType<typeof defineMailEventsQuery>
 
   constructor(context: MailContext) {
     this.#context = context
-    context.log.handleQuery(mailEventsQuery, ({ before, limit }) => this.#readLocal(before, limit))
+    this.#query = defineMailEventsQuery(context.feed.eventSchema)
+    context.log.handleQuery(this.#query, ({ before, limit }) => this.#readLocal(before, limit))
   }
 
   /** Returns the e-mails of the events before a number, newest first. `next` continues. @throws SoukError `no-primary` */
@@ -35,7 +36,7 @@ export class MailPreviews {
       next !== null && count < queriesPerPageMax && items.length < mailsPerPageMin;
       count += 1
     ) {
-      const page: Page<ShopEvent> = await this.#read(next, eventsPerQuery)
+      const page: Page<FeedEvent> = await this.#read(next, eventsPerQuery)
       for (const event of page.items) {
         const previews = await Promise.all(audiences.map((audience) => this.#render(event, audience)))
         items.push(...previews.filter((preview) => preview !== null))
@@ -58,20 +59,18 @@ export class MailPreviews {
     )
   }
 
-  async #render(event: ShopEvent, audience: Audience): Promise<Preview | null> {
+  async #render(event: FeedEvent, audience: Audience): Promise<Preview | null> {
     if (!matchesTypeFilter(mailedEvents[audience], event.type)) return null
     const mail = await this.#context.composeMail(event, audience)
     return mail === null ? null : { event, audience, mail }
   }
 
-  async #read(before: number, limit: number): Promise<Page<ShopEvent>> {
-    const { log } = this.#context
-    if (!log.supports(saveMailProgress)) return { items: [], next: null }
-    const { events, next } = await log.query(mailEventsQuery, { before, limit })
-    return { items: events as ShopEvent[], next }
+  async #read(before: number, limit: number): Promise<Page<FeedEvent>> {
+    const { events, next } = await this.#context.log.query(this.#query, { before, limit })
+    return { items: events, next }
   }
 
-  #readLocal(before: number, limit: number): { events: ShopEvent[]; next: number | null } {
+  #readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
     const { stores, feed } = this.#context
     const types = Object.values(mailedEvents).flat()
     const rows = stores.shop.events.before(before, rowsPerQuery)

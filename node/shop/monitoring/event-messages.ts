@@ -97,7 +97,7 @@ export function describeReportChanges(node: string, before: SelfReport, after: S
   const ended = after.trouble === null ? issueTexts[before.trouble ?? ''] : undefined
   if (began !== undefined) add('trouble', began(node)[0])
   if (ended !== undefined) add('trouble-over', ended(node)[1])
-  if (after.standstills > before.standstills) add('stood-still', `${describeStall(node, after)}.`)
+  if (after.stalls > before.stalls) add('stood-still', `${describeStall(node, after)}.`)
   if (after.repairs > before.repairs)
     add('catalog-repaired', `${node} replaced its catalog, which was damaged.`)
   if (after.failedBackups > before.failedBackups)
@@ -105,8 +105,8 @@ export function describeReportChanges(node: string, before: SelfReport, after: S
   return events
 }
 
-function describeStall(node: string, { lastStandstillMs }: SelfReport): string {
-  return `${node} stalled for ${formatDuration(lastStandstillMs)}`
+function describeStall(node: string, { lastStallMs }: SelfReport): string {
+  return `${node} stalled for ${formatDuration(lastStallMs)}`
 }
 
 /** What this node knows about the previous primary. */
@@ -133,10 +133,10 @@ const transferReasons: { readonly [trouble: string]: string } = {
 export function explainPrimaryChange(former: FormerPrimary, isFinal: boolean): string | null {
   const { node, term, absence, report, hasStalled, isDraining, isEligible } = former
   const trouble = transferReasons[report?.trouble ?? '']
-  const handedOverTerm = report?.handedOverTerm ?? 0
+  const transferredTerm = report?.transferredTerm ?? 0
   // Also report a handover if the former primary is alive but in trouble: with a full disk, it can lose its role without
   // recording a transfer.
-  if (handedOverTerm >= term || (absence === null && trouble !== undefined)) {
+  if (transferredTerm >= term || (absence === null && trouble !== undefined)) {
     const ineligible = isEligible ? null : 'it is no longer eligible to vote'
     const cause = trouble ?? (isDraining ? 'it is draining' : ineligible)
     // The entry that caused the transfer may be applied here only after the election.

@@ -154,7 +154,7 @@ export class EventMonitor {
     const before = this.#reports.get(member)
     this.#reports.set(member, report)
     if (before === undefined) return
-    if (report.standstills > before.standstills) this.#stalledAtMs.set(member, clock.monotonicMs())
+    if (report.stalls > before.stalls) this.#stalledAtMs.set(member, clock.monotonicMs())
     for (const event of describeReportChanges(node, before, report)) clusterEvents.record(event)
     this.#flushPendingChange()
   }
@@ -169,6 +169,6 @@ export class EventMonitor {
     if (response === null || clock.isStopped) return
     this.#backfillsLeft = 0
     clusterEvents.backfill(response.events)
-    if (response.history !== undefined) statsHistory.backfill(response.history)
+    statsHistory.backfill(response.history)
   }
 }

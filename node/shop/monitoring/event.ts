@@ -23,14 +23,14 @@ export const selfReportSchema = z.object({
   /** Why the member is out of service, `damaged` for corrupt data, or null. Later releases may add values. */
   trouble: text().max(40).nullable(),
   /** The number of process stalls longer than an election timeout, and the duration of the last. */
-  standstills: count,
-  lastStandstillMs: count,
+  stalls: count,
+  lastStallMs: count,
   /** The number of times the member replaced a corrupt catalog. */
   repairs: count,
   /** The number of failed scheduled backups. */
   failedBackups: count,
   /** The last term in which the member transferred the primary role, or 0. */
-  handedOverTerm: count,
+  transferredTerm: count,
 })
 /** What a member reports about itself in its heartbeat. */
 export type SelfReport = z.infer<typeof selfReportSchema>

@@ -5,11 +5,11 @@ import { reportHeartbeat } from './messages.ts'
 
 const emptyReport: SelfReport = {
   trouble: null,
-  standstills: 0,
-  lastStandstillMs: 0,
+  stalls: 0,
+  lastStallMs: 0,
   repairs: 0,
   failedBackups: 0,
-  handedOverTerm: 0,
+  transferredTerm: 0,
 }
 
 /** Returns the self-report in a member's heartbeat, or null without a heartbeat. */
@@ -22,12 +22,12 @@ export function provideSelfReport(core: Core): void {
   const { metrics, draining, failureDetector, raftDriver, scrubber } = core
   const observed = { ...emptyReport }
   raftDriver.stalled.on((lastedMs) => {
-    observed.standstills += 1
-    observed.lastStandstillMs = Math.round(lastedMs)
+    observed.stalls += 1
+    observed.lastStallMs = Math.round(lastedMs)
     failureDetector.announce()
   })
   raftDriver.transferred.on((term) => {
-    observed.handedOverTerm = term
+    observed.transferredTerm = term
     failureDetector.announce()
   })
   core.fields.provide(reportHeartbeat, () => {

@@ -49,7 +49,7 @@ export class StatsHistory {
 
   constructor(options: StatsHistoryOptions) {
     this.#options = options
-    options.fields.provide(statsHeartbeat, () => ({ vitals: this.#own }))
+    options.fields.provide(statsHeartbeat, () => ({ stats: this.#own }))
   }
 
   /** Records the latency of a shopper's request. */
@@ -104,20 +104,20 @@ export class StatsHistory {
     const list = members.list()
     const heartbeats = list.map(({ id, node }) => {
       const info = failureDetector.alive(id) ? failureDetector.get(id) : null
-      return { node, info, vitals: statsHeartbeat.read(info ?? {}).vitals ?? null }
+      return { node, info, stats: statsHeartbeat.read(info ?? {}).stats ?? null }
     })
-    const counts = heartbeats.flatMap(({ vitals }) => vitals?.orders ?? [])
+    const counts = heartbeats.flatMap(({ stats }) => stats?.orders ?? [])
     const count = counts.length === 0 ? null : Math.max(...counts)
     const before = this.#ordersCount
     // Record the orders placed since the previous total. The first total has no predecessor, so it yields no sample.
     append(this.#orders, count === null || before === null ? null : Math.max(0, count - before))
     this.#ordersCount = count ?? before
-    for (const { node, info, vitals } of heartbeats) {
+    for (const { node, info, stats } of heartbeats) {
       const series = this.#getSeries(node)
       append(series.loadPercent, info?.loadPercent ?? null)
-      append(series.slowMs, vitals?.slowMs ?? null)
-      append(series.diskPercent, vitals?.diskPercent ?? null)
-      append(series.failures, vitals === null ? null : this.#failuresSince(node, vitals.failures))
+      append(series.slowMs, stats?.slowMs ?? null)
+      append(series.diskPercent, stats?.diskPercent ?? null)
+      append(series.failures, stats === null ? null : this.#failuresSince(node, stats.failures))
     }
     for (const node of this.#members.keys()) {
       if (list.some((member) => member.node === node)) continue

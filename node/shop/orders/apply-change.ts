@@ -6,18 +6,16 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
-import { getVariantId } from '../catalog/variant.ts'
-import { insert, isErased, orderChanged, updateDigest } from './apply.ts'
+import { insert, isErased, orderChanged } from './apply.ts'
 import { issueDocuments } from './invoicing.ts'
-import { countRestocked, findImpliedStatus, isAborted, isOpenStatus } from './ledger.ts'
-import type { CorrectionBody, ShipBody, StatusBody, TransitionBody } from './order-change.ts'
+import { countRestocked, findImpliedStatus, isAborted, isSale } from './ledger.ts'
+import type { CorrectionBody, TransitionBody } from './order-change.ts'
 import { isClosed, omitPersonalData, type HistoryEntry, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import {
   changesMax,
   getOrderAtRevision,
   isRetryOf,
-  lacksAmounts,
   planTransition,
   toErrorData,
   withHistory,
@@ -39,8 +37,7 @@ function reject(rejection: Rejection, { status }: OrderRecord): Changed {
 function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
   const earlier = countRestocked(before)
   for (const [line, units] of countRestocked(after).entries())
-    if (units > earlier[line]!)
-      tables.stock.add(getVariantId(after.lines[line]!), units - earlier[line]!, index)
+    if (units > earlier[line]!) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
   if (code !== null && isAborted(before.status, after.status)) tables.discounts.release(code, after.id)
   if (after.status !== 'placed' || after.payment !== undefined) tables.deadlines.delete(after.id)
@@ -56,7 +53,6 @@ function update(
   tables.orders.update(after, index)
   const implied = after.status === before.status ? null : findImpliedStatus(after)
   if (implied !== null) tables.orders.appendEvent(after, implied)
-  updateDigest(tables, before, after)
   release(tables, before, after, index)
   const isBillable = after.status !== before.status && (after.status === 'paid' || after.status === 'shipped')
   issueDocuments(
@@ -111,47 +107,6 @@ function isOwner(tables: OrderRows, { user }: OrderRecord, requester: UserId | u
   return requester !== undefined && [user, tables.addresses.findOwner(user)].includes(requester)
 }
 
-/** Legacy command of release 0.3: ships (staff only) or cancels a placed order. Other transitions are a `conflict`. */
-export function applyOrderStatus(tables: OrderRows, change: StatusBody, position: EntryPosition): Changed {
-  const before = tables.orders.get(change.order)
-  const { user } = change
-  if (before === null) {
-    const isEarlyCancel = change.by === 'user' && user !== undefined && change.status === 'cancelled'
-    if (!isEarlyCancel) return failed('not-found', 'no such order')
-    return cancelBeforePlacement(tables, change.order, user, position)
-  }
-  if (change.by === 'user') {
-    if (!isOwner(tables, before, user)) return failed('not-found', 'no such order')
-    if (change.status !== 'cancelled') return failed('forbidden', 'only an administrator ships orders')
-    if (before.status === 'cancelled') return toOutcome(before, null)
-  }
-  if (before.status !== 'placed')
-    return failed('conflict', `an order that is ${before.status} can't become ${change.status}`, {
-      status: before.status,
-    })
-  const entry = { status: change.status, at: formatInstant(position.atMs), by: change.by }
-  const after: OrderRecord = { ...before, status: change.status, history: [...before.history, entry] }
-  return update(tables, before, after, position)
-}
-
-/**
- * Legacy command of release 0.3: ships a placed order, or replaces the shipment of a shipped one. The order's status must
- * equal `seen`, the status that the caller last read, so that no shipment is overwritten by accident.
- */
-export function applyOrderShip(tables: OrderRows, change: ShipBody, position: EntryPosition): Changed {
-  const { seen, shipment } = change
-  const before = tables.orders.get(change.order)
-  if (before === null) return failed('not-found', 'no such order')
-  if (before.status !== seen)
-    return failed('conflict', `the order is ${before.status}, not ${seen}`, { status: before.status })
-  const entry = { status: 'shipped', at: formatInstant(position.atMs), by: 'admin' } as const
-  const history = seen === 'shipped' ? before.history : [...before.history, entry]
-  const sent = withShipment(tables, before, { to: 'shipped', shipment })
-  const after: OrderRecord = { ...sent, status: 'shipped', history }
-  tables.orders.setShipment(after)
-  return update(tables, before, after, position)
-}
-
 function createEntry(
   status: HistoryEntry['status'],
   { user, by }: Pick<TransitionBody, 'user' | 'by'>,
@@ -167,23 +122,15 @@ function hasSameReference(entry: HistoryEntry, { to, reference }: TransitionBody
   return target === to && reference !== undefined && entry.reference === reference
 }
 
-/**
- * Applies a transition to an order. Idempotent per target and `reference`.
- * @param isLegacy True for `order.change`, which must give the same rows as in release 0.10.
- */
-export function applyTransition(
-  tables: OrderRows,
-  change: TransitionBody,
-  position: EntryPosition,
-  isLegacy: boolean,
-): Changed {
-  const { order: id, to, user, reference, revision, amount, restock } = change
+/** Applies a transition to an order. Idempotent per target and `reference`. */
+export function applyTransition(tables: OrderRows, change: TransitionBody, position: EntryPosition): Changed {
+  const { order: id, to, user, reference, revision, restock } = change
   const before = tables.orders.get(id)
   if (user !== undefined && to !== 'cancelled') return failed('forbidden', 'a shopper may only cancel')
   if (before === null && user !== undefined) return cancelBeforePlacement(tables, id, user, position)
   if (before === null || (user !== undefined && !isOwner(tables, before, user)))
     return failed('not-found', 'no such order')
-  const { history, status, total } = before
+  const { history, status } = before
   const known = history.findIndex((entry) => hasSameReference(entry, change))
   if (known >= 0 && !isRetryOf(change, before, known))
     return reject(
@@ -194,10 +141,7 @@ export function applyTransition(
   if (user !== undefined && status === 'cancelled') return toOutcome(before, null)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
-  // Payments of 0 can be counted, but not summed.
-  const countsPayments =
-    (isLegacy || (total === 0 && amount === undefined && change.lines === undefined)) && lacksAmounts(history)
-  const plan = planTransition(change, before, !countsPayments)
+  const plan = planTransition(change, before)
   if ('problem' in plan) return reject(plan, before)
   const entry = {
     ...createEntry(to, change, position.atMs),
@@ -224,8 +168,7 @@ export function applyCorrection(
     return toOutcome(before, null)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
-  if (!isOpenStatus(status) && status !== 'shipped')
-    return reject({ problem: `an order that is ${status} can't be corrected` }, before)
+  if (!isSale(status)) return reject({ problem: `an order that is ${status} can't be corrected` }, before)
   if (before.contact === undefined) return reject({ problem: 'the order has no contact to correct' }, before)
   if (history.length >= changesMax)
     return reject({ problem: `an order has at most ${changesMax} changes` }, before)
@@ -248,7 +191,7 @@ export function applyCorrection(
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */
 export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosition): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null || !tables.deadlines.isDue(id, tables.logTimeMs())) return succeeded(false)
+  if (before === null || !tables.deadlines.isDue(id, tables.clusterTimeMs())) return succeeded(false)
   const entry = { status: 'cancelled', at: formatInstant(position.atMs), by: 'system' } as const
   const { effect } = appendEntry(tables, before, entry, position)
   return succeeded(true, effect)
@@ -277,7 +220,7 @@ export function applyInvoice(
 function withShipment(
   tables: OrderRows,
   before: OrderRecord,
-  { to, shipment = {} }: Pick<TransitionBody, 'to' | 'shipment'>,
+  { to, shipment = {} }: TransitionBody,
 ): OrderRecord {
   if (to !== 'shipped') return before
   const { shipment: _before, ...rest } = before

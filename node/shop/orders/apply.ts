@@ -4,23 +4,12 @@ import type { IntentLine, OrderIntent } from '../../../crdt/cart.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, succeeded } from '../../core/module.ts'
-import { RunningDigest } from '../../util/digest.ts'
-import {
-  hourMs,
-  isGuest,
-  type LogIndex,
-  type OrderId,
-  type Tag,
-  type UserId,
-  type VariantId,
-} from '../../util/ids.ts'
+import { hourMs, isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
-import { inferSku, toVariantReference, type VariantReference } from '../catalog/variant.ts'
 import { checkConditions, type Discount, type DiscountRefusal } from '../discounts/discount.ts'
 import type { Customer } from '../discounts/discounts-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
 import { canSell, type Shortage } from '../stock/stock.ts'
-import { orderText } from './digest.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -31,6 +20,7 @@ export const orderChanged = effect<OrderRecord>()
 
 /** An order without personal data, with the tags of the cart entries that it bought. */
 type PlaceResult = OrderRecord & { readonly tags: readonly Tag[] }
+type VariantReference = Pick<IntentLine, 'variant' | 'sku'>
 type Created = ApplyOutcome<PlaceResult>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]
 type Priced = Pick<OrderRecord, 'total' | 'quote'> & { readonly discount?: Discount | undefined }
@@ -49,9 +39,10 @@ function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | nul
   return { reason: 'already-sold', soldTo, soldTags: Object.fromEntries(sold) }
 }
 
-/** Returns the fields that name a variant in an order, with the SKU that it has at this point of the log. */
-function toReference(tables: OrderRows, id: VariantId): VariantReference {
-  return toVariantReference(tables.variants.get(id) ?? { id, sku: inferSku(id) })
+/** Returns the id of a line's variant and its SKU at this point of the log. A deleted variant keeps the line's SKU. */
+function toReference(tables: OrderRows, { variant, sku }: VariantReference): VariantReference {
+  const info = tables.variants.get(variant)
+  return { variant, sku: info === null ? sku : info.sku }
 }
 
 /** Refuses an intent with lines that are no longer for sale or whose price has changed. */
@@ -59,10 +50,10 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
   const sameCurrency = tables.currency.code() === intent.currency
   const changes: PriceChange[] = []
   for (const line of intent.lines) {
-    const info = tables.variants.get(line.sku)
+    const info = tables.variants.get(line.variant)
     const price = info?.status === 'active' ? info.price : null
     if (price !== line.unitPrice || !sameCurrency)
-      changes.push({ ...toReference(tables, line.sku), old: line.unitPrice, new: price })
+      changes.push({ ...toReference(tables, line), old: line.unitPrice, new: price })
   }
   if (changes.length === 0) return null
   const gone = changes.some((change) => change.new === null)
@@ -75,15 +66,16 @@ function checkPrices(tables: OrderRows, intent: OrderIntent): Refusal | null {
  */
 export function findShortages(
   tables: OrderRows,
-  lines: readonly Pick<IntentLine, 'sku' | 'quantity'>[],
+  lines: readonly Pick<IntentLine, 'variant' | 'sku' | 'quantity'>[],
   availabilityIndex: LogIndex,
 ): Shortage[] {
-  return lines.flatMap(({ sku: id, quantity: requested }) => {
+  return lines.flatMap((line) => {
+    const { variant: id, quantity: requested } = line
     const level = tables.stock.get(id)
     if (canSell(level, requested) && !tables.availability.hasChangedSince(id, availabilityIndex)) return []
     // A variant that is untracked or oversells by now has all that was requested.
     const available = Math.max(canSell(level, requested) ? requested : 0, level?.quantity ?? 0)
-    return [{ ...toReference(tables, id), requested, available }]
+    return [{ ...toReference(tables, line), requested, available }]
   })
 }
 
@@ -95,7 +87,7 @@ function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   if (refusal !== null) return refusal
   // Defensive: checkout never creates an intent whose total is not an exact integer.
   if (!Number.isSafeInteger(computeSubtotal(intent))) return { reason: 'cart-changed' }
-  const shortages = findShortages(tables, intent.lines, intent.terms?.availabilityIndex ?? 0)
+  const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex)
   return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
 }
 
@@ -122,7 +114,7 @@ function findDiscount(
 /** Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all valid. */
 function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
   const subtotal = computeSubtotal(intent)
-  const { total: shown, discountCode, shippingMethod } = intent.terms ?? { total: subtotal }
+  const { total: shown, discountCode, shippingMethod } = intent.terms
   const discount = discountCode === undefined ? undefined : findDiscount(tables, intent, discountCode, at)
   if (discount !== undefined && 'reason' in discount)
     return { reason: 'discount-invalid', discountRefusal: discount }
@@ -130,8 +122,7 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
     return (shown ?? subtotal) === subtotal
       ? { total: subtotal }
       : { reason: 'total-changed', newTotal: subtotal }
-  const lines = intent.lines.map(({ sku, unitPrice, quantity }) => ({ variant: sku, unitPrice, quantity }))
-  const { quote, shippingProblem } = tables.pricing.quote(lines, {
+  const { quote, shippingProblem } = tables.pricing.quote(intent.lines, {
     destination: intent.contact,
     shippingMethod,
     discount,
@@ -144,15 +135,6 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
     : { reason: 'total-changed', newTotal: total }
 }
 
-/** Replaces an order in the running digest of all orders. */
-export function updateDigest(tables: OrderRows, before: OrderRecord | null, after: OrderRecord): void {
-  const own = tables.orders.state()
-  const digest = new RunningDigest(own.digest)
-  if (before !== null) digest.remove(orderText(before))
-  digest.add(orderText(after))
-  tables.orders.setState({ count: own.count + (before === null ? 1 : 0), digest: digest.toDigest() })
-}
-
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
 export function insert(
   tables: OrderRows,
@@ -161,7 +143,6 @@ export function insert(
   tags: readonly Tag[],
 ): Created {
   tables.orders.insert(order, index, tags)
-  updateDigest(tables, null, order)
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
 
@@ -174,8 +155,7 @@ function withPersonal(
 ): OrderRecord {
   const personal = pickPersonalData(intent)
   if (!isErased(tables, intent.user)) return { ...order, ...personal }
-  const isDeferred = tables.erasures.keepsOpenOrders(tables.addresses.findOwner(intent.user))
-  if (!isDeferred || Object.keys(personal).length === 0) return order
+  if (Object.keys(personal).length === 0) return order
   // The Raft log entry of this order contains the erased user's data. Recording an erasure makes the voters compact it
   // away.
   tables.erasures.append({ index, guests: [], orders: [] })
@@ -183,8 +163,8 @@ function withPersonal(
 }
 
 function lineTitle(tables: OrderRows, line: OrderIntent['lines'][number]): string {
-  const info = tables.variants.get(line.sku)
-  return info === null ? (line.title ?? line.sku) : fullTitle(info)
+  const info = tables.variants.get(line.variant)
+  return info === null ? line.title : fullTitle(info)
 }
 
 /** Returns whether the user's account was erased. A guest counts as the account that they later logged in to. */
@@ -200,7 +180,7 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
     bodyHash: intent.bodyHash,
     currency: intent.currency,
     lines: intent.lines.map((line) => ({
-      ...toReference(tables, line.sku),
+      ...toReference(tables, line),
       title: lineTitle(tables, line),
       quantity: line.quantity,
       unitPrice: line.unitPrice,
@@ -214,8 +194,8 @@ function baseRecord(tables: OrderRows, intent: OrderIntent) {
 export function findPlaceResult(tables: OrderRows, id: OrderId): PlaceResult | null {
   const order = tables.orders.get(id)
   if (order === null) return null
-  const statuses = order.history.findIndex(({ status }) => status !== 'pending') + 1
-  return { ...getOrderAtRevision(order, statuses), tags: tables.orders.getSoldTags(id) }
+  const revision = order.history.findIndex(({ status }) => status !== 'pending') + 1
+  return { ...getOrderAtRevision(order, revision), tags: tables.orders.getSoldTags(id) }
 }
 
 function toRefusedOrder(tables: OrderRows, intent: OrderIntent, refusal: Refusal, atMs: number): OrderRecord {
@@ -279,8 +259,8 @@ function startDeadline(
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {
   const { payWithinHours } = tables.pricing.settings().value
-  if (payWithinHours === null || total === 0 || terms?.paymentMethod === 'on-delivery') return {}
-  tables.deadlines.put(id, tables.logTimeMs() + payWithinHours * hourMs)
+  if (payWithinHours === null || total === 0 || terms.paymentMethod === 'on-delivery') return {}
+  tables.deadlines.put(id, tables.clusterTimeMs() + payWithinHours * hourMs)
   return { payBy: formatInstant(atMs + payWithinHours * hourMs) }
 }
 
@@ -310,7 +290,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   const tags = [...new Set(intent.tags)]
   for (const tag of tags) tables.orders.insertSold(tag, index)
   const result = insert(tables, order, index, tags)
-  for (const { sku, quantity } of intent.lines) tables.stock.add(sku, -quantity, index)
+  for (const { variant, quantity } of intent.lines) tables.stock.add(variant, -quantity, index)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
   return result

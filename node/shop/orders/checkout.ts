@@ -7,11 +7,11 @@ import {
   type OrderIntent,
   type OrderOutcome,
 } from '../../../crdt/cart.ts'
+import { contactSchema, orderDetailFields } from '../../../crdt/order-details.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled, omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId, Tag, UserId } from '../../util/ids.ts'
-import { addressLengthMax } from '../../util/postal-address.ts'
 import {
   atShownPrices,
   cartHash,
@@ -20,10 +20,7 @@ import {
   readShownTotal,
   sortBySku,
 } from '../carts/pricing.ts'
-import type { VariantLabel } from '../catalog/queries.ts'
-import { toVariantReference } from '../catalog/variant.ts'
-import { hasRates } from '../quotes/checkout-settings.ts'
-import { getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
+import { choiceFields, getShownTotal, orderIntentSchema, pickPaymentMethod } from './intent.ts'
 import type { RoutedOrderRequest } from './messages.ts'
 import { pickPersonalData, type OrderRecord, type OrderRequest, type PersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -41,18 +38,17 @@ export function computeOrderId(user: UserId, key: string): OrderId {
   return `o${hashParts(['order', user, key]).slice(0, orderIdDigits)}` as OrderId
 }
 
-/** Hashes a checkout request to detect a reused idempotency key. The hash is stored, so never change its input. */
+/** The fields of a checkout request that its hash covers, in canonical order. */
+const hashedFields = [
+  'hash',
+  ...orderDetailFields,
+  ...contactSchema.keyof().options,
+  ...Object.keys(choiceFields),
+]
+
+/** Hashes a checkout request to detect a reused idempotency key. The hash is stored, and absent fields don't affect it. */
 function requestHash(request: OrderRequest): string {
-  const { hash, contact = {}, note, shippingMethod, discountCode, paymentMethod } = request
-  const { name, email, address, postalCode, city, region, country, phone } = contact
-  const place = [postalCode, city].filter((text) => text !== undefined).join(' ')
-  const lines = [address, place, region, country, phone].filter((text) => text !== undefined && text !== '')
-  const whole = lines.join('\n').slice(0, addressLengthMax).toWellFormed()
-  const recipient = [name ?? null, email ?? null, whole === '' ? (address ?? null) : whole]
-  const choices =
-    (shippingMethod ?? discountCode) === undefined ? [] : [shippingMethod ?? null, discountCode ?? null]
-  const payment = paymentMethod === undefined ? [] : [{ paymentMethod }]
-  return hashParts(['order-request', hash, recipient, note ?? null, ...choices, ...payment])
+  return hashParts(['order-request', JSON.stringify(request, hashedFields)])
 }
 
 /** Returns whether the request hashes to `bodyHash`. An empty hash (order cancelled before placement) matches all. */
@@ -70,7 +66,7 @@ type CheckoutInput = {
   readonly id: OrderId
   readonly request: RoutedOrderRequest
   readonly complete: boolean
-  readonly catalog: Pick<OrderRows, 'variants' | 'versions' | 'pricing'>
+  readonly catalog: Pick<OrderRows, 'variants' | 'versions'>
   readonly currency: string
   readonly nowMs: number
 }
@@ -88,18 +84,14 @@ type Proposal = {
 
 type CartSnapshot = Pick<OrderIntent, 'cartHash' | 'lines' | 'tags' | 'dots' | 'verdict'>
 type PricedCart = Pick<CartSnapshot, 'cartHash' | 'lines'> & { readonly matchesShown: boolean }
-type PricedLine = CartLine & VariantLabel & { readonly unitPrice: number }
 
-/** Adds the titles and current prices from this node's catalog. */
-function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): PricedLine[] {
+/** Adds the SKUs, titles and current prices from this node's catalog. */
+function priceLines(lines: readonly CartLine[], { variants }: CheckoutInput['catalog']): IntentLine[] {
   return lines.map(({ variant, quantity }) => {
     const { sku, title } = variants.getLabel(variant)
-    return { variant, sku, title, quantity, unitPrice: variants.get(variant)?.price ?? 0 }
+    const unitPrice = variants.get(variant)?.price ?? 0
+    return { variant, sku, title: title.slice(0, titleLengthMax).toWellFormed(), quantity, unitPrice }
   })
-}
-
-function toIntentLine({ variant, title, quantity, unitPrice }: PricedLine): IntentLine {
-  return { sku: variant, quantity, unitPrice, title: title.slice(0, titleLengthMax).toWellFormed() }
 }
 
 /** Prices the lines as the shopper saw them if only prices have changed since, and otherwise at current prices. */
@@ -111,7 +103,7 @@ function priceAsShown(lines: readonly CartLine[], { request, catalog, currency }
   const priced = atShown !== null && cartHash(atShown, currency) === shown.hash ? atShown : current
   const seenHash = cartHash(priced, currency)
   const matchesShown = priced.length > 0 && seenHash === shown.hash
-  return { cartHash: seenHash, lines: sortBySku(priced).map(toIntentLine), matchesShown }
+  return { cartHash: seenHash, lines: sortBySku(priced), matchesShown }
 }
 
 function snapshotCart(document: CartDocument, input: CheckoutInput): CartSnapshot {
@@ -131,17 +123,11 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
   return null
 }
 
-/** Returns the intent's terms. There are none if the order is just its lines, as in a shop without rates, codes, stock and payment methods. */
-function toTerms({ request, catalog }: CheckoutInput, subtotal: number): Pick<OrderIntent, 'terms'> {
-  const { hash, shippingMethod, discountCode, availabilityIndex = 0 } = request
+function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['terms'] {
+  const { hash, shippingMethod, discountCode, availabilityIndex } = request
   const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
-  const isPriced = hasRates(catalog.pricing.settings().value) || (total ?? subtotal) !== subtotal
-  if (!isPriced && availabilityIndex === 0 && (shippingMethod ?? discountCode ?? paymentMethod) === undefined)
-    return {}
-  return {
-    terms: { ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod }), availabilityIndex },
-  }
+  return { ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod }), availabilityIndex }
 }
 
 /**
@@ -170,7 +156,7 @@ export function createIntent(document: CartDocument, input: CheckoutInput): Prop
     catalogVersion: catalog.versions.current().version,
     verdict,
     createdAtMs: Math.floor(nowMs),
-    ...toTerms(input, cartTotal(lines)),
+    terms: toTerms(request, cartTotal(lines)),
   })
   // Validate before proposing: a log entry that does not parse would stop every voter.
   if (!intent.success) throw new SoukError('too-large', 'this cart is too large for one order')
@@ -187,12 +173,8 @@ export function validateIntent(intent: OrderIntent): OrderIntent | null {
 }
 
 /** Returns the `pending` order that the shopper sees until the intent is committed. */
-export function pendingOrder(intent: OrderIntent, { variants }: Pick<OrderRows, 'variants'>): OrderRecord {
+export function pendingOrder(intent: OrderIntent): OrderRecord {
   const createdAt = formatInstant(intent.createdAtMs)
-  const lines = intent.lines.map(({ sku: id, title, quantity, unitPrice }) => {
-    const label = variants.getLabel(id)
-    return { ...toVariantReference({ id, sku: label.sku }), title: title ?? label.title, quantity, unitPrice }
-  })
   return {
     id: intent.id,
     number: null,
@@ -200,7 +182,7 @@ export function pendingOrder(intent: OrderIntent, { variants }: Pick<OrderRows, 
     status: 'pending',
     bodyHash: intent.bodyHash,
     currency: intent.currency,
-    lines,
+    lines: [...intent.lines],
     total: getShownTotal(intent),
     ...pickPaymentMethod(intent, getShownTotal(intent)),
     catalogVersion: intent.catalogVersion,

@@ -1,24 +1,18 @@
 import { z } from 'zod'
+import type { OrderIntent } from '../../../crdt/cart.ts'
 import { contactSchema } from '../../../crdt/order-details.ts'
 import { command } from '../../core/log/commands.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import {
-  applyCorrection,
-  applyExpiry,
-  applyInvoice,
-  applyOrderShip,
-  applyOrderStatus,
-  applyTransition,
-} from './apply-change.ts'
+import { applyCorrection, applyExpiry, applyInvoice, applyTransition } from './apply-change.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
-import { orderIntentSchema, plainIntentSchema } from './intent.ts'
-import { changeBody, correctionBody, shipBody, statusBody, transitionBody } from './order-change.ts'
+import { orderIntentSchema } from './intent.ts'
+import { correctionBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 
-const placeBody = z.object({ intent: plainIntentSchema as typeof orderIntentSchema })
+const placeBody = z.object({ intent: orderIntentSchema as z.ZodType<OrderIntent> })
 const placeResult = orderRecordSchema.extend({ tags: z.array(tagSchema) })
 
 /** Places or refuses an order. It is idempotent per order id, forever. */
@@ -30,21 +24,12 @@ export const placeOrder = command('order.place', {
   derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
 })
 
-/** Like `order.place`, for an intent with terms. */
-export const submitOrder = command('order.submit', {
-  level: 11,
-  body: z.object({ intent: orderIntentSchema }),
-  result: placeResult,
-  apply: (rows: OrderRows, { intent }, position) => applyOrderPlace(rows, intent, position),
-  derive: (rows, { intent }) => findPlaceResult(rows, intent.id),
-})
-
 /**
  * Refuses an order, given an excerpt of its intent with a sold, repriced or unavailable item. The result is null if the
  * state machine finds no such item.
  */
 export const refuseOrder = command('order.refuse', {
-  level: 9,
+  level: 1,
   body: placeBody,
   result: placeResult.nullable(),
   apply: (rows: OrderRows, { intent }, position) => applyOrderRefuse(rows, intent, position),
@@ -53,43 +38,35 @@ export const refuseOrder = command('order.refuse', {
 
 /** Records that an order was refused after its request had ended. It is idempotent per order id, forever. */
 export const markLateRefusal = command('order.refused-late', {
-  level: 11,
+  level: 1,
   body: z.object({ order: orderIdSchema, contact: contactSchema.optional() }),
   apply: applyLateRefusal,
 })
 
 /**
- * Keeps a command's deduplication record small: stores only the order id and the length of its history, and rebuilds the
+ * Keeps a command's deduplication record small: stores only the order id and its revision, and rebuilds the
  * result from those on a retry.
  */
 export const resultByReference = {
   result: orderRecordSchema,
-  shrink: ({ id, history }: OrderRecord) => ({ order: id, statuses: history.length }),
-  restore(rows: OrderRows, stored: { order: OrderId; statuses: number }): OrderRecord | null {
+  shrink: ({ id, history }: OrderRecord) => ({ order: id, revision: history.length }),
+  restore(rows: OrderRows, stored: { order: OrderId; revision: number }): OrderRecord | null {
     const order = rows.orders.get(stored.order)
-    return order === null ? null : getOrderAtRevision(order, stored.statuses)
+    return order === null ? null : getOrderAtRevision(order, stored.revision)
   },
 }
 
 /** Pays, ships, cancels, credits or refunds an order. */
 export const transitionOrder = command('order.transition', {
-  level: 11,
+  level: 1,
   body: transitionBody,
-  apply: (rows: OrderRows, change, position) => applyTransition(rows, change, position, false),
-  ...resultByReference,
-})
-
-/** A transition without amounts, for a cluster that still has members of release 0.10. */
-export const changeOrder = command('order.change', {
-  level: 8,
-  body: changeBody,
-  apply: (rows: OrderRows, change, position) => applyTransition(rows, change, position, true),
+  apply: applyTransition,
   ...resultByReference,
 })
 
 /** Replaces the contact of an order. */
 export const correctOrder = command('order.correct', {
-  level: 11,
+  level: 1,
   body: correctionBody,
   apply: applyCorrection,
   ...resultByReference,
@@ -97,14 +74,14 @@ export const correctOrder = command('order.correct', {
 
 /** Cancels an order if it is still unpaid after its deadline. */
 export const expireOrder = command('order.expire', {
-  level: 11,
+  level: 1,
   body: z.object({ order: orderIdSchema }),
   apply: (rows: OrderRows, { order }, position) => applyExpiry(rows, order, position),
 })
 
 /** Issues the invoice of an order before it is paid or shipped, or in a shop without a seller. */
 export const invoiceOrder = command('order.invoice', {
-  level: 11,
+  level: 1,
   body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
   apply: (rows: OrderRows, { order, shopName }, { atMs }) => applyInvoice(rows, order, shopName, atMs),
 })
@@ -112,14 +89,10 @@ export const invoiceOrder = command('order.invoice', {
 /** All commands of orders. */
 export const orderCommands = [
   placeOrder,
-  submitOrder,
   refuseOrder,
   markLateRefusal,
   transitionOrder,
-  changeOrder,
   correctOrder,
   expireOrder,
   invoiceOrder,
-  command('order.status', { level: 1, body: statusBody, apply: applyOrderStatus, ...resultByReference }),
-  command('order.ship', { level: 7, body: shipBody, apply: applyOrderShip, ...resultByReference }),
 ]

@@ -1,15 +1,23 @@
 import { z } from 'zod'
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import { titleLengthMax, type OrderIntent } from '../../../crdt/cart.ts'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema, variantIdSchema } from '../../util/id-schemas.ts'
+import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
+import { variantReferenceShape } from '../catalog/variant.ts'
 import { discountCodeSchema } from '../discounts/discount.ts'
 import { shippingMethodLengthMax } from '../quotes/checkout-settings.ts'
 import { paymentMethodSchema, type PaymentMethod } from './payment-methods.ts'
 
-/** Schema of an order intent without terms, as `order.place` and `order.refuse` carry it. */
-export const plainIntentSchema = z.object({
+/** The fields of an order's terms that the shopper chooses. */
+export const choiceFields = {
+  shippingMethod: text().max(shippingMethodLengthMax).optional(),
+  discountCode: discountCodeSchema.optional(),
+  paymentMethod: paymentMethodSchema.optional(),
+}
+
+/** Schema of an order intent, as stored in the outbox, the cart document and the log. */
+export const orderIntentSchema = z.object({
   id: orderIdSchema,
   user: userIdSchema,
   /** Hash of the request, to detect a reused idempotency key. */
@@ -20,10 +28,10 @@ export const plainIntentSchema = z.object({
   lines: z
     .array(
       z.object({
-        sku: variantIdSchema,
+        ...variantReferenceShape,
+        title: text().max(titleLengthMax),
         quantity: z.int().min(1).max(1_000_000),
         unitPrice: z.int().min(0).max(priceAmountMax),
-        title: text().max(1_100).optional(),
       }),
     )
     .max(orderLinesMax),
@@ -34,20 +42,7 @@ export const plainIntentSchema = z.object({
   /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
   createdAtMs: z.number().min(0),
-})
-
-/** The fields of an order's terms that the shopper chooses. */
-export const choiceFields = {
-  shippingMethod: text().max(shippingMethodLengthMax).optional(),
-  discountCode: discountCodeSchema.optional(),
-  paymentMethod: paymentMethodSchema.optional(),
-}
-
-/** Schema of an order intent, as stored in the outbox, the cart document and `order.submit`. */
-export const orderIntentSchema: z.ZodType<OrderIntent> = plainIntentSchema.extend({
-  terms: z
-    .object({ total: z.int().min(0).optional(), ...choiceFields, availabilityIndex: z.int().min(0) })
-    .optional(),
+  terms: z.object({ total: z.int().min(0).optional(), ...choiceFields, availabilityIndex: z.int().min(0) }),
 })
 
 /** Returns the sum of an intent's lines, in minor units. */
@@ -57,12 +52,12 @@ export function computeSubtotal({ lines }: OrderIntent): number {
 
 /** Returns the payment method of a valid intent as a field of its order. A free order has none. */
 export function pickPaymentMethod({ terms }: OrderIntent, total: number): { paymentMethod?: PaymentMethod } {
-  const paymentMethod = terms?.paymentMethod as PaymentMethod | undefined
+  const paymentMethod = terms.paymentMethod as PaymentMethod | undefined
   return paymentMethod === undefined || total === 0 ? {} : { paymentMethod }
 }
 
 /** Returns the total to show for an order that is pending or refused: the one that the shopper saw. */
 export function getShownTotal(intent: OrderIntent): number {
-  const total = intent.terms?.total ?? computeSubtotal(intent)
+  const total = intent.terms.total ?? computeSubtotal(intent)
   return Number.isSafeInteger(total) ? total : 0
 }

@@ -51,7 +51,7 @@ function toPayment({ settings }: OrderRows, order: OrderRecord): Pick<InvoiceDra
   const { paymentMethod: method } = order
   if (method === undefined) return {}
   const { name, schema, initial } = paymentSetting
-  // `preference.set` stores any text, which must not stop the state machine.
+  // `setting.set` stores any text, which must not stop the state machine.
   const current = schema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? initial
   return { payment: { method, instructions: isUnpaid(order) ? getInstructions(current, method) : '' } }
 }

@@ -25,19 +25,24 @@ export type Ledger = {
   readonly credited: number
   /** total − credited − paid + refunded. Above 0 the shopper owes money, and below 0 the shop does. */
   readonly balance: number
+  /** The payments of 0 that are not refunded. Only a free order has them, and they are counted because no sum shows them. */
+  readonly zeroPayments: number
 }
 
 /** A history entry, with the status before it and the ledger after it. */
 type Step = Ledger & {
   readonly entry: HistoryEntry
   readonly before: OrderStatus
-  /** Whether the entry also credits all that remains, although it does not store that credit. */
-  readonly creditsRest: boolean
 }
 
 /** Returns whether an order with this status has yet to ship. */
 export function isOpenStatus(status: OrderStatus): boolean {
   return status === 'placed' || status === 'paid'
+}
+
+/** Returns whether an order with this status counts as a sale: it was placed, and is neither canceled nor refunded. */
+export function isSale(status: OrderStatus): boolean {
+  return isOpenStatus(status) || status === 'shipped'
 }
 
 /** Returns whether a change of status ends an order that has not shipped. Its units and its code are then given back. */
@@ -50,20 +55,17 @@ function countUnits(lines: readonly { readonly quantity: number }[]): number {
 }
 
 /** Returns the status after a payment, credit or refund. A payment changes only the status `placed`. */
-function settleStatus(
-  order: LedgerOrder,
-  step: Omit<Step, 'status' | 'creditsRest'>,
-  returnedUnits: number,
-): OrderStatus {
-  const { entry, before, paid, refunded, credited, balance } = step
+function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, returnedUnits: number): OrderStatus {
+  const { entry, before, paid, refunded, credited, balance, zeroPayments } = step
   const isAllCredited = credited === order.total
-  if (entry.status === 'refunded' && isAllCredited && paid === refunded) return 'refunded'
+  if (entry.status === 'refunded' && isAllCredited && paid === refunded && zeroPayments === 0)
+    return 'refunded'
   if (isOpenStatus(before) && isAllCredited && returnedUnits === countUnits(order.lines)) return 'cancelled'
   return before === 'placed' && balance <= 0 && (order.total > 0 || entry.status === 'paid') ? 'paid' : before
 }
 
 /** Returns whether a history entry is named after a status of the order. */
-export function isStatus(name: HistoryEntry['status']): name is OrderStatus {
+function isStatus(name: HistoryEntry['status']): name is OrderStatus {
   return name !== 'changed' && name !== 'credited' && name !== 'refund-requested' && name !== 'refund-failed'
 }
 
@@ -72,35 +74,24 @@ const settling: ReadonlySet<string> = new Set(['credited', 'refunded', 'refund-r
 
 function replay(order: LedgerOrder): Step[] {
   const { total } = order
-  let [paid, refunded, refunding, credited, returnedUnits] = [0, 0, 0, 0, 0]
-  // Entries without an amount are counted too, because those of a free order can't be summed.
-  let wholePayments = 0
+  let [paid, refunded, refunding, credited, zeroPayments, returnedUnits] = [0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
   return order.history.map((entry) => {
+    const { status: name, amount = 0, credit } = entry
     const before = status
-    const isWholeRefund = entry.status === 'refunded' && entry.amount === undefined
-    if (entry.status === 'paid') paid += entry.amount ?? total
-    if (entry.status === 'refunded') refunded += entry.amount ?? total
-    if (entry.status === 'refund-requested') refunding += entry.amount!
-    if (entry.wasPending === true) refunding -= entry.amount!
-    else if (entry.status === 'refund-failed') refunded -= entry.amount!
-    if (entry.status === 'paid' && entry.amount === undefined) wholePayments += 1
-    if (isWholeRefund) wholePayments -= 1
-    const isVoid =
-      entry.status === 'cancelled' || entry.status === 'refused' || (isWholeRefund && wholePayments === 0)
-    credited = isVoid ? total : credited + (entry.credit?.total ?? 0)
-    returnedUnits += countUnits(entry.credit?.lines ?? [])
+    if (name === 'paid') paid += amount
+    if (name === 'refunded') refunded += amount
+    if (name === 'refund-requested') refunding += amount
+    if (entry.wasPending === true) refunding -= amount
+    else if (name === 'refund-failed') refunded -= amount
+    if (entry.amount === 0) zeroPayments += name === 'paid' ? 1 : -1
+    credited = name === 'cancelled' || name === 'refused' ? total : credited + (credit?.total ?? 0)
+    returnedUnits += countUnits(credit?.lines ?? [])
     const balance = total - credited - paid + refunded
-    const step = { entry, before, paid, refunded, refunding, credited, balance }
-    if (isWholeRefund) status = isVoid ? 'refunded' : before
-    else if (entry.status === 'paid' || settling.has(entry.status))
-      status = settleStatus(order, step, returnedUnits)
-    else if (isStatus(entry.status)) status = entry.status
-    return {
-      ...step,
-      status,
-      creditsRest: (isVoid && entry.status !== 'refused') || isAborted(before, status),
-    }
+    const step = { entry, before, paid, refunded, refunding, credited, balance, zeroPayments }
+    if (name === 'paid' || settling.has(name)) status = settleStatus(order, step, returnedUnits)
+    else if (isStatus(name)) status = name
+    return { ...step, status }
   })
 }
 
@@ -111,10 +102,15 @@ export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | nu
   return status !== before && (status === 'cancelled' || status === 'paid') ? status : null
 }
 
+/** Returns the sum of the credits that an order's history stores, which a cancellation's is not. */
+export function sumCredits({ history }: Pick<OrderRecord, 'history'>): number {
+  return sum(history.map(({ credit }) => credit?.total ?? 0))
+}
+
 /** Returns what was paid, refunded and credited, and what is owed. */
 export function getLedger(order: LedgerOrder): Ledger {
-  const { status, paid, refunded, refunding, credited, balance } = replay(order).at(-1)!
-  return { status, paid, refunded, refunding, credited, balance }
+  const { entry: _entry, before: _before, ...ledger } = replay(order).at(-1)!
+  return ledger
 }
 
 /** Returns the ledger as it will be once the requested refunds have succeeded. New refunds are planned against it. */
@@ -125,9 +121,12 @@ export function getExpectedLedger(order: LedgerOrder): Ledger {
 }
 
 /** Returns the payment state that a ledger implies, or undefined if the shop holds no money and has refunded none. */
-export function toPaymentState({ paid, refunded, credited, balance }: Ledger): OrderPayment | undefined {
-  if (balance < 0) return 'refund-due'
-  if (paid === refunded) return refunded > 0 && balance === 0 ? 'refunded' : undefined
+export function toPaymentState(ledger: Ledger): OrderPayment | undefined {
+  const { status, paid, refunded, credited, balance, zeroPayments } = ledger
+  if (balance < 0 || zeroPayments > (isSale(status) ? 1 : 0)) return 'refund-due'
+  if (zeroPayments > 0) return 'paid'
+  if (paid === refunded)
+    return balance === 0 && (refunded > 0 || status === 'refunded') ? 'refunded' : undefined
   if (balance > 0) return 'partially-paid'
   return refunded > 0 && credited > 0 ? 'partially-refunded' : 'paid'
 }
@@ -160,13 +159,13 @@ export function getQuote({ quote, lines }: Pick<OrderRecord, 'quote' | 'lines'>)
   }
 }
 
-/** Returns an order's credits, oldest first. The entry that cancels or fully refunds an order credits all that remains. */
+/** Returns an order's credits, oldest first. The entry that ends an order before it ships also credits all that remains. */
 export function listCredits(order: LedgerOrder): Credit[] {
   const quote = getQuote(order)
   const credits: Credit[] = []
-  for (const { entry, creditsRest } of replay(order)) {
+  for (const { entry, before, status } of replay(order)) {
     if (entry.credit !== undefined) credits.push(entry.credit)
-    if (!creditsRest) continue
+    if (!isAborted(before, status)) continue
     const remainder = computeRemainder(quote, credits)
     const rest = computeCredit(quote, remainder, requestAll(remainder))
     if (rest.lines.length > 0 || rest.shipping !== null) credits.push(rest)
@@ -184,7 +183,7 @@ function countCredited(order: LedgerOrder, isChosen: (step: Step) => boolean): n
   const kept = order.lines.map(({ quantity }) => quantity)
   const counts = kept.map(() => 0)
   for (const step of replay(order)) {
-    const lines = step.creditsRest
+    const lines = isAborted(step.before, step.status)
       ? kept.map((quantity, line) => ({ line, quantity }))
       : step.entry.credit?.lines
     for (const { line, quantity } of lines ?? []) {

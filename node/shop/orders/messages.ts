@@ -18,7 +18,7 @@ const orderRequestSchema = z.object({
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
   /** See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old value. */
-  availabilityIndex: index.optional(),
+  availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */
   isStockConfirmed: z.literal(true).optional(),
 })
@@ -31,14 +31,17 @@ export const orderPlaceRpc = rpc('order-place', {
   response: z.object({ order: orderRecordSchema, cart: cartViewSchema.optional() }),
 })
 
+/** The most pending orders of one user that a member reports. */
+export const pendingOrdersMax = 100
+
 /** Returns the user's pending orders as far as the receiver knows them. */
 export const pendingOrdersRpc = rpc('pending-orders', {
   request: z.object({ user: userIdSchema }),
-  response: z.object({ orders: z.array(z.unknown()) }),
+  response: z.object({ orders: z.array(orderRecordSchema).max(pendingOrdersMax) }),
 })
 
 /** Returns the latest status of the orders that changed after log index `afterIndex`, in log order. */
-export const orderOutcomesRpc = rpc('sold-since', {
+export const orderOutcomesRpc = rpc('order-outcome-changes', {
   request: z.object({ afterIndex: index, limit: z.int().min(1).max(1_000) }),
   response: z.object({ items: z.array(orderUpdateSchema), throughIndex: index }),
 })
@@ -48,7 +51,6 @@ export const orderOutcomeChanges = changes({
   kind: 'order-outcomes',
   label: 'order outcomes',
   field: 'ordersIndex',
-  isFieldRequired: true,
   isFrequent: true,
   rpc: orderOutcomesRpc,
 })

@@ -1,4 +1,5 @@
 import { defineModule } from '../../core/module.ts'
+import type { OrderId } from '../../util/ids.ts'
 import { accountsModule } from '../accounts/module.ts'
 import { cartsModule } from '../carts/module.ts'
 import { discountsModule } from '../discounts/module.ts'
@@ -8,9 +9,11 @@ import { stockModule } from '../stock/module.ts'
 import { orderCommands } from './commands.ts'
 import { DeadlineTable } from './deadlines-table.ts'
 import { orderOutcomeChanges, orderPlaceRpc, pendingOrdersRpc } from './messages.ts'
-import { OrderTable } from './orders-table.ts'
+import { orderRecordSchema, pickPersonalData } from './order.ts'
+import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
+import { getOrderAtRevision } from './state-machine.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -25,29 +28,50 @@ export const ordersModule = defineModule({
   },
   meta: { order_number: 'voters', orders_digest: { scope: 'voters', scrub: false } },
   migrations: {
-    shop: {
-      25: {
-        additive: `
-          CREATE TABLE payment_deadlines (
-            "order" TEXT PRIMARY KEY,
-            due_ms INTEGER NOT NULL,
-            is_held INTEGER NOT NULL DEFAULT 0
-          ) WITHOUT ROWID;
-          CREATE INDEX payment_deadlines_by_due ON payment_deadlines (due_ms) WHERE is_held = 0;
-          CREATE INDEX open_orders_by_method ON orders (iif(status = 'placed' AND json_extract(json, '$.total') > 0,
-            ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')) WHERE status IN ('placed', 'paid');
-          -- orders_uncounted subtracts the whole total of an order that ends, so its earlier credits are added again.
-          CREATE TRIGGER orders_credited AFTER UPDATE OF json ON orders
-            WHEN old.status IN ('placed', 'paid', 'shipped') AND new.json ->> '$.credited' IS NOT NULL BEGIN
-            UPDATE order_hours SET total = total + ifnull(old.json ->> '$.credited', 0)
-                - iif(new.status IN ('placed', 'paid', 'shipped'), new.json ->> '$.credited', 0)
-              WHERE hour = substr(new.json ->> '$.createdAt', 1, 13);
-          END;
-          CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
-            DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE decided_index = old.decided_index);
-          END;`,
-      },
-    },
+    shop: [
+      `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries refer to that
+      -- index, and each index of orders implicitly ends with it.
+      CREATE TABLE orders (
+        log_index INTEGER PRIMARY KEY,
+        id TEXT NOT NULL UNIQUE,
+        user TEXT NOT NULL,
+        status TEXT NOT NULL,
+        changed_index INTEGER NOT NULL,
+        tags TEXT NOT NULL,
+        json TEXT NOT NULL
+      );
+      CREATE INDEX orders_by_changed ON orders (changed_index);
+      CREATE INDEX orders_by_user ON orders (user);
+      CREATE INDEX orders_by_status ON orders (status);
+      CREATE INDEX orders_by_number ON orders (json_extract(json, '$.number'));
+      CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
+      CREATE INDEX orders_by_payment ON orders (json_extract(json, '$.payment'))
+        WHERE json_extract(json, '$.payment') IS NOT NULL;
+      -- The orders that need action, by how they have yet to be paid.
+      CREATE INDEX open_orders ON orders (iif(status = 'placed' AND json_extract(json, '$.total') > 0,
+        ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')) WHERE status IN ('placed', 'paid');
+      CREATE TABLE order_contacts (
+        log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, shipment TEXT, is_erasure_pending INTEGER
+      );
+      CREATE TABLE sold (tag TEXT PRIMARY KEY, log_index INTEGER NOT NULL) WITHOUT ROWID;
+      CREATE TABLE order_hours (
+        hour TEXT PRIMARY KEY, placed INTEGER NOT NULL, refused INTEGER NOT NULL, total INTEGER NOT NULL
+      ) WITHOUT ROWID;
+      CREATE TABLE payment_deadlines (
+        "order" TEXT PRIMARY KEY,
+        due_ms INTEGER NOT NULL,
+        is_held INTEGER NOT NULL DEFAULT 0
+      ) WITHOUT ROWID;
+      CREATE INDEX payment_deadlines_by_due ON payment_deadlines (due_ms) WHERE is_held = 0;
+      CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
+        DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
+      END;`,
+    ],
+    local: [
+      `CREATE TABLE outbox (
+        "order" TEXT PRIMARY KEY, user TEXT NOT NULL, intent TEXT NOT NULL, created_at_ms REAL NOT NULL
+      ) WITHOUT ROWID;`,
+    ],
   },
   local: { tables: ['outbox'] },
   runningDigest: new URL('./digest.ts', import.meta.url),
@@ -55,14 +79,25 @@ export const ordersModule = defineModule({
     orders: "SELECT value ->> 'count' FROM meta WHERE key = 'orders_digest'",
     orderNumber: "SELECT value FROM meta WHERE key = 'order_number'",
   },
-  rows: ({ connection, meta }, { timelines }) => ({
-    orders: new OrderTable(connection, meta, timelines),
+  rows: ({ connection, meta }, { timelines, events }) => ({
+    orders: new OrderTable(connection, meta, timelines, events.createAppender(orderEventTypes)),
     deadlines: new DeadlineTable(connection),
   }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],
   changes: [orderOutcomeChanges],
   commands: orderCommands,
+  events: {
+    types: orderEventTypes,
+    payload: {
+      /** The order with its status at the time of the event, but its current personal data. */
+      order: orderRecordSchema,
+    },
+    load: ({ orders }, { subject, subjectVersion }) => {
+      const order = orders.get(subject as OrderId)
+      return { order: order && { ...getOrderAtRevision(order, subjectVersion), ...pickPersonalData(order) } }
+    },
+  },
   digest: ({ orders }) => [orders.state().count, orders.state().digest],
   counters: {
     orders_placed_total: 'Placed orders that this node applied.',

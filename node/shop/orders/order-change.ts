@@ -9,10 +9,10 @@ import { orderStepSchema, referenceLengthMax, shipmentSchema } from './order.ts'
 /** Longest name of a staff member or API key. */
 const staffNameLengthMax = 60
 
-/** Schema of the body of `order.change`. */
-export const changeBody = z.object({
+/** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
+export const transitionBody = z.object({
   order: orderIdSchema,
-  to: orderStepSchema,
+  to: z.enum([...orderStepSchema.options, 'credited']),
   /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
@@ -23,11 +23,6 @@ export const changeBody = z.object({
   revision: z.int().min(0).optional(),
   /** Only with `shipped`. Correcting the shipment of a shipped order requires `revision`. */
   shipment: shipmentSchema.optional(),
-})
-
-/** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
-export const transitionBody = changeBody.extend({
-  to: z.enum([...orderStepSchema.options, 'credited']),
   /**
    * For `paid`, the default is what is owed, or else the total. For `refunded`, it is what is due after crediting `lines`
    * and `shipping`; if nothing is named, it is one payment that is due, or else everything. A refund beyond what is due
@@ -52,27 +47,8 @@ export type TransitionBody = z.infer<typeof transitionBody>
 export type OrderChange = Omit<TransitionBody, 'order' | 'user'>
 
 /** Schema of the body of `order.correct`. */
-export const correctionBody = changeBody
+export const correctionBody = transitionBody
   .pick({ order: true, by: true, revision: true })
   .extend({ contact: contactSchema })
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
-
-/** Schema of the body of `order.status`. */
-export const statusBody = z.object({
-  order: orderIdSchema,
-  status: z.enum(['shipped', 'cancelled']),
-  by: z.enum(['user', 'admin']),
-  user: userIdSchema.optional(),
-})
-/** The body of `order.status`, which only old log entries hold. */
-export type StatusBody = z.infer<typeof statusBody>
-
-/** Schema of the body of `order.ship`. */
-export const shipBody = z.object({
-  order: orderIdSchema,
-  seen: z.enum(['placed', 'shipped']),
-  shipment: shipmentSchema,
-})
-/** The body of `order.ship`, which only old log entries hold. */
-export type ShipBody = z.infer<typeof shipBody>

@@ -12,7 +12,8 @@ import type { LogIndex } from '../../util/ids.ts'
 import { sum } from '../quotes/rounding.ts'
 import { parseOrderNumber } from './order-number.ts'
 import { createSearch, type Search } from './order-search.ts'
-import type { CommittedPage, OrderPageQuery, OrderRecord } from './order.ts'
+import type { CommittedPage, OpenOrders, OrderPageQuery, OrderRecord } from './order.ts'
+import { paymentMethodSchema } from './payment-methods.ts'
 
 /** The orders examined by a page's first slice, which fills most pages, and by each later one (about 20 ms). */
 export const sliceLengths = { first: 1_000, later: 10_000 }
@@ -26,8 +27,9 @@ const pageSizeBytesMax = 2_000_000
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
 const createdAt = `json_extract(json, '$.createdAt')`
 const isOpen = `status IN ('placed', 'paid')`
-const isUnpaid = `(status = 'placed' AND json_extract(json, '$.total') > 0)`
-const dueMethod = `iif(${isUnpaid}, ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')`
+/** How an open order has yet to be paid: its method, `none` if it has no method, or `paid` if nothing is due. */
+const dueMethod = `iif(status = 'placed' AND json_extract(json, '$.total') > 0,
+  ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')`
 
 /** A stored order joined with its personal data. */
 export type OrderRow = {
@@ -74,15 +76,15 @@ export function toOrder(row: OrderRow): OrderRecord {
   return order
 }
 
-/** Returns the filter for the open orders that await payment, or for the others. */
-function toShippingFilter(isAwaited: boolean, hasProvider: boolean): Filter {
-  const keys = [
-    ...(isAwaited ? ['online', 'bank-transfer'] : ['paid', 'on-delivery']),
-    ...(isAwaited === hasProvider ? ['none'] : []),
-  ]
+function toOpenFilter(open: OpenOrders, hasProvider: boolean): Filter {
+  const unpaid = [...paymentMethodSchema.options, 'none']
+  const awaited = ['online', 'bank-transfer', ...(hasProvider ? ['none'] : [])]
+  const any = [...unpaid, 'paid']
+  const toShip = any.filter((key) => !awaited.includes(key))
+  const keys = { any, unpaid, paid: ['paid'], 'awaiting-payment': awaited, 'to-ship': toShip }[open]
   const expression = `${isOpen} AND ${dueMethod}`
   const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
-  return { index: 'open_orders_by_method', expression, keys, check, values: keys }
+  return { index: 'open_orders', expression, keys, check, values: keys }
 }
 
 /** Returns the filters of a query that have an index. */
@@ -93,20 +95,15 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
     void filters.push({ index, expression, keys: [key], check: `${expression} = ?`, values: [key], ...more })
   if (number !== undefined) add('orders_by_number', `json_extract(json, '$.number')`, number)
   if (user !== undefined) {
-    const sql = 'SELECT guest FROM adopted_guests WHERE account = ?'
+    const sql = 'SELECT guest FROM linked_guests WHERE account = ?'
     const guests = reader.all<{ guest: string }>(sql, user)
     add('orders_by_user', 'user', user, {
       keys: [user, ...guests.map(({ guest }) => guest)],
-      check: '(user = ? OR (SELECT account FROM adopted_guests WHERE guest = user) = ?)',
+      check: '(user = ? OR (SELECT account FROM linked_guests WHERE guest = user) = ?)',
       values: [user, user],
     })
   }
-  if (open === 'awaiting-payment' || open === 'to-ship')
-    filters.push(toShippingFilter(open === 'awaiting-payment', hasProvider))
-  else if (open !== undefined) {
-    const either = open === 'any' ? { keys: [0, 1], check: isOpen, values: [] } : {}
-    add('open_orders', `${isOpen} AND ${isUnpaid}`, open === 'unpaid' ? 1 : 0, either)
-  }
+  if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
   return filters
@@ -116,14 +113,14 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
 function scanByLogIndex(reader: Reader, filter: Filter | undefined, scan: Scan): LogIndex[] {
   const { limit, after, oldest = false } = scan
   const range = oldest
-    ? 'decided_index > ? ORDER BY decided_index LIMIT ?'
-    : 'decided_index < ? ORDER BY decided_index DESC LIMIT ?'
+    ? 'log_index > ? ORDER BY log_index LIMIT ?'
+    : 'log_index < ? ORDER BY log_index DESC LIMIT ?'
   const start = after ?? (oldest ? 0 : Number.MAX_SAFE_INTEGER)
   if (filter === undefined && scan.pass === 'customer')
-    return reader.numbers(`SELECT decided_index FROM order_contacts WHERE ${range}`, start, limit)
+    return reader.numbers(`SELECT log_index FROM order_contacts WHERE ${range}`, start, limit)
   if (filter === undefined)
-    return reader.numbers(`SELECT decided_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
-  const sql = `SELECT decided_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
+    return reader.numbers(`SELECT log_index FROM orders NOT INDEXED WHERE ${range}`, start, limit)
+  const sql = `SELECT log_index FROM orders INDEXED BY ${filter.index} WHERE ${filter.expression} = ? AND ${range}`
   return filter.keys
     .flatMap((key) => reader.numbers(sql, key, start, limit))
     .sort((one, other) => (oldest ? one - other : other - one))
@@ -141,10 +138,10 @@ function scanByTime(reader: Reader, filters: readonly Filter[], query: Query): L
   const [source, sourceValues] =
     few === undefined
       ? ['INDEXED BY orders_by_created WHERE', []]
-      : ['NOT INDEXED WHERE decided_index IN (SELECT value FROM json_each(?)) AND', [JSON.stringify(few)]]
+      : ['NOT INDEXED WHERE log_index IN (SELECT value FROM json_each(?)) AND', [JSON.stringify(few)]]
   const scan = (rest: string, ...values: Value[]): LogIndex[] =>
     reader.numbers(
-      `SELECT decided_index FROM orders ${source} ${rest} LIMIT ?`,
+      `SELECT log_index FROM orders ${source} ${rest} LIMIT ?`,
       ...sourceValues,
       ...values,
       limit,
@@ -202,7 +199,7 @@ function encodeCursorAfter(reader: Reader, query: Query, index: LogIndex | null)
     const key = index ?? (query.oldest === true ? 0 : Number.MAX_SAFE_INTEGER)
     return encodeCursor(listName(query), { key, id: '' })
   }
-  const sql = `SELECT ${createdAt} AS key, id FROM orders WHERE decided_index = ?`
+  const sql = `SELECT ${createdAt} AS key, id FROM orders WHERE log_index = ?`
   const position = reader.one<{ key: string; id: string }>(sql, index)
   return encodeCursor(listName(query), position ?? { key: query.oldest === true ? '' : '~', id: '' })
 }
@@ -216,25 +213,22 @@ function selectMatches(
 ): LogIndex[] {
   const checks = ['true', ...filters.map(({ check }) => check)].join(' AND ')
   const bound = [JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit]
-  const select = 'SELECT decided_index FROM (SELECT value AS decided_index FROM json_each(?))'
+  const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
   if (search === null)
-    return reader.numbers(
-      `${select} CROSS JOIN orders USING (decided_index) WHERE ${checks} LIMIT ?`,
-      ...bound,
-    )
+    return reader.numbers(`${select} CROSS JOIN orders USING (log_index) WHERE ${checks} LIMIT ?`, ...bound)
   const details = `ifnull(contact, ''), ifnull(note, '')`
   const sql =
     pass === 'customer'
-      ? `${select} CROSS JOIN order_contacts USING (decided_index) CROSS JOIN orders USING (decided_index)
+      ? `${select} CROSS JOIN order_contacts USING (log_index) CROSS JOIN orders USING (log_index)
         WHERE accepts(${details}) AND ${checks} LIMIT ?`
-      : `${select} CROSS JOIN orders USING (decided_index) LEFT JOIN order_contacts USING (decided_index)
+      : `${select} CROSS JOIN orders USING (log_index) LEFT JOIN order_contacts USING (log_index)
         WHERE ${checks} AND accepts(${details}, json) LIMIT ?`
   return reader.filter(pass === 'customer' ? search.byCustomer : search.byRest, sql, ...bound)
 }
 
 function readRow(reader: Reader, index: LogIndex): OrderRow {
   const sql = `SELECT json, contact, note, shipment, is_erasure_pending FROM orders
-    LEFT JOIN order_contacts USING (decided_index) WHERE decided_index = ?`
+    LEFT JOIN order_contacts USING (log_index) WHERE log_index = ?`
   return reader.one<OrderRow>(sql, index) as OrderRow
 }
 
@@ -243,7 +237,7 @@ function findNumbered(reader: Reader, filters: readonly Filter[], query: Query):
   const { q = '', from = '', to = '~' } = query
   const number = parseOrderNumber(q)
   if (number === null) return null
-  const sql = `SELECT decided_index FROM orders INDEXED BY orders_by_number
+  const sql = `SELECT log_index FROM orders INDEXED BY orders_by_number
     WHERE json_extract(json, '$.number') = ? AND ${createdAt} >= ? AND ${createdAt} < ?`
   const found = reader.numbers(sql, number, from, to)
   return selectMatches(reader, { filters, search: null }, found, { pass: 'rest', limit: 1 })[0] ?? null

@@ -68,7 +68,7 @@ function parseWord(reader: Reader, text: string): Word {
   const ascii = text.includes('@') ? toStoredEmail(text) : toAsciiDomain(text)
   const source = ascii === text || ascii === '' ? typed : `(?:${typed}|${RegExp.escape(ascii)})`
   const sql = `SELECT id FROM accounts WHERE email_key = ?
-    UNION ALL SELECT guest FROM accounts CROSS JOIN adopted_guests ON account = id WHERE email_key = ?`
+    UNION ALL SELECT guest FROM accounts CROSS JOIN linked_guests ON account = id WHERE email_key = ?`
   const key = toComparableEmail(text)
   return {
     pattern: new RegExp(source, 'iu'),

@@ -1,8 +1,7 @@
 import type { Reader, Report, Steps } from '../../core/state/reports/report.ts'
-import { getVariantId } from '../catalog/variant.ts'
 import type { Totals } from '../quotes/totals.ts'
 import { countOrders } from './order-pages.ts'
-import type { OrderRecord, OrderSummary } from './order.ts'
+import type { OrderRecord, OrderSummary, SummaryQuery } from './order.ts'
 
 /** Most hours in a summary: about two months. */
 const hoursMax = 1_500
@@ -32,12 +31,12 @@ function listKept(row: LinesRow) {
 
 /** Ranks the variants of the latest orders since the hour `from` by revenue, less discounts and returned units. */
 function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
-  const latestSql = `SELECT decided_index FROM orders INDEXED BY orders_by_created
+  const latestSql = `SELECT log_index FROM orders INDEXED BY orders_by_created
     WHERE json_extract(json, '$.createdAt') >= ? ORDER BY json_extract(json, '$.createdAt') DESC LIMIT ?`
   // Few orders have credits, and parsing every history would double the cost.
   const linesSql = `SELECT json_extract(json, '$.lines', '$.quote.lines') AS lines,
     iif(instr(json, '"credit":'), json -> '$.history', NULL) AS history FROM orders NOT INDEXED
-    WHERE decided_index IN (SELECT value FROM json_each(?)) AND status IN ('placed', 'paid', 'shipped')`
+    WHERE log_index IN (SELECT value FROM json_each(?)) AND status IN ('placed', 'paid', 'shipped')`
   const latest = reader.numbers(latestSql, from, rankedOrdersMax + 1)
   const sold = new Map<string, OrderSummary['best'][number]>()
   let lookedAt = 0
@@ -47,8 +46,7 @@ function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
     lookedAt += rows.length
     for (const row of rows)
       for (const { line, quantity, total } of listKept(row)) {
-        const { sku, title } = line
-        const variant = getVariantId(line)
+        const { variant, sku, title } = line
         const sums = sold.getOrInsertComputed(variant, () => ({ variant, sku, title, quantity: 0, total: 0 }))
         sums.quantity += quantity
         sums.total += total
@@ -59,16 +57,13 @@ function* findBestSellers(reader: Reader, from: string): Steps<Ranking> {
 }
 
 /** Summarizes the sales since an hour such as `2026-12-24T08`, and counts the orders that need attention. */
-export const summaryReport: Report<string, OrderSummary> = {
+export const summaryReport: Report<SummaryQuery, OrderSummary> = {
   url: import.meta.url,
-  *read(reader, from) {
+  *read(reader, { from, hasProvider }) {
     const sql = 'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?'
-    const unpaid = countOrders(reader, { open: 'unpaid' })
     return {
-      toShip: unpaid,
-      inAdvance: countOrders(reader, { open: 'awaiting-payment' }),
-      onDelivery: unpaid - countOrders(reader, { open: 'awaiting-payment', hasProvider: true }),
-      paid: countOrders(reader, { open: 'paid' }),
+      toShip: countOrders(reader, { open: 'to-ship', hasProvider }),
+      awaitingPayment: countOrders(reader, { open: 'awaiting-payment', hasProvider }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       hours: reader.all<OrderSummary['hours'][number]>(sql, from, hoursMax),
       ...(yield* findBestSellers(reader, from)),

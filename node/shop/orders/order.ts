@@ -80,7 +80,7 @@ const historyEntrySchema = z.object({
   /** The name of the administrator or API key. */
   name: text().optional(),
   reference: text().optional(),
-  /** The money that was paid or refunded. Before release 0.11 it was always the order's total, and was not stored. */
+  /** The money that was paid or refunded. Every payment and refund has it, and no other entry does. */
   amount: z.int().optional(),
   /** What the entry takes off the amount owed. A cancellation has none, because it always credits all that remains. */
   credit: creditSchema.optional(),
@@ -114,8 +114,6 @@ export const orderRecordSchema = z.object({
   payBy: text().optional(),
   /** Set while the provider processes a delayed payment, such as a direct debit. The order does not expire meanwhile. */
   isPaymentProcessing: z.literal(true).optional(),
-  /** The sum of the credits in `history`, for the SQL trigger that maintains the sales figures. Absent if 0. */
-  credited: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),
@@ -138,8 +136,6 @@ export const orderRecordSchema = z.object({
   /** The length is the order's revision. */
   history: z.array(historyEntrySchema),
   ...orderDetailsSchema.shape,
-  // Allow a `note` of any length, unlike at checkout, because earlier releases accept any length in stored orders.
-  note: text().optional(),
   shipment: shipmentSchema.optional(),
   /** Set if the customer was erased. The personal data is deleted when the order closes. */
   erasure: z.literal('pending').optional(),
@@ -189,8 +185,8 @@ export const orderPageQuerySchema = z.object({
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),
-  /** Set if the shop has a payment provider. An unpaid order without a method then awaits payment. */
-  hasProvider: z.literal(true).optional(),
+  /** Whether the shop has a payment provider. An unpaid order without a method then awaits payment. */
+  hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
   number: text().max(40).optional(),
   /** Words that the order must contain; see `createSearch`. */
@@ -205,24 +201,27 @@ export const orderPageQuerySchema = z.object({
 /** A query for a page of orders. */
 export type OrderPageQuery = z.infer<typeof orderPageQuerySchema>
 
+/** Schema of a query for the sales since the hour `from`, such as `2026-12-24T08`. */
+export const summaryQuerySchema = orderPageQuerySchema
+  .pick({ hasProvider: true })
+  .extend({ from: text().max(40) })
+/** A query for the sales summary. */
+export type SummaryQuery = z.infer<typeof summaryQuerySchema>
+
 /** Sales per UTC hour of `createdAt`, such as `2026-12-24T08`, without cancelled and refunded orders, and less credits. */
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** The number of unpaid open orders. The name predates payments. */
+  /** The numbers of orders in the lists `to-ship`, `awaiting-payment` and `refund-due`. */
   toShip: z.int(),
-  /** Those of them that are paid online or by transfer, and on delivery. The rest have no method. */
-  inAdvance: z.int().default(0),
-  onDelivery: z.int().default(0),
-  /** Open orders with nothing left to pay; `refundDue` counts those that await a refund. */
-  paid: z.int().default(0),
-  refundDue: z.int().default(0),
+  awaitingPayment: z.int(),
+  refundDue: z.int(),
   hours: z.array(orderHourSchema),
   /** Best sellers among the latest orders; `lookedAt` is the number of those orders. */
   best: z.array(z.object({ ...variantReferenceShape, title: text(), quantity: z.int(), total: z.int() })),
   lookedAt: z.int(),
   /** Whether those are all orders of the period. */
-  isComplete: z.boolean().default(false),
+  isComplete: z.boolean(),
 })
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>

@@ -3,27 +3,44 @@ import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
-import { emptyDigest } from '../../util/digest.ts'
+import { emptyDigest, RunningDigest } from '../../util/digest.ts'
+import { assert } from '../../util/errors.ts'
 import type { Digest, LogIndex, OrderId, Tag, UserId } from '../../util/ids.ts'
 import type { AccountRows } from '../accounts/accounts-table.ts'
 import type { SalesTable } from '../carts/sales-table.ts'
 import type { DiscountRows } from '../discounts/discounts-table.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { InvoiceRows } from '../invoices/invoices-table.ts'
-import { appendEvent } from '../schema/append-event.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import type { DeadlineTable } from './deadlines-table.ts'
+import { isSale, sumCredits } from './ledger.ts'
 import { formatOrderNumber } from './order-number.ts'
 import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
 import {
   pickPersonalData,
   omitPersonalData,
   type CommittedPage,
+  type HistoryEntry,
   type OrderPageQuery,
   type OrderPayment,
   type OrderRecord,
   type OrderUpdate,
 } from './order.ts'
 import type { OutboxTable } from './outbox-table.ts'
+
+/** The events about an order. Their subject is its id, and their subject version is its revision: the length of its history. */
+export const orderEventTypes = [
+  'order.placed',
+  'order.refused',
+  'order.paid',
+  'order.shipped',
+  'order.cancelled',
+  'order.refunded',
+  'order.refund-requested',
+  'order.refund-failed',
+  'order.credited',
+  'order.changed',
+] as const
 
 /** What this module's services depend on. */
 export type OrderContext = Core<OrderRows, { readonly sales: SalesTable; readonly outbox: OutboxTable }>
@@ -40,30 +57,37 @@ export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> &
   readonly payment: OrderPayment | null
 }
 
-const selectHead = `SELECT decided_index AS "index", id, user, status, json ->> '$.number' AS number,
+const selectHead = `SELECT log_index AS "index", id, user, status, json ->> '$.number' AS number,
   json ->> '$.payment' AS payment FROM orders`
-const ofOrder = 'decided_index = (SELECT decided_index FROM orders WHERE id = ?)'
+const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
 const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
-  LEFT JOIN order_contacts c USING (decided_index)`
+  LEFT JOIN order_contacts c USING (log_index)`
 
-/** Subquery for a user's id and the ids of the guests who later logged in to that user's account. */
-const userAndGuests = '(SELECT ? UNION ALL SELECT guest FROM adopted_guests WHERE account = ?)'
+/** The length of the hour in an instant, such as `2026-12-24T08`. */
+const hourLength = 13
 
 type OrdersState = { readonly count: number; readonly digest: Digest }
 const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 
-/** Tables `orders`, `order_contacts` and `sold`. SQL triggers maintain `order_hours`. */
+/** Tables `orders`, `order_contacts`, `sold` and `order_hours`. */
 export class OrderTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #meta: Meta
   readonly #timelines: TimelineTable
   readonly #newest: CachedMax
 
-  constructor(connection: Connection, meta: Meta, timelines: TimelineTable) {
+  constructor(
+    connection: Connection,
+    meta: Meta,
+    timelines: TimelineTable,
+    appendEvent: AppendEvent<typeof orderEventTypes>,
+  ) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
     this.#meta = meta
     this.#timelines = timelines
     this.#newest = new CachedMax(connection, 'SELECT max(changed_index) AS max FROM orders')
@@ -73,8 +97,21 @@ export class OrderTable {
     return this.#meta.get('orders_digest', noOrders)
   }
 
-  setState({ count, digest }: OrdersState): void {
-    this.#meta.setAtCommit('orders_digest', { count, digest })
+  /** Adds a stored order to the running digest and to the sales of its hour, or with a `sign` of -1 takes it out. */
+  #tally(order: OrderRecord, json: string, sign: 1 | -1): void {
+    const before = this.state()
+    const digest = new RunningDigest(before.digest)
+    digest[sign === 1 ? 'add' : 'remove'](json)
+    this.#meta.setAtCommit('orders_digest', { count: before.count + sign, digest: digest.toDigest() })
+    const placed = isSale(order.status) ? sign : 0
+    this.#connection.run(
+      `INSERT INTO order_hours (hour, placed, refused, total) VALUES (?, ?, ?, ?) ON CONFLICT (hour) DO UPDATE
+        SET placed = placed + excluded.placed, refused = refused + excluded.refused, total = total + excluded.total`,
+      order.createdAt.slice(0, hourLength),
+      placed,
+      order.status === 'refused' ? sign : 0,
+      placed * (order.total - sumCredits(order)),
+    )
   }
 
   nextNumber(): string {
@@ -105,20 +142,23 @@ export class OrderTable {
   }
 
   insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
+    const json = JSON.stringify(omitPersonalData(order))
     this.#connection.run(
-      'INSERT INTO orders (decided_index, id, user, status, changed_index, tags, json) VALUES (?, ?, ?, ?, ?, ?, ?)',
+      'INSERT INTO orders (log_index, id, user, status, changed_index, tags, json) VALUES (?, ?, ?, ?, ?, ?, ?)',
       index,
       order.id,
       order.user,
       order.status,
       index,
       JSON.stringify(tags),
-      JSON.stringify(omitPersonalData(order)),
+      json,
     )
+    this.#tally(order, json, 1)
     this.#newest.invalidate()
+    this.appendEvent(order, order.status)
     if (Object.keys(pickPersonalData(order)).length === 0) return
     this.#connection.run(
-      'INSERT INTO order_contacts (decided_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
+      'INSERT INTO order_contacts (log_index, contact, note, is_erasure_pending) VALUES (?, ?, ?, ?)',
       index,
       order.contact === undefined ? null : JSON.stringify(order.contact),
       order.note ?? null,
@@ -127,34 +167,39 @@ export class OrderTable {
   }
 
   setShipment({ id, shipment }: OrderRecord): void {
-    const sql = `INSERT INTO order_contacts (decided_index, shipment)
-      SELECT decided_index, ? FROM orders WHERE id = ?
-      ON CONFLICT (decided_index) DO UPDATE SET shipment = excluded.shipment`
+    const sql = `INSERT INTO order_contacts (log_index, shipment)
+      SELECT log_index, ? FROM orders WHERE id = ?
+      ON CONFLICT (log_index) DO UPDATE SET shipment = excluded.shipment`
     this.#connection.run(sql, shipment === undefined ? null : JSON.stringify(shipment), id)
   }
 
   setContact({ id, contact }: OrderRecord): void {
-    const sql = `INSERT INTO order_contacts (decided_index, contact)
-      SELECT decided_index, ? FROM orders WHERE id = ?
-      ON CONFLICT (decided_index) DO UPDATE SET contact = excluded.contact`
+    const sql = `INSERT INTO order_contacts (log_index, contact)
+      SELECT log_index, ? FROM orders WHERE id = ?
+      ON CONFLICT (log_index) DO UPDATE SET contact = excluded.contact`
     this.#connection.run(sql, JSON.stringify(contact), id)
   }
 
+  /** Stores a changed order. Its event is named after its new history entry, or is `order.changed` if it has none. */
   update(order: OrderRecord, index: LogIndex): void {
+    const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
+    assert(stored !== undefined, 'only a stored order changes')
+    const before = JSON.parse(stored.json) as OrderRecord
+    const json = JSON.stringify(omitPersonalData(order))
+    this.#tally(before, stored.json, -1)
+    this.#tally(order, json, 1)
     const sql = 'UPDATE orders SET status = ?, changed_index = ?, json = ? WHERE id = ?'
-    this.#connection.run(sql, order.status, index, JSON.stringify(omitPersonalData(order)), order.id)
+    this.#connection.run(sql, order.status, index, json, order.id)
     this.#newest.invalidate()
+    const step = order.history.slice(before.history.length).at(-1)?.status ?? 'changed'
+    // A parcel is sent once, whatever becomes of its tracking number.
+    this.appendEvent(order, step === 'shipped' && before.status === 'shipped' ? 'changed' : step)
   }
 
-  /** Publishes a status that no history entry names. A SQL trigger publishes each entry. */
-  appendEvent({ id, history }: OrderRecord, status: OrderRecord['status']): void {
-    appendEvent(this.#connection, `order.${status}`, id, history.length)
-  }
-
-  eraseContacts(user: UserId): void {
-    const sql = `DELETE FROM order_contacts WHERE decided_index IN
-      (SELECT decided_index FROM orders WHERE user IN ${userAndGuests})`
-    this.#connection.run(sql, user, user)
+  /** Appends an event about the order's current revision. `insert` and `update` append their own. */
+  appendEvent({ id, history }: OrderRecord, step: HistoryEntry['status']): void {
+    assert(step !== 'pending', 'a stored order is not pending')
+    this.#appendEvent(`order.${step}`, id, history.length)
   }
 
   erasePersonalData(id: OrderId): void {
@@ -172,8 +217,8 @@ export class OrderTable {
 
   /** Returns a page of the orders placed under exactly this user id (not as a guest before login), in log order. */
   headsAfter(user: UserId, afterIndex: LogIndex, limit: number): OrderHead[] {
-    const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND decided_index > ?
-      ORDER BY decided_index LIMIT ?`
+    const sql = `${selectHead} INDEXED BY orders_by_user WHERE user = ? AND log_index > ?
+      ORDER BY log_index LIMIT ?`
     return this.#connection.all<OrderHead>(sql, user, afterIndex, limit)
   }
 
@@ -182,7 +227,7 @@ export class OrderTable {
    * and stays the same when a guest's cart is merged into an account's.
    */
   soldTo(tag: Tag): OrderId | null {
-    const sql = 'SELECT o.id FROM sold JOIN orders o USING (decided_index) WHERE tag = ?'
+    const sql = 'SELECT o.id FROM sold JOIN orders o USING (log_index) WHERE tag = ?'
     return this.#connection.one<{ id: OrderId }>(sql, tag)?.id ?? null
   }
 
@@ -194,7 +239,7 @@ export class OrderTable {
 
   /** Marks the cart entry with id `tag` as sold to the order created at log index `index`. */
   insertSold(tag: Tag, index: LogIndex): void {
-    this.#connection.run('INSERT INTO sold (tag, decided_index) VALUES (?, ?)', tag, index)
+    this.#connection.run('INSERT INTO sold (tag, log_index) VALUES (?, ?)', tag, index)
   }
 
   /** Returns the matches among the next 1,000 orders, so the page may be short and still have a `next`. */

@@ -20,7 +20,7 @@ import {
   pendingOrder,
   withContact,
 } from './checkout.ts'
-import { correctOrder, invoiceOrder, submitOrder, transitionOrder } from './commands.ts'
+import { correctOrder, invoiceOrder, transitionOrder } from './commands.ts'
 import { expireUnpaidOrders } from './expiry.ts'
 import { findImpliedStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
@@ -35,15 +35,15 @@ import {
   type OrderRequest,
   type OrderPageQuery,
   type OrderSummary,
+  type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 import { Outbox } from './outbox.ts'
 import { followOrderOutcomes } from './outcome-puller.ts'
-import { proposeOrder, proposeTransition, type OrderResult } from './propose.ts'
+import { proposeOrder, type OrderResult } from './propose.ts'
 import { OrderReads } from './reads.ts'
 import { trimRefusedIntent } from './refusals.ts'
 import { checkSoldOut, handleSoldOutQuery, mayBeSoldOut, readAvailabilityIndex } from './sold-out.ts'
-import { toLegacyChange } from './state-machine.ts'
 import { OrderSubscriptions } from './subscriptions.ts'
 
 /** Size of the cache of the last revision that listeners were told about per order. It prevents duplicate events. */
@@ -136,11 +136,6 @@ export class OrderService {
     return [...new Map(intents.map((intent) => [intent.id, intent])).values()]
   }
 
-  /** Returns whether a member runs release 0.10. */
-  hasOlderMember(): boolean {
-    return !this.#context.log.supports(submitOrder)
-  }
-
   /**
    * Places an order for the user's cart, from any node. Idempotent per key.
    * @throws `out-of-stock` with `shortages` if a variant was already sold out; `key-reused`, `too-large`, `no-home`,
@@ -148,10 +143,6 @@ export class OrderService {
    */
   async place(user: UserId, request: OrderRequest): Promise<PlaceOrderResult> {
     const { nodeConfig, shop } = this.#context
-    // A home server on release 0.10 would drop these fields, and place the order without them.
-    const { shippingMethod, discountCode, paymentMethod, defaultPaymentMethod } = request
-    if ((shippingMethod ?? discountCode ?? paymentMethod ?? defaultPaymentMethod) !== undefined)
-      this.#requireTerms()
     const call = (routed: RoutedOrderRequest): Promise<PlaceOrderResult> =>
       this.#callPlace(
         { user, request: routed },
@@ -164,16 +155,6 @@ export class OrderService {
       if (availabilityIndex === null) throw error
       return await call({ ...request, availabilityIndex, isStockConfirmed: true })
     }
-  }
-
-  /** @throws `conflict` while a member runs release 0.10, which knows no order terms; `no-home` if no member is known */
-  #requireTerms(): void {
-    if (this.#context.members.list().length === 0) throw noHome('this node has not joined the cluster yet')
-    if (this.hasOlderMember())
-      throw new SoukError(
-        'conflict',
-        "not every member's release supports shipping methods, payment methods and codes yet",
-      )
   }
 
   async #placeAtHome(user: UserId, request: RoutedOrderRequest): Promise<PlaceOrderResult> {
@@ -223,7 +204,6 @@ export class OrderService {
       return (await proposeOrder(this.#context, proposal.intent, refusalTimeoutMs, proposal.evidence)).order
     }
     const { intent, evidence } = proposal
-    if (intent.terms !== undefined) this.#requireTerms()
     if (request.isStockConfirmed !== true && mayBeSoldOut(this.#context, intent)) {
       lock.release()
       return await checkSoldOut(this.#context, intent, Math.max(nodeConfig.orderWaitMs, refusalTimeoutMs))
@@ -305,12 +285,12 @@ export class OrderService {
     for (const intent of intents) this.#outbox.track(intent)
     if (!intents.some(({ bodyHash }) => isSameRequest(bodyHash, request))) throw keyReused()
     const leftMs = Math.max(0, deadlineMs - this.#context.clock.monotonicMs())
-    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first, this.#context.stores.shop)
+    return (await this.#outbox.wait(first.id, leftMs)) ?? pendingOrder(first)
   }
 
-  /** Returns sales since an hour such as `2026-12-24T08`, for at most two months. @throws `no-primary` */
-  async summary(from: string): Promise<OrderSummary> {
-    return await this.#reads.summary(from)
+  /** Returns the sales of at most two months, and counts the orders that need attention. @throws `no-primary` */
+  async summary(query: SummaryQuery): Promise<OrderSummary> {
+    return await this.#reads.summary(query)
   }
 
   /** Returns an order. With `user`, it also finds a pending order in that user's server set. @throws `not-found` */
@@ -339,7 +319,11 @@ export class OrderService {
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
     // A fixed command id, so that the log deduplicates retries.
     const command = `order-cancel:${id}:${user}` as CommandId
-    const after = await proposeTransition(this.#context, command, { order: id, to: 'cancelled', user })
+    const after = await this.#context.log.propose(transitionOrder, command, {
+      order: id,
+      to: 'cancelled',
+      user,
+    })
     this.#outbox.retryNow(id)
     return { ...withContact(after, before), user }
   }
@@ -349,16 +333,9 @@ export class OrderService {
    * @throws `precondition-failed` for another revision; `conflict`, with the order's `status`, if it is not allowed
    */
   async change(id: OrderId, change: OrderChange, command?: CommandId): Promise<OrderRecord> {
-    const commandId = command ?? this.#context.log.freshCommandId()
-    const hasOptions = (change.amount ?? change.restock) !== undefined
-    const order = hasOptions && !this.supportsAmounts() ? await this.#reads.getCommitted(id) : null
-    const body = { order: id, ...(order === null ? change : toLegacyChange(change, order)) }
-    return await this.#addContact(await proposeTransition(this.#context, commandId, body))
-  }
-
-  /** Returns whether partial amounts, credits and corrections are available, which needs release 0.11 on every member. */
-  supportsAmounts(): boolean {
-    return this.#context.log.supports(transitionOrder)
+    const { log } = this.#context
+    const body = { order: id, ...change }
+    return await this.#addContact(await log.propose(transitionOrder, command ?? log.freshCommandId(), body))
   }
 
   /** Replaces an order's contact. Throws like `change`. */

@@ -43,7 +43,7 @@ export class Outbox {
     this.#context = context
     this.#carts = carts
     this.#onCompleted = onCompleted
-    const data = { kind: 'order-intents', label: 'undecided orders', handOff: 'push' } as const
+    const data = { kind: 'order-intents', label: 'pending orders', handOff: 'push' } as const
     context.replication.register(data, {
       backlog: () => {
         const { count, oldestAtMs } = context.stores.local.outbox.summary()

@@ -1,14 +1,6 @@
 import type { OrderIntent } from '../../../crdt/cart.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
-import {
-  changeOrder,
-  markLateRefusal,
-  placeOrder,
-  refuseOrder,
-  submitOrder,
-  transitionOrder,
-} from './commands.ts'
-import { changeBody, type TransitionBody } from './order-change.ts'
+import { markLateRefusal, placeOrder, refuseOrder } from './commands.ts'
 import type { OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 
@@ -36,32 +28,19 @@ export async function proposeOrder(
   const refusalId = `order-refuse:${intent.id}` as CommandId
   const refusal = evidence && (await log.propose(refuseOrder, refusalId, { intent: evidence }, { timeoutMs }))
   const options = { timeoutMs: deadlineMs - clock.monotonicMs() }
-  const command = intent.terms === undefined ? placeOrder : submitOrder
   const { tags, ...order } =
-    refusal ?? (await log.propose(command, `order:${intent.id}` as CommandId, { intent }, options))
+    refusal ?? (await log.propose(placeOrder, `order:${intent.id}` as CommandId, { intent }, options))
   return { order, tags }
 }
 
-/** Marks a refused order as refused late, unless a member runs release 0.10. Throws like `LogClient.propose`. */
+/** Marks a refused order as refused late. Throws like `LogClient.propose`. */
 export async function proposeLateRefusal(
   { log }: OrderContext,
   order: OrderRecord,
   timeoutMs: number,
 ): Promise<void> {
-  if (order.isRefusedLate === true || !log.supports(markLateRefusal)) return
+  if (order.isRefusedLate === true) return
   // An order with lines got its contact with them. Sending it again could undo an erasure.
   const contact = order.lines.length === 0 && order.contact !== undefined ? { contact: order.contact } : {}
   await log.propose(markLateRefusal, log.freshCommandId(), { order: order.id, ...contact }, { timeoutMs })
-}
-
-/** Proposes a transition. While a member runs release 0.10, it uses `order.change` if that can express the transition. */
-export async function proposeTransition(
-  { log }: OrderContext,
-  id: CommandId,
-  body: TransitionBody,
-): Promise<OrderRecord> {
-  const legacy = log.supports(transitionOrder) ? undefined : changeBody.strict().safeParse(body).data
-  return await (legacy === undefined
-    ? log.propose(transitionOrder, id, body)
-    : log.propose(changeOrder, id, legacy))
 }

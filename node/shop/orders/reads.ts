@@ -6,20 +6,21 @@ import { isSoukError, type SoukError } from '../../util/errors.ts'
 import { orderIdSchema, userIdSchema, text } from '../../util/id-schemas.ts'
 import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { pendingOrder } from './checkout.ts'
-import { transitionOrder } from './commands.ts'
-import { pendingOrdersRpc } from './messages.ts'
+import { pendingOrdersMax, pendingOrdersRpc } from './messages.ts'
 import { pageReport } from './order-pages.ts'
 import { summaryReport } from './order-summary.ts'
 import {
   orderPageQuerySchema,
   orderRecordSchema,
   orderSummarySchema,
+  summaryQuerySchema,
   type CommittedPage,
   type OrderRecord,
   type OrderReadResult,
   type OrderPage,
   type OrderPageQuery,
   type OrderSummary,
+  type SummaryQuery,
 } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 
@@ -28,37 +29,28 @@ const linearizableTimeoutMs = 2_000
 const staleTimeoutMs = 1_000
 /** Timeout for fetching a member's pending orders. It is short, so that a hung member barely delays an order list. */
 const pendingTimeoutMs = 700
-const pendingOrdersMax = 100
 /** After this time without a match, a search returns an empty page with a cursor. */
 const searchMs = 3_000
 
 const orderQuery = query('order', {
+  level: 1,
   request: z.object({ order: orderIdSchema, user: userIdSchema.optional() }),
   response: orderRecordSchema.nullable(),
 })
 const pageQuery = query('orders', {
+  level: 1,
   request: orderPageQuerySchema,
   response: z.object({ items: z.array(orderRecordSchema), next: text().nullable() }),
 })
 const summaryQuery = query('order-summary', {
-  request: z.object({ from: text().max(40) }),
+  level: 1,
+  request: summaryQuerySchema,
   response: orderSummarySchema,
 })
 
 /** Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter it. */
 function isLookup({ user, number, payment, open, q, from, to }: OrderPageQuery): boolean {
   return (user ?? number) !== undefined && (payment ?? open ?? q ?? from ?? to) === undefined
-}
-
-/**
- * Returns the query as release 0.10 accepts it, or null if nothing can match. While that release runs, no order has a partial
- * payment or a payment method.
- */
-function toLegacyQuery({ hasProvider, ...query }: OrderPageQuery): OrderPageQuery | null {
-  if (query.payment?.startsWith('partially-') === true) return null
-  if (query.open === 'to-ship') return { ...query, open: hasProvider ? 'paid' : 'any' }
-  if (query.open === 'awaiting-payment') return hasProvider ? { ...query, open: 'unpaid' } : null
-  return query
 }
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
@@ -78,7 +70,7 @@ export class OrderReads {
     this.#pendingIntents = pendingIntents
     context.log.handleQuery(orderQuery, ({ order, user }) => this.#getLocal(order, user))
     context.log.handleQuery(pageQuery, (request) => this.listLocal(request))
-    context.log.handleQuery(summaryQuery, ({ from }) => context.reports.run(summaryReport, from))
+    context.log.handleQuery(summaryQuery, (request) => context.reports.run(summaryReport, request))
     context.rpc.handle(pendingOrdersRpc, async (_from, { user }) => ({ orders: this.#localPending(user) }))
   }
 
@@ -99,9 +91,7 @@ export class OrderReads {
     return null
   }
 
-  async list(wanted: OrderPageQuery): Promise<OrderPage> {
-    const query = this.#context.log.supports(transitionOrder) ? wanted : toLegacyQuery(wanted)
-    if (query === null) return { items: [], next: null, stale: false }
+  async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
     const isPlain = [payment, open, cursor, number, q, from, to].every((given) => given === undefined)
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
@@ -151,9 +141,9 @@ export class OrderReads {
   }
 
   /** Returns the sales summary by a stale read from a voter. */
-  async summary(from: string): Promise<OrderSummary> {
-    const options = { current: false, timeoutMs: linearizableTimeoutMs, isReport: true }
-    return await this.#context.log.query(summaryQuery, { from }, options)
+  async summary(request: SummaryQuery): Promise<OrderSummary> {
+    const options = { isLinearizable: false, timeoutMs: linearizableTimeoutMs, isReport: true }
+    return await this.#context.log.query(summaryQuery, request, options)
   }
 
   /** Reads a page from this node's rows. Only a lookup, which shoppers make, begins on the event loop. */
@@ -190,11 +180,13 @@ export class OrderReads {
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
       logger.debug({}, 'no quorum confirmed a read; falling back to a stale read')
-      const value = await ask({ current: false, timeoutMs: staleTimeoutMs }).catch((staleError: unknown) => {
-        if (!isSoukError(staleError)) throw staleError
-        if (stores.shop.replicationMode() !== 'log') throw error
-        return readLocal()
-      })
+      const value = await ask({ isLinearizable: false, timeoutMs: staleTimeoutMs }).catch(
+        (staleError: unknown) => {
+          if (!isSoukError(staleError)) throw staleError
+          if (stores.shop.replicationMode() !== 'log') throw error
+          return readLocal()
+        },
+      )
       // Throw instead of returning null, because a stale read can't prove that the order does not exist.
       if (value === null) throw error
       return { value, stale: true }
@@ -211,7 +203,7 @@ export class OrderReads {
   /** Returns the user's pending orders, from this node and the reachable members of the server set. */
   async #pending(user: UserId): Promise<OrderRecord[]> {
     const { selfId, failureDetector } = this.#context
-    const home = this.#context.homes.record(user)?.home
+    const home = this.#context.homes.assignment(user)?.home
     const members = new Set([...(home === undefined ? [] : [home]), ...this.#context.homes.serverSet(user)])
     const targets = [...members].filter((member) => member !== selfId && failureDetector.alive(member))
     const responses = await Promise.all(targets.map((member) => this.#fetchPending(member, user)))
@@ -222,7 +214,7 @@ export class OrderReads {
 
   #localPending(user: UserId): OrderRecord[] {
     const intents = this.#pendingIntents(user).slice(0, pendingOrdersMax)
-    return intents.map((intent) => pendingOrder(intent, this.#context.stores.shop))
+    return intents.map(pendingOrder)
   }
 
   async #fetchPending(member: MemberId, user: UserId): Promise<OrderRecord[]> {
@@ -230,10 +222,9 @@ export class OrderReads {
     try {
       const request = { user }
       const { orders } = await rpc.request(member, pendingOrdersRpc, request, { timeoutMs: pendingTimeoutMs })
-      const parsed = z.array(orderRecordSchema).max(pendingOrdersMax).parse(orders)
-      return parsed.filter((order) => order.user === user && order.status === 'pending')
+      return orders.filter((order) => order.user === user && order.status === 'pending')
     } catch (error) {
-      if (!isSoukError(error) && !(error instanceof z.ZodError)) throw error
+      if (!isSoukError(error)) throw error
       metrics.add('peer_requests_failed_total')
       logger.debug({ member, reason: error.message }, 'failed to fetch pending orders from a member')
       return []

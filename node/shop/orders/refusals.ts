@@ -4,16 +4,16 @@
  */
 
 import type { OrderIntent } from '../../../crdt/cart.ts'
-import { getVariantId } from '../catalog/variant.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 
 /** The most repriced or unavailable lines sent to the log to justify refusing an order. The rest go unreported. */
 export const evidenceLinesMax = 10
 
-/** Returns the intent without lines, cart entries, terms and personal data. */
-export function stripIntent({ terms: _terms, ...intent }: OrderIntent): OrderIntent {
-  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [] }
+/** Returns the intent without lines, cart entries, choices, total and personal data. */
+export function stripIntent(intent: OrderIntent): OrderIntent {
+  const { availabilityIndex } = intent.terms
+  return { ...omitPersonalData(intent), lines: [], tags: [], dots: [], terms: { availabilityIndex } }
 }
 
 /**
@@ -28,18 +28,20 @@ export function findEvidence(
   if (isSold) return { ...stripIntent(intent), tags: intent.tags.slice(0, 1) }
   const unavailable: OrderIntent['lines'][number][] = []
   const repriced: OrderIntent['lines'][number][] = []
-  for (const { sku, quantity, unitPrice } of intent.lines) {
-    const info = variants.get(sku)
-    if (info?.status !== 'active') unavailable.push({ sku, quantity, unitPrice })
-    else if (info.price !== unitPrice) repriced.push({ sku, quantity, unitPrice })
+  for (const line of intent.lines) {
+    const info = variants.get(line.variant)
+    if (info?.status !== 'active') unavailable.push(line)
+    else if (info.price !== line.unitPrice) repriced.push(line)
   }
   // Unavailable products go first so that truncation keeps them: even one makes the refusal's reason `not-for-sale`.
-  const lines = [...unavailable, ...repriced].slice(0, evidenceLinesMax)
+  const lines = [...unavailable, ...repriced]
+    .slice(0, evidenceLinesMax)
+    .map((line) => ({ ...line, title: '' }))
   return lines.length === 0 ? null : { ...stripIntent(intent), lines }
 }
 
 /** Reduces a refused intent to its repriced or unavailable lines, so that the cart can show their old prices. */
 export function trimRefusedIntent(intent: OrderIntent, { changes = [] }: OrderRecord): OrderIntent {
-  const changed = new Set(changes.map(getVariantId))
-  return { ...stripIntent(intent), lines: intent.lines.filter(({ sku }) => changed.has(sku)) }
+  const changed = new Set(changes.map(({ variant }) => variant))
+  return { ...stripIntent(intent), lines: intent.lines.filter(({ variant }) => changed.has(variant)) }
 }

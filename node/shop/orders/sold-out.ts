@@ -7,12 +7,13 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { shortageSchema } from '../stock/stock.ts'
 import { findShortages } from './apply.ts'
-import { plainIntentSchema } from './intent.ts'
+import { orderIntentSchema } from './intent.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderContext } from './orders-table.ts'
 
 const stockQuery = query('order-stock', {
-  request: plainIntentSchema.pick({ id: true, lines: true }),
+  level: 1,
+  request: orderIntentSchema.pick({ id: true, lines: true }),
   response: z.object({
     order: orderRecordSchema.nullable(),
     shortages: z.array(shortageSchema),
@@ -34,8 +35,10 @@ export function mayBeSoldOut(
   { shop: { availability } }: OrderContext,
   { lines, terms }: OrderIntent,
 ): boolean {
-  const knownIndex = terms?.availabilityIndex ?? 0
-  return lines.some(({ sku }) => availability.isSoldOut(sku) || availability.hasChangedSince(sku, knownIndex))
+  const knownIndex = terms.availabilityIndex
+  return lines.some(
+    ({ variant }) => availability.isSoldOut(variant) || availability.hasChangedSince(variant, knownIndex),
+  )
 }
 
 /**
@@ -48,10 +51,9 @@ export async function checkSoldOut(
   intent: OrderIntent,
   timeoutMs: number,
 ): Promise<OrderRecord> {
-  const lines = intent.lines.map(({ title: _title, ...line }) => line)
   const { order, shortages, availabilityIndex } = await log.query(
     stockQuery,
-    { id: intent.id, lines },
+    { id: intent.id, lines: [...intent.lines] },
     { timeoutMs },
   )
   if (order !== null) return order

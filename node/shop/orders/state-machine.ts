@@ -2,7 +2,6 @@
 
 import type { ErrorData } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import { sum } from '../quotes/rounding.ts'
 import { computeCredit, requestAll, type Credit, type Remainder } from '../quotes/totals.ts'
 import {
   getExpectedLedger,
@@ -10,15 +9,16 @@ import {
   getQuote,
   getRemainder,
   isOpenStatus,
-  isStatus,
+  isSale,
   toPaymentState,
+  type Ledger,
   type LedgerOrder,
 } from './ledger.ts'
 import type { OrderChange } from './order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord, type OrderStatus } from './order.ts'
 
 type History = OrderRecord['history']
-type Derived = Pick<OrderRecord, 'status' | 'payment' | 'credited'>
+type Derived = Pick<OrderRecord, 'status' | 'payment'>
 /** The money of a history entry. */
 export type Plan = Pick<HistoryEntry, 'amount' | 'credit'>
 /** Why a transition is not allowed. `path` names the field at fault, and `max` its limit, in units or minor units. */
@@ -30,44 +30,15 @@ export type Rejection = { readonly problem: string; readonly path?: string; read
  */
 export const changesMax = 100
 
-/** Returns whether no entry has an amount, as in every history that release 0.10 wrote. */
-export function lacksAmounts(history: History): boolean {
-  return history.every(({ amount, credit }) => amount === undefined && credit === undefined)
-}
-
-/** Returns the number of payments minus the number of refunds. */
-function countNetPayments(history: History): number {
-  const count = (status: OrderStatus): number => history.filter((entry) => entry.status === status).length
-  return count('paid') - count('refunded')
-}
-
-/** Derives the state of a history without amounts by counting payments. Unlike sums, that also works for a total of 0. */
-function countStatus(history: History): Derived {
-  let status: OrderStatus = 'pending'
-  for (const [index, { status: next }] of history.entries()) {
-    if (!isStatus(next)) continue
-    if (next === 'paid') status = status === 'placed' ? next : status
-    else if (next !== 'refunded' || countNetPayments(history.slice(0, index + 1)) === 0) status = next
-  }
-  const payments = countNetPayments(history)
-  const isActive = isOpenStatus(status) || status === 'shipped'
-  if (payments > (isActive ? 1 : 0)) return { status, payment: 'refund-due' }
-  if (payments > 0) return { status, payment: 'paid' }
-  return status === 'refunded' ? { status, payment: 'refunded' } : { status }
-}
-
-/** Derives the status, the payment state and the sum of the credits from an order's history. */
+/** Derives the status and the payment state from an order's history. */
 export function computeStatus(order: LedgerOrder): Derived {
-  if (lacksAmounts(order.history)) return countStatus(order.history)
   const ledger = getLedger(order)
-  const credited = sum(order.history.map(({ credit }) => credit?.total ?? 0))
-  const optional = { payment: toPaymentState(ledger), credited: credited === 0 ? undefined : credited }
-  return { status: ledger.status, ...omitUndefined(optional) }
+  return { status: ledger.status, ...omitUndefined({ payment: toPaymentState(ledger) }) }
 }
 
 /** Returns the order with another history, and the fields that derive from it. */
 export function withHistory(order: OrderRecord, history: History): OrderRecord {
-  const { payment: _payment, credited: _credited, ...rest } = order
+  const { payment: _payment, ...rest } = order
   return { ...rest, ...computeStatus({ ...order, history }), history }
 }
 
@@ -137,20 +108,23 @@ function planCredit(change: OrderChange, order: OrderRecord): Plan | Rejection {
   }
 }
 
-/** Plans a refund that names nothing. As in release 0.10, it returns one payment that is due, or else everything. */
-function planWholeRefund(order: OrderRecord): Plan {
-  const { paid, refunded, balance } = getExpectedLedger(order)
-  const payments = order.history.map(({ status, amount = 0 }) => (status === 'paid' ? amount : 0))
-  if (balance < 0) return { amount: Math.min(-balance, Math.max(order.total, ...payments)) }
+/** Plans a refund that names nothing. It returns one payment that is due, or else everything. */
+function planWholeRefund(order: OrderRecord, ledger: Ledger): Plan {
+  const { paid, refunded, balance } = ledger
+  const payments = order.history.map(({ status, amount }) => (status === 'paid' ? amount! : 0))
+  if (toPaymentState(ledger) === 'refund-due')
+    return { amount: Math.min(Math.abs(balance), Math.max(order.total, ...payments)) }
   const remainder = getRemainder(order)
   return { amount: paid - refunded, credit: computeCredit(getQuote(order), remainder, requestAll(remainder)) }
 }
 
 /** Returns the amount and credit of a refund, or why it is not allowed. It ignores the limit on changes. */
 export function planRefund(change: OrderChange, order: OrderRecord): Plan | Rejection {
-  const { paid, refunded, balance } = getExpectedLedger(order)
+  const ledger = getExpectedLedger(order)
+  const { paid, refunded, balance, zeroPayments } = ledger
   const max = paid - refunded
-  if (max === 0 || (change.amount ?? 0) > max)
+  const isWhole = change.amount === undefined && !namesGoods(change)
+  if ((max === 0 && !(isWhole && zeroPayments > 0)) || (change.amount ?? 0) > max)
     return {
       problem: `at most ${max} minor units can be refunded: what was paid and not yet refunded`,
       path: 'amount',
@@ -158,7 +132,7 @@ export function planRefund(change: OrderChange, order: OrderRecord): Plan | Reje
     }
   const createCredit = prepareCredit(change, order)
   if ('problem' in createCredit) return createCredit
-  if (change.amount === undefined && !namesGoods(change)) return planWholeRefund(order)
+  if (isWhole) return planWholeRefund(order, ledger)
   const due = createCredit(0).total - balance
   const amount = change.amount ?? due
   if (amount <= 0)
@@ -182,11 +156,8 @@ function isWholeRefund(change: OrderChange, order: OrderRecord): boolean {
   return change.amount === undefined ? !namesGoods(change) : change.amount === paid - refunded
 }
 
-/**
- * Returns the amount and credit of a transition, or why it is not allowed.
- * @param hasAmounts False for the rules of release 0.10, in which each payment and refund is the order's total.
- */
-export function planTransition(change: OrderChange, order: OrderRecord, hasAmounts = true): Plan | Rejection {
+/** Returns the amount and credit of a transition, or why it is not allowed. */
+export function planTransition(change: OrderChange, order: OrderRecord): Plan | Rejection {
   const { to, reference, revision, shipment } = change
   const { status, number, history } = order
   const isCorrection = status === 'shipped' && shipment !== undefined && revision !== undefined
@@ -194,15 +165,15 @@ export function planTransition(change: OrderChange, order: OrderRecord, hasAmoun
     paid: number !== null && reference !== undefined,
     shipped: isOpenStatus(status) || isCorrection,
     cancelled: isOpenStatus(status),
-    refunded: reference !== undefined && (hasAmounts ? number !== null : countNetPayments(history) > 0),
-    credited: isOpenStatus(status) || status === 'shipped',
+    refunded: number !== null && reference !== undefined,
+    credited: isSale(status),
   }[to]
   if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
   if (history.length >= changesMax && !isWholeRefund(change, order))
     return { problem: `an order has at most ${changesMax} changes` }
   if (to === 'credited') return planCredit(change, order)
-  if (to === 'paid' && hasAmounts) return planPayment(change, order)
-  return to === 'refunded' && hasAmounts ? planRefund(change, order) : {}
+  if (to === 'paid') return planPayment(change, order)
+  return to === 'refunded' ? planRefund(change, order) : {}
 }
 
 /** Returns the data of the `conflict` error that reports a rejection. */
@@ -215,17 +186,9 @@ export function toErrorData({ problem, path, max }: Rejection, status: OrderStat
 export function isRetryOf(change: OrderChange, order: OrderRecord, index: number): boolean {
   const { amount, credit } = order.history[index]!
   if (change.to !== 'credited' && !namesGoods(change))
-    return change.amount === undefined || change.amount === (amount ?? order.total)
+    return change.amount === undefined || change.amount === amount
   const plan = planTransition(change, getOrderAtRevision(order, index))
   return (
     !('problem' in plan) && JSON.stringify([plan.amount, plan.credit]) === JSON.stringify([amount, credit])
   )
-}
-
-/** Returns the change without the fields that release 0.10 lacks, if it has the same effect without them. */
-export function toLegacyChange(change: OrderChange, order: OrderRecord): OrderChange {
-  // No stock is tracked yet, so `restock` has no effect.
-  const { amount, lines: _lines, shipping: _shipping, restock: _restock, ...legacy } = change
-  const isWhole = amount === order.total && !(namesGoods(change) && order.payment === 'refund-due')
-  return change.to === 'cancelled' || (change.to !== 'credited' && isWhole) ? legacy : change
 }

@@ -45,7 +45,7 @@ function byStripe(status: HistoryEntry['status'], amount: number, reference: str
 }
 
 function store(tables: PaymentRows, record: StripeRecord, before: OrderRecord): ApplyOutcome<boolean> {
-  tables.stripe.put({ ...record, changedMs: tables.logTimeMs() })
+  tables.stripe.put({ ...record, changedMs: tables.clusterTimeMs() })
   const after = tables.orders.get(record.order)!
   return succeeded(true, after.history.length > before.history.length ? orderChanged(after) : undefined)
 }
@@ -84,7 +84,7 @@ export function applySession(
 ): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
   if (before === null || before.number === null) return failed('not-found', 'no such order')
-  const nowMs = tables.logTimeMs()
+  const nowMs = tables.clusterTimeMs()
   const record = mergeSession(tables.stripe.get(id), session, nowMs)
   const isUnwanted =
     session.status === 'open' && !isWanted(session, before, tables.deadlines.hasPassed(id, nowMs))
@@ -239,7 +239,7 @@ export function applyRefundRequest(
   }
   // An attempt that read the order before its payment at Stripe has recorded this refund as a manual one.
   if (history.some((entry) => entry.status === 'refunded' && entry.reference === reference))
-    return applyTransition(tables, { ...body, to: 'refunded' }, position, false)
+    return applyTransition(tables, { ...body, to: 'refunded' }, position)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planTransition({ ...body, to: 'refunded' }, order)
@@ -261,6 +261,6 @@ export function applyRefundRequest(
     amount: sum(added.map(({ amount }) => amount)),
     ...omitUndefined({ name, restock }),
   }
-  tables.stripe.put({ ...record, refunds: [...record.refunds, ...added], changedMs: tables.logTimeMs() })
+  tables.stripe.put({ ...record, refunds: [...record.refunds, ...added], changedMs: tables.clusterTimeMs() })
   return appendEntry(tables, order, { ...entry, ...money }, position)
 }

@@ -12,14 +12,14 @@ export const refundsMax = 500
 
 /** Records the state of a Checkout session. */
 export const recordSession = command('stripe.session', {
-  level: 11,
+  level: 1,
   body: z.object({ order: orderIdSchema, session: sessionReportSchema }),
   apply: applySession,
 })
 
 /** Records the states of a payment's refunds. */
 export const recordRefunds = command('stripe.refunds', {
-  level: 11,
+  level: 1,
   body: z.object({
     order: orderIdSchema,
     payment: stripeIdSchema,
@@ -30,7 +30,7 @@ export const recordRefunds = command('stripe.refunds', {
 
 /** Requests a refund, which the primary then makes at Stripe. */
 export const requestRefund = command('stripe.refund', {
-  level: 11,
+  level: 1,
   body: transitionBody
     .omit({ to: true, user: true, shipment: true })
     .extend({ reference: text().min(1).max(referenceLengthMax) }),

@@ -15,12 +15,17 @@ export type OrderState = z.infer<typeof orderStateSchema>
 
 /** Reads an order's state by its id or that of a payment. The result is null if there is no such order. */
 export const orderStateQuery = query('stripe-order', {
+  level: 1,
   request: z.union([z.object({ order: orderIdSchema }), z.object({ payment: stripeIdSchema })]),
   response: orderStateSchema.nullable(),
 })
 
 /** Reads the work that is left. */
-export const backlogQuery = query('stripe-backlog', { request: z.object({}), response: backlogSchema })
+export const backlogQuery = query('stripe-backlog', {
+  level: 1,
+  request: z.object({}),
+  response: backlogSchema,
+})
 
 /** Requests the state of a member's connection to Stripe. */
 export const connectionRpc = rpc('stripe', { request: z.object({}), response: connectionSchema })

@@ -14,23 +14,20 @@ export const paymentsModule = defineModule({
   tables: { stripe_orders: 'voters', stripe_payments: 'voters' },
   meta: {},
   migrations: {
-    shop: {
-      28: {
-        additive: `
-          CREATE TABLE stripe_orders (
-            "order" TEXT PRIMARY KEY,
-            is_open INTEGER NOT NULL,
-            has_pending_refund INTEGER NOT NULL,
-            has_failed_refund INTEGER NOT NULL,
-            changed_ms INTEGER NOT NULL,
-            json TEXT NOT NULL
-          ) WITHOUT ROWID;
-          CREATE INDEX stripe_orders_open ON stripe_orders (is_open, "order", changed_ms) WHERE is_open = 1;
-          CREATE INDEX stripe_orders_pending ON stripe_orders (has_pending_refund, changed_ms) WHERE has_pending_refund = 1;
-          CREATE INDEX stripe_orders_failed ON stripe_orders (has_failed_refund, changed_ms) WHERE has_failed_refund = 1;
-          CREATE TABLE stripe_payments (id TEXT PRIMARY KEY, "order" TEXT NOT NULL) WITHOUT ROWID;`,
-      },
-    },
+    shop: [
+      `CREATE TABLE stripe_orders (
+        "order" TEXT PRIMARY KEY,
+        is_open INTEGER NOT NULL,
+        has_pending_refund INTEGER NOT NULL,
+        has_failed_refund INTEGER NOT NULL,
+        changed_ms INTEGER NOT NULL,
+        json TEXT NOT NULL
+      ) WITHOUT ROWID;
+      CREATE INDEX stripe_orders_open ON stripe_orders (is_open, "order", changed_ms) WHERE is_open = 1;
+      CREATE INDEX stripe_orders_pending ON stripe_orders (has_pending_refund, changed_ms) WHERE has_pending_refund = 1;
+      CREATE INDEX stripe_orders_failed ON stripe_orders (has_failed_refund, changed_ms) WHERE has_failed_refund = 1;
+      CREATE TABLE stripe_payments (id TEXT PRIMARY KEY, "order" TEXT NOT NULL) WITHOUT ROWID;`,
+    ],
   },
   rows: ({ connection }) => ({ stripe: new StripeTable(connection) }),
   rpcs: [connectionRpc],

@@ -12,7 +12,7 @@ import type { OrderService } from '../orders/orders.ts'
 import { toErrorData } from '../orders/state-machine.ts'
 import { toStripeAmount } from './amounts.ts'
 import { StripeClient } from './client.ts'
-import { recordSession, requestRefund } from './commands.ts'
+import { requestRefund } from './commands.ts'
 import { backlogQuery, connectionRpc, orderStateQuery, type OrderState } from './messages.ts'
 import { isActive, listedMax, type Backlog, type StripeRecord, type StripeStatus } from './payment.ts'
 import { StripePoller } from './poller.ts'
@@ -103,11 +103,6 @@ export class StripeService {
     if (this.hasKey) new StripePoller(this.#context, this.#client, this.#reconciler).start()
   }
 
-  /** Returns whether shoppers can pay through this node. They can't while a member runs release 0.10. */
-  isAvailable(): boolean {
-    return this.hasKey && this.#context.log.supports(recordSession)
-  }
-
   /** Returns whether this node has a test key, with which test cards pay for orders. */
   isTestMode(): boolean {
     return this.hasKey && !this.#client.gateway.isLive
@@ -162,7 +157,7 @@ export class StripeService {
     const { clock, logger } = this.#context
     const nowMs = clock.monotonicMs()
     const dueMs = Math.max(this.#nextRefreshMs, (this.#refreshedMs.peek(id) ?? -Infinity) + refreshIntervalMs)
-    if (!this.isAvailable() || nowMs < dueMs) return
+    if (!this.hasKey || nowMs < dueMs) return
     this.#nextRefreshMs = nowMs + refreshGapMs
     this.#refreshedMs.set(id, nowMs)
     const check = async (): Promise<void> => {
@@ -184,7 +179,7 @@ export class StripeService {
    */
   async receiveWebhook(body: Uint8Array, signature: string): Promise<void> {
     const notice = await this.#client.verify(body, signature)
-    if (notice !== null && this.isAvailable()) await this.#reconciler.handle(notice)
+    if (notice !== null) await this.#reconciler.handle(notice)
   }
 
   /** Returns an order's sessions and refunds, or null if there is no such order. @throws `no-primary` */
@@ -235,7 +230,6 @@ export class StripeService {
   async status(): Promise<StripeStatus> {
     const { log, rpc, failureDetector } = this.#context
     const own = this.#client.connection()
-    if (!log.supports(recordSession)) return { nodes: [own], backlog: null }
     const options = { timeoutMs: statusTimeoutMs }
     const [backlog, ...others] = await Promise.all([
       log.query(backlogQuery, {}, options).catch(ignoreExpected),

@@ -6,7 +6,6 @@ import { LruMap } from '../../util/lru.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
 import { orderChanged } from '../orders/apply.ts'
 import type { StripeClient } from './client.ts'
-import { recordSession } from './commands.ts'
 import { isLater } from './payment.ts'
 import { getFailure, type Notice } from './port.ts'
 import type { Reconciler } from './reconciler.ts'
@@ -52,18 +51,13 @@ export class StripePoller {
   start(): void {
     const { clock, raftDriver, shop } = this.#context
     raftDriver.applied.on((batch) => {
-      if (!this.#isInCharge()) return
+      if (!this.#context.log.isPrimary()) return
       for (const { id } of collectEffects(batch, orderChanged))
         if (this.#changed.size < rememberedMax && shop.stripe.isOpen(id)) this.#changed.add(id)
       if (this.#changed.size > 0) clock.defer(() => this.#startChanged())
     })
     every(clock, tickMs, () => this.#tick())
     repeatingTask(this.#context, tickMs, () => this.#readEvents(), 'failed to read the events of Stripe')
-  }
-
-  #isInCharge(): boolean {
-    const { log } = this.#context
-    return log.isPrimary() && log.supports(recordSession)
   }
 
   #hasRoom(): boolean {
@@ -78,7 +72,7 @@ export class StripePoller {
   }
 
   #tick(): void {
-    if (!this.#isInCharge()) return this.#changed.clear()
+    if (!this.#context.log.isPrimary()) return this.#changed.clear()
     const { clock, shop } = this.#context
     this.#startsLeft = ordersMax
     this.#startChanged()
@@ -117,7 +111,7 @@ export class StripePoller {
 
   /** Takes one step of a pass. It finds refunds that were made or failed at Stripe, and payments that a restore lost. */
   async #readEvents(): Promise<void> {
-    if (!this.#isInCharge()) return
+    if (!this.#context.log.isPrimary()) return
     const { clock, clusterTime } = this.#context
     const { keyId } = this.#client.gateway
     if (keyId !== this.#events.keyId)

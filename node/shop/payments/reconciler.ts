@@ -43,8 +43,7 @@ export class Reconciler {
 
   /** Reads an order's state, linearizably. Returns null if there is no such order. */
   async read(key: { order: OrderId } | { payment: string }): Promise<OrderState | null> {
-    const { log } = this.#context
-    return log.supports(recordSession) ? await log.query(orderStateQuery, key) : null
+    return await this.#context.log.query(orderStateQuery, key)
   }
 
   /** Does all that is left to do for an order. Only the primary calls it, so that refunds rarely meet at Stripe. */

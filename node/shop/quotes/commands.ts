@@ -6,7 +6,7 @@ import type { QuoteRows } from './pricing-table.ts'
 
 /** Replaces the checkout settings, with `revision` by compare-and-set. Writing the current value succeeds, so retries are idempotent. */
 export const configureCheckout = command('checkout.configure', {
-  level: 11,
+  level: 1,
   body: z.object({ settings: checkoutSettingsSchema, revision: z.int().min(0).optional() }),
   apply({ pricing }: QuoteRows, { settings, revision }, { index }) {
     const before = pricing.settings()

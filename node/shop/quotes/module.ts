@@ -3,8 +3,9 @@ import { cartsModule } from '../carts/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { discountsModule } from '../discounts/module.ts'
 import { settingsModule } from '../settings/module.ts'
+import { checkoutSettingsSchema } from './checkout-settings.ts'
 import { configureCheckout } from './commands.ts'
-import { PricingTable } from './pricing-table.ts'
+import { PricingTable, pricingEventTypes } from './pricing-table.ts'
 import { QuoteService } from './quotes.ts'
 
 /** Shipping, tax and the total of an order. */
@@ -13,8 +14,18 @@ export const quotesModule = defineModule({
   needs: [settingsModule, catalogModule, cartsModule, discountsModule],
   tables: {},
   meta: {},
-  rows: ({ connection }, rows) => ({ pricing: new PricingTable(connection, rows) }),
+  rows: ({ connection }, rows) => ({
+    pricing: new PricingTable(connection, rows, rows.events.createAppender(pricingEventTypes)),
+  }),
   commands: [configureCheckout],
+  events: {
+    types: pricingEventTypes,
+    payload: {
+      /** The current checkout settings. */
+      checkoutSettings: checkoutSettingsSchema,
+    },
+    load: ({ pricing }) => ({ checkoutSettings: pricing.settings().value }),
+  },
   digest: null,
   create: (core, { settings, discounts }) => ({ quotes: new QuoteService(core, settings, discounts) }),
 })

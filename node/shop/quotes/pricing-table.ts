@@ -4,14 +4,17 @@ import { LruMap } from '../../util/lru.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 import type { Measurement } from '../catalog/unit-price.ts'
 import { variantDefaults } from '../catalog/variant.ts'
-import { appendEvent } from '../schema/append-event.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { SettingValue } from '../settings/setting.ts'
 import type { SettingRows } from '../settings/settings-table.ts'
 import { hasRates, initialCheckoutSettings, type CheckoutSettings } from './checkout-settings.ts'
 import { quote, type PricingAttributes, type QuoteChoices, type QuoteResult } from './quote.ts'
 
-/** The dot keeps `preference.set`, which stores any JSON, from writing a row that the state machine trusts. */
-const settingName = 'checkout.v1'
+/** The events about the checkout settings. */
+export const pricingEventTypes = ['checkout-settings.updated'] as const
+
+/** The dot keeps `setting.set`, which stores any JSON, from writing a row that the state machine trusts. */
+const settingName = 'checkout.settings'
 /** Capacity of the attribute cache (a few megabytes). */
 const cachedMax = 20_000
 
@@ -34,16 +37,20 @@ function pickAttributes(variant: Attributes): Attributes {
 
 const defaultAttributes = pickAttributes(variantDefaults)
 
-/** The checkout settings, a row of `preferences`, and the variant attributes that they refer to. Every node has both. */
+/** The checkout settings, a row of `settings`, and the variant attributes that they refer to. Every node has both. */
 export class PricingTable {
-  readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof pricingEventTypes>
   readonly #rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>
   readonly #attributes = new LruMap<VariantId, Attributes>(cachedMax)
   /** The parsed settings, and the newest revision of any setting when they were last compared with their row. */
   #cached: { readonly newestIndex: LogIndex; readonly settings: SettingValue<CheckoutSettings> } | null = null
 
-  constructor(connection: Connection, rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>) {
-    this.#connection = connection
+  constructor(
+    connection: Connection,
+    rows: Pick<QuoteRows, 'settings' | 'products' | 'variants'>,
+    appendEvent: AppendEvent<typeof pricingEventTypes>,
+  ) {
+    this.#appendEvent = appendEvent
     this.#rows = rows
     rows.products.written.on(() => this.#attributes.clear())
     connection.onReset(() => {
@@ -65,7 +72,7 @@ export class PricingTable {
 
   putSettings(settings: CheckoutSettings, index: LogIndex): void {
     this.#rows.settings.put({ name: settingName, revision: index, json: JSON.stringify(settings) })
-    appendEvent(this.#connection, 'checkout-settings.updated', 'shop')
+    this.#appendEvent('checkout-settings.updated', 'shop')
   }
 
   /** Prices lines with the current settings and catalog. */

@@ -56,8 +56,7 @@ export class QuoteService {
 
   /**
    * Replaces the checkout settings, and returns the new revision. `revision` is a precondition.
-   * @throws `invalid-request` with `errors` by field, `precondition-failed`, `too-large`, `no-primary`,
-   * `outcome-unknown`, or `conflict` while a member runs an older release
+   * @throws `invalid-request` with `errors` by field, `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`
    */
   async configure(settings: CheckoutSettings, revision?: number): Promise<number> {
     requireValid(findSettingsErrors(settings))

@@ -3,6 +3,7 @@
 import { isCountry } from '../../util/countries.ts'
 import { toFieldErrors, type FieldError } from '../../util/field-errors.ts'
 import { normalizePercent } from '../../util/money.ts'
+import { Temporal } from '../../util/temporal.ts'
 import {
   checkoutSettingsSchema,
   hasRates,

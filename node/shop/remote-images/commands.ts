@@ -79,7 +79,7 @@ function scanProducts(rows: RemoteImageRows, handles: readonly Handle[]): Handle
 
 /** Requests copies for the whole catalog, or new attempts for the images that failed. */
 export const startCopying = command('remote-images.start', {
-  level: 10,
+  level: 1,
   body: z.object({ scope: z.enum(['catalog', 'failures']) }),
   apply({ remoteImages }: RemoteImageRows, { scope }) {
     remoteImages.setProgress(scope === 'catalog' ? { scanAfter: '' } : { isRetrying: true })
@@ -95,7 +95,7 @@ export function hasRequests({ copyRequests, remoteImages }: RemoteImageRows): bo
 
 /** Turns the next part of the requested work into pending images. */
 export const scanRequests = command('remote-images.scan', {
-  level: 10,
+  level: 1,
   body: z.object({}),
   apply(rows: RemoteImageRows) {
     const { copyRequests, products, remoteImages } = rows
@@ -117,7 +117,7 @@ export const scanRequests = command('remote-images.scan', {
 
 /** Records the results of attempts, and why copying is paused. A result for an image that is not pending is ignored. */
 export const recordResults = command('remote-images.record', {
-  level: 10,
+  level: 1,
   body: z.object({ results: z.array(resultSchema).max(resultsMax), pauseReason: reasonSchema.nullable() }),
   apply({ remoteImages }: RemoteImageRows, { results, pauseReason }) {
     remoteImages.setProgress({ pauseReason })
@@ -138,7 +138,7 @@ export const recordResults = command('remote-images.record', {
 
 /** Fails the next pending images of a host without requesting them. Returns whether there may be more. */
 export const abandonHost = command('remote-images.abandon', {
-  level: 10,
+  level: 1,
   body: z.object({ host: text().max(1_000), failure: reasonSchema }),
   result: z.boolean(),
   apply({ remoteImages }: RemoteImageRows, { host, failure }) {
@@ -166,7 +166,7 @@ function pruneUses({ products, remoteImages }: RemoteImageRows, handle: Handle):
  * are now, so it overwrites no edit.
  */
 export const rewriteProducts = command('remote-images.rewrite', {
-  level: 10,
+  level: 1,
   body: z.object({}),
   apply(rows: RemoteImageRows, _body, { atMs }) {
     const read = readProducts(rows, rows.remoteImages.listOutdatedProducts(imagesPerCommandMax))

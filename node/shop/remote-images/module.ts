@@ -13,36 +13,33 @@ export const remoteImagesModule = defineModule({
   tables: { remote_images: 'voters', remote_image_uses: 'voters' },
   meta: { remote_images: 'voters' },
   migrations: {
-    shop: {
-      21: {
-        additive: `
-          CREATE TABLE remote_images (
-            id INTEGER PRIMARY KEY,
-            key TEXT NOT NULL UNIQUE,
-            url TEXT NOT NULL,
-            host TEXT NOT NULL,
-            state TEXT NOT NULL DEFAULT 'pending',
-            attempts INTEGER NOT NULL DEFAULT 0,
-            due_ms INTEGER NOT NULL DEFAULT 0,
-            copy TEXT,
-            failure TEXT
-          );
-          CREATE INDEX remote_images_pending ON remote_images (host, due_ms) WHERE state = 'pending';
-          CREATE INDEX remote_images_stored ON remote_images (id) WHERE state = 'stored';
-          CREATE INDEX remote_images_failing ON remote_images (id) WHERE failure IS NOT NULL;
-          CREATE TABLE remote_image_uses (
-            handle TEXT NOT NULL,
-            image INTEGER NOT NULL,
-            is_stale INTEGER NOT NULL DEFAULT 0,
-            PRIMARY KEY (handle, image)
-          ) WITHOUT ROWID;
-          CREATE INDEX remote_image_uses_by_image ON remote_image_uses (image, handle);
-          CREATE INDEX remote_image_uses_stale ON remote_image_uses (handle) WHERE is_stale = 1;
-          CREATE TRIGGER remote_image_uses_changed AFTER INSERT ON catalog_history BEGIN
-            UPDATE remote_image_uses SET is_stale = 1 WHERE handle = NEW.handle;
-          END;`,
-      },
-    },
+    shop: [
+      `CREATE TABLE remote_images (
+        id INTEGER PRIMARY KEY,
+        key TEXT NOT NULL UNIQUE,
+        url TEXT NOT NULL,
+        host TEXT NOT NULL,
+        state TEXT NOT NULL DEFAULT 'pending',
+        attempts INTEGER NOT NULL DEFAULT 0,
+        due_ms INTEGER NOT NULL DEFAULT 0,
+        copy TEXT,
+        failure TEXT
+      );
+      CREATE INDEX remote_images_pending ON remote_images (host, due_ms) WHERE state = 'pending';
+      CREATE INDEX remote_images_stored ON remote_images (id) WHERE state = 'stored';
+      CREATE INDEX remote_images_failing ON remote_images (id) WHERE failure IS NOT NULL;
+      CREATE TABLE remote_image_uses (
+        handle TEXT NOT NULL,
+        image INTEGER NOT NULL,
+        is_stale INTEGER NOT NULL DEFAULT 0,
+        PRIMARY KEY (handle, image)
+      ) WITHOUT ROWID;
+      CREATE INDEX remote_image_uses_by_image ON remote_image_uses (image, handle);
+      CREATE INDEX remote_image_uses_stale ON remote_image_uses (handle) WHERE is_stale = 1;
+      CREATE TRIGGER remote_image_uses_changed AFTER INSERT ON catalog_history BEGIN
+        UPDATE remote_image_uses SET is_stale = 1 WHERE handle = NEW.handle;
+      END;`,
+    ],
   },
   rows: (database) => ({ remoteImages: new RemoteImageTable(database) }),
   commands: [startCopying, scanRequests, recordResults, abandonHost, rewriteProducts],

@@ -20,6 +20,7 @@ const urlLengthMax = 2_000
 const cursorList = 'remote-images'
 
 const statusQuery = query('remote-images', {
+  level: 1,
   request: z.object({ after: z.number() }),
   response: copyStatusSchema,
 })
@@ -52,7 +53,7 @@ export class RemoteImageService {
       return await log.query(statusQuery, request, { timeoutMs: statusTimeoutMs })
     } catch (error) {
       if (!isSoukError(error) || error.code !== 'no-primary') throw error
-      return await log.query(statusQuery, request, { current: false, timeoutMs: statusTimeoutMs })
+      return await log.query(statusQuery, request, { isLinearizable: false, timeoutMs: statusTimeoutMs })
     }
   }
 

@@ -5,8 +5,8 @@ import { settingLengthMax } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
 /** Compare-and-set of one setting. Writing the current value succeeds, so retries are idempotent. */
-export const setSetting = command('preference.set', {
-  level: 7,
+export const setSetting = command('setting.set', {
+  level: 1,
   /**
    * `revision` is the expected current revision. `json` is stored without checking the setting's schema, so that voters on
    * releases with different schemas reach the same result.

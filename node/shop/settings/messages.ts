@@ -7,8 +7,8 @@ import { settingLengthMax } from './setting.ts'
 export const settingChanges = tableChanges({
   kind: 'settings',
   label: 'settings and API keys',
-  field: 'preferencesIndex',
-  rpc: 'preferences-since',
+  field: 'settingsIndex',
+  rpc: 'setting-changes',
   row: z.object({ name: text().max(40), revision: z.int().min(0), json: text().max(settingLengthMax) }),
   pageSize: 4,
 })

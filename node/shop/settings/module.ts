@@ -7,8 +7,13 @@ import { SettingsService } from './settings.ts'
 /** The merchant's settings, replicated to every node. */
 export const settingsModule = defineModule({
   name: 'settings',
-  tables: { preferences: 'every-node' },
+  tables: { settings: 'every-node' },
   meta: {},
+  migrations: {
+    shop: [
+      `CREATE TABLE settings (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID`,
+    ],
+  },
   rows: ({ connection }) => ({ settings: new SettingsTable(connection) }),
   changes: [settingChanges],
   commands: [setSetting],

@@ -7,8 +7,6 @@ export type Setting<Value> = {
   readonly schema: z.ZodType<Value>
   /** The default, used while the setting is unset or its stored value fails validation. */
   readonly initial: Value
-  /** Returns the feature in a value that an older release would drop when it rewrites the setting, or null. */
-  findFeature?(value: Value): { readonly kind: string; readonly level: number } | null
 }
 
 /** A setting's value and revision. The revision increases with each change, and is 0 if it was never set. */

@@ -8,22 +8,22 @@ type SettingRow = { readonly name: string; readonly revision: LogIndex; readonly
 /** The `shop.db` tables available to the settings module. */
 export type SettingRows = ClusterRows & { readonly settings: SettingsTable }
 
-/** Stores the settings in the `preferences` table. A revision is the log index of the last change. */
+/** Stores the settings in the `settings` table. A revision is the log index of the last change. */
 export class SettingsTable {
   readonly #connection: Connection
   readonly #newest: CachedMax
 
   constructor(connection: Connection) {
     this.#connection = connection
-    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM preferences')
+    this.#newest = new CachedMax(connection, 'SELECT max(revision) AS max FROM settings')
   }
 
   get(name: string): SettingRow | null {
-    return this.#connection.one<SettingRow>('SELECT * FROM preferences WHERE name = ?', name) ?? null
+    return this.#connection.one<SettingRow>('SELECT * FROM settings WHERE name = ?', name) ?? null
   }
 
   put({ name, revision, json }: SettingRow): void {
-    const sql = 'INSERT OR REPLACE INTO preferences (name, revision, json) VALUES (?, ?, ?)'
+    const sql = 'INSERT OR REPLACE INTO settings (name, revision, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, name, revision, json)
     this.#newest.invalidate()
   }
@@ -34,7 +34,7 @@ export class SettingsTable {
 
   /** Returns the settings changed after a log index, in log order. */
   since(afterIndex: LogIndex, limit: number): SettingRow[] {
-    const sql = 'SELECT * FROM preferences WHERE revision > ? ORDER BY revision LIMIT ?'
+    const sql = 'SELECT * FROM settings WHERE revision > ? ORDER BY revision LIMIT ?'
     return this.#connection.all<SettingRow>(sql, afterIndex, limit)
   }
 }

@@ -1,5 +1,4 @@
 import type { ChangePuller } from '../../core/log/change-puller.ts'
-import { unsupportedCommand } from '../../core/log/commands.ts'
 import type { Core } from '../../core/wiring.ts'
 import { Emitter } from '../../util/emitter.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
@@ -63,17 +62,13 @@ export class SettingsService {
 
   /**
    * Writes a setting if `revision` is current, waits briefly for the local replica, and returns the new revision.
-   * @throws SoukError `precondition-failed`, `too-large`, `no-primary`, `outcome-unknown`, or `conflict` while a member
-   * runs an older release.
+   * @throws SoukError `precondition-failed`, `too-large`, `no-primary` or `outcome-unknown`.
    */
-  async write<Value>(setting: Setting<Value>, value: Value, revision: number): Promise<number> {
-    const { name, schema } = setting
+  async write<Value>({ name, schema }: Setting<Value>, value: Value, revision: number): Promise<number> {
     const json = JSON.stringify(schema.parse(value))
     if (json.length > settingLengthMax)
       throw new SoukError('too-large', `the setting is larger than ${settingLengthMax / 1_000} kB`)
     const { log } = this.#context
-    const feature = setting.findFeature?.(value) ?? null
-    if (feature !== null && !log.supports(feature)) throw unsupportedCommand(feature)
     const { revision: next } = await log.propose(setSetting, log.freshCommandId(), { name, revision, json })
     await this.waitForRevision(next)
     return next

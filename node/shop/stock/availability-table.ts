@@ -19,7 +19,7 @@ export const availabilityChanges = tableChanges({
   kind: 'availability',
   label: 'sold-out variants',
   field: 'availabilityIndex',
-  rpc: 'availability-since',
+  rpc: 'availability-changes',
   row: rowSchema,
   pageSize: variantsMax,
 })

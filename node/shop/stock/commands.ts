@@ -34,7 +34,7 @@ type StoredLevels = { readonly levels: ([quantity: number, allowsOversell: numbe
 
 /** Changes the stock of some variants: all of them, or none. The result is their new stock, in the same order. */
 export const updateStock = command('stock.update', {
-  level: 11,
+  level: 1,
   body: z.object({ changes: z.array(stockChangeSchema).min(1).max(stockChangesMax) }),
   isRepeatableForDay: true,
   apply({ stock, variants }: StockRows, { changes }, { index }) {
@@ -71,7 +71,7 @@ export const updateStock = command('stock.update', {
  * no order can buy a new variant before it has its stock. `importId` is the same for all batches and retries of one import.
  */
 export const importProducts = command('stock.import', {
-  level: 11,
+  level: 1,
   body: z.object({
     products: z
       .array(importedProductSchema)
@@ -83,7 +83,7 @@ export const importProducts = command('stock.import', {
   }),
   isRepeatableForDay: true,
   apply(rows: StockRows, { products, importId, ...options }, { atMs, index }) {
-    const source = { importId, nowMs: rows.logTimeMs() }
+    const source = { importId, nowMs: rows.clusterTimeMs() }
     return applyCatalogChange(
       rows,
       {

@@ -1,9 +1,15 @@
+import { z } from 'zod'
 import { defineModule } from '../../core/module.ts'
+import { variantIdSchema } from '../../util/id-schemas.ts'
+import type { Handle, VariantId } from '../../util/ids.ts'
+import { parseProduct } from '../catalog/canonical.ts'
+import { productEventTypes } from '../catalog/history-table.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { AvailabilityTable, availabilityChanges } from './availability-table.ts'
 import { importProducts, updateStock } from './commands.ts'
 import { StockService } from './service.ts'
-import { StockTable } from './stock-table.ts'
+import { StockTable, stockEventTypes } from './stock-table.ts'
+import { stockItemSchema } from './stock.ts'
 
 /** Stock. The log entry that places an order also takes its units. */
 export const stockModule = defineModule({
@@ -12,33 +18,47 @@ export const stockModule = defineModule({
   tables: { stock: 'voters', availability: 'every-node' },
   meta: {},
   migrations: {
-    shop: {
-      22: {
-        additive: `
-          CREATE TABLE stock (
-            variant TEXT PRIMARY KEY,
-            quantity INTEGER NOT NULL,
-            allows_oversell INTEGER NOT NULL,
-            import_id INTEGER,
-            imported_at_ms INTEGER
-          ) WITHOUT ROWID;
-          CREATE INDEX stock_low ON stock (variant) WHERE quantity <= 5;
-          CREATE INDEX stock_sold_out ON stock (variant) WHERE quantity <= 0 AND allows_oversell = 0;
-          CREATE TABLE availability (
-            variant TEXT PRIMARY KEY,
-            is_sold_out INTEGER NOT NULL,
-            revision INTEGER NOT NULL
-          ) WITHOUT ROWID;
-          CREATE INDEX availability_by_revision ON availability (revision);`,
-      },
-    },
+    shop: [
+      `CREATE TABLE stock (
+        variant TEXT PRIMARY KEY,
+        quantity INTEGER NOT NULL,
+        allows_oversell INTEGER NOT NULL,
+        import_id INTEGER,
+        imported_at_ms INTEGER
+      ) WITHOUT ROWID;
+      CREATE INDEX stock_low ON stock (variant) WHERE quantity <= 5;
+      CREATE INDEX stock_sold_out ON stock (variant) WHERE quantity <= 0 AND allows_oversell = 0;
+      CREATE TABLE availability (
+        variant TEXT PRIMARY KEY,
+        is_sold_out INTEGER NOT NULL,
+        revision INTEGER NOT NULL
+      ) WITHOUT ROWID;
+      CREATE INDEX availability_by_revision ON availability (revision);`,
+    ],
   },
-  rows: ({ connection }, { variants }) => {
+  rows: ({ connection }, { variants, events }) => {
     const availability = new AvailabilityTable(connection)
-    return { availability, stock: new StockTable(connection, availability, variants) }
+    const appendEvent = events.createAppender(stockEventTypes)
+    return { availability, stock: new StockTable(connection, availability, variants, appendEvent) }
   },
   changes: [availabilityChanges],
   commands: [updateStock, importProducts],
-  digest: ({ availability }) => (availability.newestIndex() === 0 ? undefined : availability.newestIndex()),
+  events: {
+    types: [...stockEventTypes, ...productEventTypes],
+    payload: {
+      /** The variant with its current stock. Absent if it was deleted. */
+      stock: stockItemSchema,
+      /** For an event about a product: its variants that are sold out, if any. */
+      soldOut: z.array(variantIdSchema),
+    },
+    load: ({ stock, availability, products }, { type, subject }) => {
+      if (type.startsWith('stock.')) return { stock: stock.getItem(subject as VariantId) }
+      const product = availability.newestIndex() === 0 ? null : products.text(subject as Handle)
+      const variants = product === null ? [] : parseProduct(product).variants
+      const soldOut = variants.map(({ id }) => id).filter((id) => availability.isSoldOut(id))
+      return soldOut.length === 0 ? {} : { soldOut }
+    },
+  },
+  digest: ({ availability }) => availability.newestIndex(),
   create: (core, { catalog }) => ({ stock: new StockService(core, catalog) }),
 })

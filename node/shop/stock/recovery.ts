@@ -1,7 +1,7 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 
 const soldOut = 'SELECT variant FROM availability WHERE is_sold_out = 1'
-const inCatalog = 'variant IN (SELECT sku FROM variants)'
+const inCatalog = 'variant IN (SELECT id FROM variants)'
 
 /**
  * Makes the missing or outdated stock of a recovered non-voter agree with its `availability`. A sold-out variant is tracked

@@ -24,11 +24,13 @@ import {
 } from './stock.ts'
 
 const levelsQuery = query('stock-levels', {
+  level: 1,
   request: z.object({ variants: z.array(variantIdSchema).max(variantsMax) }),
   response: z.array(variantStockSchema),
 })
 
 const pageQuery = query('stock-page', {
+  level: 1,
   request: z.object({
     filter: trackedFilterSchema,
     after: text().max(2_000),
@@ -62,11 +64,6 @@ export class StockService {
     log.handleQuery(pageQuery, ({ filter, after, limit }) => shop.stock.page(filter, after, limit))
   }
 
-  /** Returns false while a member runs release 0.10. Until then, no variant is tracked. */
-  isSupported(): boolean {
-    return this.#context.log.supports(updateStock)
-  }
-
   /** Returns whether a variant is sold out. It reads the local replica, which normally lags by under a second. */
   isSoldOut(variant: VariantId): boolean {
     return this.#context.shop.availability.isSoldOut(variant)
@@ -79,7 +76,6 @@ export class StockService {
 
   /** Returns the stock of the variants, in the same order, by one linearizable read per 2,048. @throws `no-primary` */
   async getLevels(variants: readonly VariantId[], options?: QueryOptions): Promise<VariantStock[]> {
-    if (!this.isSupported()) return variants.map((variant) => ({ variant, level: null }))
     const levels: VariantStock[] = []
     for (let at = 0; at < variants.length; at += variantsMax) {
       const request = { variants: variants.slice(at, at + variantsMax) }
@@ -95,9 +91,7 @@ export class StockService {
     limit: number,
     options?: QueryOptions,
   ): Promise<StockItem[]> {
-    return this.isSupported()
-      ? await this.#context.log.query(pageQuery, { filter, after, limit }, options)
-      : []
+    return await this.#context.log.query(pageQuery, { filter, after, limit }, options)
   }
 
   /**

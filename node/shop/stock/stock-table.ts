@@ -4,7 +4,7 @@ import { dayMs, type LogIndex, type VariantId } from '../../util/ids.ts'
 import type { Product } from '../catalog/product.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 import type { VariantTable } from '../catalog/variants-table.ts'
-import { appendEvent } from '../schema/append-event.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { AvailabilityTable } from './availability-table.ts'
 import {
   applyImportedStock,
@@ -16,6 +16,9 @@ import {
   type StockLevel,
   type TrackedFilter,
 } from './stock.ts'
+
+/** The events about the stock of a variant. Their subject is its id. */
+export const stockEventTypes = ['stock.updated', 'stock.sold-out', 'stock.available'] as const
 
 /** The `shop.db` tables that stock commands use. */
 export type StockRows = CatalogRows & { readonly stock: StockTable; readonly availability: AvailabilityTable }
@@ -30,13 +33,20 @@ const pageSql = {
 /** The `stock` table, with a row for each tracked variant. Every write also updates `availability`. */
 export class StockTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof stockEventTypes>
   readonly #availability: AvailabilityTable
   readonly #variants: VariantTable
   /** 1 if any variant is tracked. Orders in a shop without stock then need no query. */
   readonly #isUsed: CachedMax
 
-  constructor(connection: Connection, availability: AvailabilityTable, variants: VariantTable) {
+  constructor(
+    connection: Connection,
+    availability: AvailabilityTable,
+    variants: VariantTable,
+    appendEvent: AppendEvent<typeof stockEventTypes>,
+  ) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
     this.#availability = availability
     this.#isUsed = new CachedMax(connection, "SELECT 1 AS max FROM stock WHERE variant > '' LIMIT 1")
     this.#variants = variants
@@ -102,7 +112,7 @@ export class StockTable {
     index: LogIndex,
   ): boolean {
     if (isSameLevel(before, after)) return false
-    appendEvent(this.#connection, 'stock.updated', variant)
+    this.#appendEvent('stock.updated', variant)
     this.#write(variant, before, after, index)
     if (after === null || this.#isUsed.get() === 0) this.#isUsed.invalidate()
     return true
@@ -140,6 +150,6 @@ export class StockTable {
     const isAvailable = canSell(after)
     if (canSell(before) === isAvailable) return
     this.#availability.put({ variant, isSoldOut: isAvailable ? 0 : 1, revision: index })
-    appendEvent(this.#connection, isAvailable ? 'stock.available' : 'stock.sold-out', variant)
+    this.#appendEvent(isAvailable ? 'stock.available' : 'stock.sold-out', variant)
   }
 }

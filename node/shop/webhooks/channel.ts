@@ -1,11 +1,11 @@
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { FeedRows } from '../events/commands.ts'
 import type { Delivery, Progress } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
-import type { ShopEvent } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
+import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { saveProgress } from './commands.ts'
@@ -46,7 +46,7 @@ export class WebhookChannel implements Channel<Delivery> {
 
   readers(): Reader[] {
     return Object.entries(this.#context.settings.read(webhookSetting).value).map(([name, webhook]) => {
-      const mode = webhook.off === null ? 'on' : 'off'
+      const mode = webhook.disabled === null ? 'on' : 'off'
       return {
         name,
         run: webhook.run,
@@ -65,7 +65,7 @@ export class WebhookChannel implements Channel<Delivery> {
     await log.propose(saveProgress, log.freshCommandId(), { progress })
   }
 
-  async send(name: string, event: ShopEvent): Promise<Delivery & { readonly outcome: DeliveryOutcome }> {
+  async send(name: string, event: FeedEvent): Promise<Delivery & { readonly outcome: DeliveryOutcome }> {
     const { settings, sender } = this.#context
     // The dispatcher got `name` from `readers` in this same turn of the event loop.
     const webhook = settings.read(webhookSetting).value[name] as Webhook

@@ -6,8 +6,8 @@ import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import { droppedEventsMax, webhooksMax } from './webhook.ts'
 
 /** Replaces the delivery checkpoints of all webhooks at once, which also drops those of deleted webhooks. */
-export const saveProgress = command('webhooks.reached', {
-  level: 8,
+export const saveProgress = command('webhooks.checkpoint', {
+  level: 1,
   body: z.object({ progress: z.array(createProgressSchema(droppedEventsMax)).max(webhooksMax) }),
   apply({ webhooks }: { readonly webhooks: ProgressTable }, { progress }) {
     webhooks.put(progress)

@@ -5,7 +5,7 @@ import { deliverySchema, readerStateSchema, recentDeliveriesMax } from '../event
 import { webhookNamePattern, webhooksMax } from './webhook.ts'
 
 /** Requests the state of all webhooks (null unless the member is the primary), and its recent deliveries to `name`. */
-export const webhookReportRpc = rpc('webhooks', {
+export const webhookReportRpc = rpc('webhook-report', {
   request: z.object({ name: text().regex(webhookNamePattern).nullable() }),
   response: z.object({
     states: z

@@ -1,4 +1,4 @@
-import type { ShopEvent } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
 
 /** An HTTP POST to a server outside the cluster. */
 export type OutgoingPost = {
@@ -24,5 +24,5 @@ export type WebhookPorts = {
    * Builds an event's payload. `mayHaveLinks` allows password reset links in it, and is true only if the webhook subscribes
    * to that exact event type.
    */
-  readonly serializeEvent: (event: ShopEvent, mayHaveLinks: boolean) => object
+  readonly serializeEvent: (event: FeedEvent, mayHaveLinks: boolean) => object
 }

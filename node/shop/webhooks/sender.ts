@@ -3,7 +3,7 @@ import type { Environment } from '../../util/environment.ts'
 import type { Delivery } from '../events/delivery/delivery.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
 import type { DeliveryOutcome } from '../events/delivery/queue.ts'
-import type { ShopEvent } from '../events/event.ts'
+import type { FeedEvent } from '../events/event.ts'
 import type { OutgoingPost, WebhookPorts } from './port.ts'
 import { signedHeaders } from './signature.ts'
 import type { Webhook } from './webhook.ts'
@@ -24,7 +24,7 @@ export class WebhookSender {
   }
 
   /** Makes one delivery attempt. `testId` marks a test event and is used as its message id. */
-  async send(name: string, webhook: Webhook, event: ShopEvent, testId?: string): Promise<Delivery> {
+  async send(name: string, webhook: Webhook, event: FeedEvent, testId?: string): Promise<Delivery> {
     const { clock, post } = this.#context
     const startedAtMs = clock.monotonicMs()
     const at = formatInstant(clock.wallMs())
@@ -42,7 +42,7 @@ export class WebhookSender {
     return delivery
   }
 
-  #buildRequest({ url, secrets, events }: Webhook, event: ShopEvent, id: string): OutgoingPost {
+  #buildRequest({ url, secrets, events }: Webhook, event: FeedEvent, id: string): OutgoingPost {
     const { clock, serializeEvent } = this.#context
     const nowMs = clock.wallMs()
     const body = JSON.stringify({ ...serializeEvent(event, events.includes(event.type)), id })

@@ -26,7 +26,7 @@ const webhookSchema = z.object({
         secret: text().max(100),
         endsAtMs: z.int().nullable(),
         /** The idempotency key of the request that created the webhook. */
-        request: text().max(200).optional(),
+        idempotencyKey: text().max(200).optional(),
       }),
     )
     .min(1)
@@ -34,7 +34,7 @@ const webhookSchema = z.object({
   /** Each replay of events starts a new run. */
   run: runSchema,
   /** When and why the webhook was disabled, or null if it is enabled. `why` is null if an operator disabled it. */
-  off: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
+  disabled: z.object({ at: text().max(40), why: text().max(300).nullable() }).nullable(),
 })
 /** The stored configuration of a webhook. */
 export type Webhook = z.infer<typeof webhookSchema>
@@ -61,7 +61,7 @@ export function validateUrl(url: string): string | null {
 }
 
 /** A webhook as administrators see it, without its secrets. */
-export type WebhookView = Pick<Webhook, 'url' | 'events' | 'off'> & {
+export type WebhookView = Pick<Webhook, 'url' | 'events' | 'disabled'> & {
   readonly name: string
   /** Null if the primary does not respond. */
   readonly state: ReaderState | null

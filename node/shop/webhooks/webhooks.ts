@@ -24,10 +24,7 @@ const secretGracePeriodMs = 86_400_000
 
 type Report = ResponseOf<typeof webhookReportRpc>
 
-/**
- * Manages webhooks from any node. Methods may also throw `no-primary`, `outcome-unknown`, or `conflict` while a member runs
- * a release without webhooks.
- */
+/** Manages webhooks from any node. Methods may also throw `no-primary` or `outcome-unknown`. */
 export class WebhookService {
   readonly #context: WebhookContext
   readonly #sender: WebhookSender
@@ -37,8 +34,8 @@ export class WebhookService {
     this.#context = context
     this.#sender = new WebhookSender(context)
     const disable = async (name: string, why: string): Promise<void> => {
-      const off = { at: formatInstant(context.clock.wallMs()), why }
-      await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, off }))
+      const disabled = { at: formatInstant(context.clock.wallMs()), why }
+      await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, disabled }))
     }
     this.#dispatcher = new Dispatcher<Delivery>(
       context,
@@ -75,24 +72,29 @@ export class WebhookService {
 
   /**
    * Creates or updates a webhook. Returns the secret of a new webhook, otherwise null. A new webhook receives only future
-   * events. With the idempotency key `request`, the webhook must be new, and a retry returns the same secret.
+   * events. With `idempotencyKey`, the webhook must be new, and a retry returns the same secret.
    * @throws SoukError `conflict`, or `invalid-request` for a URL that delivery would refuse.
    */
-  async save(name: string, { url, events, isOn }: WebhookInput, request?: string): Promise<string | null> {
+  async save(
+    name: string,
+    { url, events, isOn }: WebhookInput,
+    idempotencyKey?: string,
+  ): Promise<string | null> {
     const { random, clock } = this.#context
     // Skip the URL check when disabling a webhook without changing its URL, so that disabling always works.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
     if (message !== null)
       throw new SoukError('invalid-request', `url: ${message}`, { errors: [{ path: 'url', message }] })
-    const fresh = { secret: generateSecret(random), endsAtMs: null, ...omitUndefined({ request }) }
+    const fresh = { secret: generateSecret(random), endsAtMs: null, ...omitUndefined({ idempotencyKey }) }
     const after = await this.#resolveCursor('latest')
     let shown: string | null = null
     await this.#update(name, (before) => {
-      const off = isOn ? null : (before?.off ?? { at: formatInstant(clock.wallMs()), why: null })
-      const fields = { url, events: [...events], off }
+      const disabled = isOn ? null : (before?.disabled ?? { at: formatInstant(clock.wallMs()), why: null })
+      const fields = { url, events: [...events], disabled }
       const newest = before?.secrets[0] ?? fresh
-      const isOwn = newest === fresh || (request !== undefined && newest.request === request)
-      if (request !== undefined && !isOwn)
+      const isOwn =
+        newest === fresh || (idempotencyKey !== undefined && newest.idempotencyKey === idempotencyKey)
+      if (idempotencyKey !== undefined && !isOwn)
         throw new SoukError('conflict', `the webhook ${name} already exists`)
       shown = isOwn ? newest.secret : null
       if (before !== null) return { ...before, ...fields }
@@ -189,9 +191,9 @@ export class WebhookService {
   }
 }
 
-function toView(name: string, { url, events, off }: Webhook, reports: readonly Report[]): WebhookView {
+function toView(name: string, { url, events, disabled }: Webhook, reports: readonly Report[]): WebhookView {
   const states = reports.find((report) => report.states !== null)?.states
-  return { name, url, events, off, state: states?.find((known) => known.name === name)?.state ?? null }
+  return { name, url, events, disabled, state: states?.find((known) => known.name === name)?.state ?? null }
 }
 
 /** Returns the named webhook, or null. It uses `hasOwn`, because `constructor` is a valid webhook name. */

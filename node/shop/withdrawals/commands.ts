@@ -50,7 +50,7 @@ function limitReceipt(
 
 /** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
 export const receiveWithdrawal = command('withdrawal.receive', {
-  level: 11,
+  level: 1,
   /** The proposer computes `emailKey` and `order`, because comparing addresses depends on the Unicode version. */
   body: z.object({
     id: withdrawalIdSchema,
@@ -88,7 +88,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
 
 /** Resolves or reopens a withdrawal, or assigns its order. Absent fields stay as they are. */
 export const updateWithdrawal = command('withdrawal.update', {
-  level: 11,
+  level: 1,
   body: z.object({
     id: withdrawalIdSchema,
     isResolved: z.boolean().optional(),

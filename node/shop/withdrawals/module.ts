@@ -1,7 +1,8 @@
 import { defineModule } from '../../core/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { receiveWithdrawal, updateWithdrawal } from './commands.ts'
-import { WithdrawalTable } from './withdrawals-table.ts'
+import { withdrawalSchema } from './withdrawal.ts'
+import { WithdrawalTable, withdrawalEventTypes } from './withdrawals-table.ts'
 import { WithdrawalService } from './withdrawals.ts'
 
 /** Consumers' withdrawals from contracts (Directive 2011/83/EU, article 11a). */
@@ -11,39 +12,46 @@ export const withdrawalsModule = defineModule({
   tables: { withdrawals: 'voters' },
   meta: {},
   migrations: {
-    shop: {
-      27: {
-        additive: `
-          CREATE TABLE withdrawals (
-            number INTEGER PRIMARY KEY,
-            id TEXT NOT NULL UNIQUE,
-            received_at_ms INTEGER NOT NULL,
-            statement TEXT,
-            email_key TEXT,
-            account TEXT,
-            "order" TEXT,
-            order_number TEXT,
-            is_late INTEGER NOT NULL,
-            receipt TEXT NOT NULL,
-            resolved_at_ms INTEGER
-          );
-          CREATE INDEX open_withdrawals ON withdrawals (number) WHERE resolved_at_ms IS NULL;
-          CREATE INDEX resolved_withdrawals ON withdrawals (number) WHERE resolved_at_ms IS NOT NULL;
-          CREATE INDEX withdrawals_by_order ON withdrawals ("order");
-          CREATE INDEX withdrawals_by_account ON withdrawals (account);
-          CREATE INDEX withdrawals_by_email ON withdrawals (email_key, id);
-          CREATE INDEX withdrawal_receipts ON withdrawals (receipt, received_at_ms) WHERE receipt != 'none';
-          CREATE INDEX withdrawal_receipts_by_email ON withdrawals (email_key, receipt, received_at_ms)
-            WHERE receipt != 'none';
-          CREATE TRIGGER withdrawals_erased AFTER DELETE ON order_contacts BEGIN
-            UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL
-              WHERE "order" = (SELECT id FROM orders WHERE decided_index = old.decided_index);
-          END;`,
-      },
-    },
+    shop: [
+      `CREATE TABLE withdrawals (
+        number INTEGER PRIMARY KEY,
+        id TEXT NOT NULL UNIQUE,
+        received_at_ms INTEGER NOT NULL,
+        statement TEXT,
+        email_key TEXT,
+        account TEXT,
+        "order" TEXT,
+        order_number TEXT,
+        is_late INTEGER NOT NULL,
+        receipt TEXT NOT NULL,
+        resolved_at_ms INTEGER
+      );
+      CREATE INDEX open_withdrawals ON withdrawals (number) WHERE resolved_at_ms IS NULL;
+      CREATE INDEX resolved_withdrawals ON withdrawals (number) WHERE resolved_at_ms IS NOT NULL;
+      CREATE INDEX withdrawals_by_order ON withdrawals ("order");
+      CREATE INDEX withdrawals_by_account ON withdrawals (account);
+      CREATE INDEX withdrawals_by_email ON withdrawals (email_key, id);
+      CREATE INDEX withdrawal_receipts ON withdrawals (receipt, received_at_ms) WHERE receipt != 'none';
+      CREATE INDEX withdrawal_receipts_by_email ON withdrawals (email_key, receipt, received_at_ms)
+        WHERE receipt != 'none';
+      CREATE TRIGGER withdrawals_erased AFTER DELETE ON order_contacts BEGIN
+        UPDATE withdrawals SET statement = NULL, email_key = NULL, account = NULL
+          WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
+      END;`,
+    ],
   },
-  rows: ({ connection }) => ({ withdrawals: new WithdrawalTable(connection) }),
+  rows: ({ connection }, { events }) => ({
+    withdrawals: new WithdrawalTable(connection, events.createAppender(withdrawalEventTypes)),
+  }),
   commands: [receiveWithdrawal, updateWithdrawal],
+  events: {
+    types: withdrawalEventTypes,
+    payload: {
+      /** The withdrawal's current state. */
+      withdrawal: withdrawalSchema,
+    },
+    load: ({ withdrawals }, { subject }) => ({ withdrawal: withdrawals.get(subject) }),
+  },
   digest: null,
   eraseUser: ({ withdrawals }, user) => withdrawals.eraseOfAccount(user),
   create: (core, { orders }) => ({ withdrawals: new WithdrawalService(core, orders) }),

@@ -2,9 +2,12 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
+import type { AppendEvent } from '../events/events-table.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { appendEvent } from '../schema/append-event.ts'
 import type { Statement, Withdrawal, WithdrawalPage, WithdrawalQuery } from './withdrawal.ts'
+
+/** The events about a withdrawal. Their subject is its id. */
+export const withdrawalEventTypes = ['withdrawal.received', 'withdrawal.updated'] as const
 
 /** The tables of `shop.db` that withdrawal commands read and write. */
 export type WithdrawalRows = OrderRows & { readonly withdrawals: WithdrawalTable }
@@ -50,9 +53,11 @@ function toWithdrawal(row: WithdrawalRow): Withdrawal {
 /** The `withdrawals` table. A SQL trigger erases a statement with the contact of its order. */
 export class WithdrawalTable {
   readonly #connection: Connection
+  readonly #appendEvent: AppendEvent<typeof withdrawalEventTypes>
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, appendEvent: AppendEvent<typeof withdrawalEventTypes>) {
     this.#connection = connection
+    this.#appendEvent = appendEvent
   }
 
   getRow(id: string): WithdrawalRow | null {
@@ -79,7 +84,7 @@ export class WithdrawalTable {
       row.isLate,
       row.receipt,
     )
-    appendEvent(this.#connection, 'withdrawal.received', row.id)
+    this.#appendEvent('withdrawal.received', row.id)
   }
 
   /** Stores what staff can change, and publishes `withdrawal.updated`. */
@@ -87,7 +92,7 @@ export class WithdrawalTable {
     const sql =
       'UPDATE withdrawals SET "order" = ?, order_number = ?, is_late = ?, resolved_at_ms = ? WHERE id = ?'
     this.#connection.run(sql, order, orderNumber, isLate, resolvedAtMs, id)
-    appendEvent(this.#connection, 'withdrawal.updated', id)
+    this.#appendEvent('withdrawal.updated', id)
   }
 
   /** @throws `invalid-request` for an unknown cursor */
@@ -141,7 +146,7 @@ export class WithdrawalTable {
 
   /** Erases a statement, unless it goes with its order's pending erasure. Skips an unknown id. */
   erase(id: string): void {
-    const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1 FROM orders JOIN order_contacts USING (decided_index)
+    const sql = `${erase} WHERE id = ? AND NOT EXISTS (SELECT 1 FROM orders JOIN order_contacts USING (log_index)
       WHERE orders.id = withdrawals."order" AND is_erasure_pending = 1)`
     this.#connection.run(sql, id)
   }

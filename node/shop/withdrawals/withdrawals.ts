@@ -20,14 +20,16 @@ import {
 import type { WithdrawalRows } from './withdrawals-table.ts'
 
 const getQuery = query('withdrawal', {
+  level: 1,
   request: z.object({ id: withdrawalIdSchema }),
   response: withdrawalSchema.nullable(),
 })
 const pageQuery = query('withdrawals', {
+  level: 1,
   request: z.object({ query: withdrawalQuerySchema }),
   response: z.object({ items: z.array(withdrawalSchema), next: text().nullable() }),
 })
-const openCountQuery = query('open-withdrawals', { request: z.object({}), response: z.int() })
+const openCountQuery = query('open-withdrawals', { level: 1, request: z.object({}), response: z.int() })
 
 type Submission = {
   /** The same id is recorded once. */
@@ -60,14 +62,9 @@ export class WithdrawalService {
     log.handleQuery(openCountQuery, () => shop.withdrawals.countOpen(openCountMax))
   }
 
-  /** Returns false while a member runs release 0.10. There are no withdrawals then, and it would reject the queries. */
-  isSupported(): boolean {
-    return this.#context.log.supports(receiveWithdrawal)
-  }
-
   /**
    * Records a withdrawal, and returns when it was first received. The result does not tell whether an order matched.
-   * @throws `no-primary`, `outcome-unknown`, or `conflict` while a member runs an older release
+   * @throws `no-primary`, `outcome-unknown`
    */
   async receive({ orderNumber, ...submission }: Submission): Promise<string> {
     const { log } = this.#context
@@ -88,7 +85,7 @@ export class WithdrawalService {
 
   /** Returns a withdrawal. @throws `not-found`, `no-primary` */
   async get(id: string): Promise<Withdrawal> {
-    const found = this.isSupported() ? await this.#context.log.query(getQuery, { id }) : null
+    const found = await this.#context.log.query(getQuery, { id })
     if (found === null) throw new SoukError('not-found', 'there is no such withdrawal')
     return found
   }
@@ -98,12 +95,11 @@ export class WithdrawalService {
    * @throws `no-primary`, or `invalid-request` for an unknown cursor
    */
   async list(wanted: WithdrawalQuery, { stale = false } = {}): Promise<WithdrawalPage> {
-    if (!this.isSupported()) return { items: [], next: null }
-    return await this.#context.log.query(pageQuery, { query: wanted }, { current: !stale })
+    return await this.#context.log.query(pageQuery, { query: wanted }, { isLinearizable: !stale })
   }
 
   /** Returns the number of open withdrawals, at most `openCountMax`. @throws `no-primary` */
   async countOpen(): Promise<number> {
-    return this.isSupported() ? await this.#context.log.query(openCountQuery, {}) : 0
+    return await this.#context.log.query(openCountQuery, {})
   }
 }

@@ -1,6 +1,6 @@
 /** Addresses in the checkout, the address book and the API. */
 
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { brandSetting } from '../../../http/brand/brand.ts'
 import { initialCheckoutSettings } from '../../../node/shop/quotes/checkout-settings.ts'
 import { parseUserId } from '../../../node/util/ids.ts'
@@ -93,25 +93,17 @@ describe('the API', () => {
     )
   })
 
-  test.each([
-    ['is now normalized', { ...ada, ...london, region: 'IL', email: 'max@möbel.example' }],
-    ['is now invalid', { ...ada, postalCode: 'banana' }],
-  ])('finds the order that release 0.10 placed with a contact that %s', async (_, contact) => {
-    const { app, user, order, orders } = await setUp()
-    const placed = await app.node.orders.place(user, { key: 'k', hash: '*', contact })
+  test('finds the order of a retry whose contact new rates have made invalid', async () => {
+    const { app, order, orders } = await setUp()
+    const contact = { name: 'Max', address: '1 Lane, Albany', email: 'max@möbel.example' }
+    const placed = await order(contact)
+    const rate = { name: 'VAT', country: 'DE', region: null, postalPrefix: null, taxClass: null } as const
+    const taxRates = [{ ...rate, rate: '19', shipping: 'untaxed' } as const]
+    await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'DE', taxRates }, 0)
     const retried = await order(contact)
-    expect([retried.status, retried.json['id']]).toEqual([201, placed.order.id])
+    expect([retried.status, retried.json['id']]).toEqual([201, placed.json['id']])
     expect((await order({ ...contact, name: 'Eve' })).json['type']).toBe('/problems/key-reused')
     expect(orders()).toHaveLength(1)
-  })
-
-  test('places an order that release 0.10 can find again, while a member runs it', async () => {
-    const { app, user, order } = await setUp()
-    vi.spyOn(app.node.orders, 'hasOlderMember').mockReturnValue(true)
-    const contact = { ...ada, region: 'New York' }
-    const placed = await order(contact)
-    const retried = await app.node.orders.place(user, { key: 'k', hash: '*', contact })
-    expect(retried.order.id).toBe(placed.json['id'])
   })
 
   test('applies the rules to saved addresses', async () => {
@@ -132,16 +124,6 @@ test('the checkout does not keep the state of a shopper who changes to the Unite
   await shopper.open('/checkout')
   await shopper.send('/checkout', { ...ada, region: 'IL', ...london })
   expect(orders()[0]?.contact).toEqual({ ...ada, ...london, region: undefined, postalCode: 'SW1A 1AA' })
-})
-
-test('the checkout does not carry over the state of a saved address from an earlier release', async () => {
-  const { app, user, logIn, orders } = await setUp()
-  await app.node.addresses.save(user, { ...london, id: 'old', name: 'Ada', address: '1 Lane', region: 'IL' })
-  const shopper = await logIn()
-  await shopper.open('/checkout')
-  await shopper.send('/checkout')
-  expect(orders()[0]?.contact).toMatchObject({ postalCode: 'SW1A 1AA' })
-  expect(orders()[0]?.contact).not.toHaveProperty('region')
 })
 
 test('the checkout asks to complete a saved address that has no state', async () => {

@@ -21,8 +21,8 @@ describe('the list', () => {
   test('shows customer, items and total, and remembers the last filter', async () => {
     const { clerk } = await setUp('Ada', 'Grace')
     const first = await clerk.get('/admin/orders')
-    expect(first.headers.get('location')).toBe('/admin/orders?status=&open=any&sort=oldest')
-    const { text } = await clerk.get('/admin/orders?status=&open=any&sort=oldest')
+    expect(first.headers.get('location')).toBe('/admin/orders?status=&open=to-ship&sort=oldest')
+    const { text } = await clerk.get('/admin/orders?status=&open=to-ship&sort=oldest')
     for (const seen of ['Ada', 'ada@example.org', '2 × Brass Lamp', '$259.98', 'S-000001'])
       expect(text).toContain(seen)
     expect(text.indexOf('S-000001')).toBeLessThan(text.indexOf('S-000002'))

@@ -1,9 +1,9 @@
 /** The admin pages for an order's money and address. */
 
 import { parse } from 'csv-parse/sync'
-import { expect, test, vi } from 'vitest'
-import { asAdmin, fetchFrom } from '../../fixtures/shop.ts'
-import { AdminClient, readFormFields } from './admin-client.ts'
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom, stockedShop } from '../../fixtures/shop.ts'
+import { AdminClient, placeGuestOrder, readFormFields } from './admin-client.ts'
 import { startPricedShop, usd } from './priced-shop.ts'
 
 type Fields = { readonly [name: string]: string }
@@ -43,6 +43,28 @@ test('a short payment is recorded with its amount, and a wrong one keeps its inp
   expect(await show(path)).toMatch(/Partially paid[^]*Paid \$300.00 Balance \$10.89/)
   expect(await show('/admin/orders?status=&payment=partially-paid')).toContain('S-000001')
   expect(await show('/admin/orders?status=&payment=paid')).not.toContain('S-000001')
+})
+
+test('a free order that was reported as paid and then canceled is refunded without an amount', async () => {
+  const { app } = await stockedShop()
+  const variants = [{ sku: 'LAMP', price: usd(0) }]
+  await fetchFrom(app, '/api/admin/products/lamp', {
+    method: 'PUT',
+    headers: asAdmin,
+    json: { title: 'Gift', variants },
+  })
+  const { id } = await placeGuestOrder(app, 'Ada')
+  const api = `/api/admin/orders/${id}`
+  for (const json of [{ status: 'paid', reference: 'p' }, { status: 'cancelled' }])
+    await fetchFrom(app, api, { method: 'PATCH', headers: asAdmin, json })
+  const clerk = await AdminClient.at(app)
+  const path = `/admin/orders/${id}`
+  await clerk.post(path, { ...readFormFields((await clerk.get(path)).text, 'refunded'), reference: 'r' })
+  expect((await fetchFrom(app, `/api/orders/${id}`, { headers: asAdmin })).json).toMatchObject({
+    status: 'refunded',
+    payment: 'refunded',
+    history: [{}, {}, { amount: usd(0) }, {}, { amount: usd(0) }],
+  })
 })
 
 test('a refund shows its amount first, applies once, and appears for the shopper and the accountant', async () => {
@@ -147,12 +169,4 @@ test('an address is corrected by its country’s rules', async () => {
   for (let time = 0; time < 2; time += 1) expect((await clerk.post(`${path}/address`, form)).status).toBe(303)
   expect(await show(path)).toMatch(/Address corrected by Zoë[^]*2 Elm St/)
   expect((await clerk.post(`${path}/address`, { ...form, address: '3 Oak St' })).status).toBe(409)
-})
-
-test('while a member runs release 0.10, the page offers no amount that such a node would ignore', async () => {
-  const { app, clerk, path } = await setUp(31_089)
-  vi.spyOn(app.node.orders, 'supportsAmounts').mockReturnValue(false)
-  const { text } = await clerk.get(path)
-  expect(Object.keys(readFormFields(text, 'refunded'))).toEqual(['key', 'revision', 'status', 'reference'])
-  expect(text).not.toMatch(/\/(refund|address)"/)
 })

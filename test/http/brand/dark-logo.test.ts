@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { resolveBrand } from '../../../http/brand/brand.ts'
 import { readTheme } from '../../../http/brand/theme.ts'
 import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../fixtures/shop.ts'
@@ -43,12 +43,6 @@ test('dark mode shows the dark logo, or else the logo on its own background', as
   expect(await readDarkMode(app)).toEqual(['white', undefined])
   await submit('noDarkLogo', 'true')
   expect(await readDarkMode(app)).toEqual([undefined, '#fbfaf7'])
-})
-
-test('a dark logo is refused while a member would drop it', async () => {
-  const { app } = await startShop()
-  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level < 11)
-  expect([(await put(app, { logo, darkLogo })).status, (await put(app, { logo })).status]).toEqual([409, 200])
 })
 
 test('a theme’s dark logo goes only with the theme’s logo', () => {

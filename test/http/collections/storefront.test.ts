@@ -19,15 +19,15 @@ function listMenu(text: string): unknown[] {
   return Array.from(menu.matchAll(/href="([^"]+)"/g), ([, href]) => href)
 }
 
-test('a shop that sets nothing shows its name and newest products, and older URLs list products', async () => {
+test('a shop that sets nothing shows its name and newest products, and `/` with a query lists products', async () => {
   expect(await page((await startShop()).app, '/')).toContain('No products yet.')
   const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
   const home = await page(app, '/?utm_source=mail')
   expect(home).toContain('<h1>Souk</h1>')
   expect([listCards(home), listMenu(home)]).toEqual([['lamp', 'shirt'], []])
-  const older = await page(app, '/?category=textiles')
-  expect(listCards(older)).toEqual(['shirt'])
-  expect(older).toContain('rel="canonical" href="https://shop.example/products?category=textiles"')
+  const filtered = await page(app, '/?category=textiles')
+  expect(listCards(filtered)).toEqual(['shirt'])
+  expect(filtered).toContain('rel="canonical" href="https://shop.example/products?category=textiles"')
   const { headers } = await fetchFrom(app, '/collections/all?sort=price')
   expect(headers.get('location')).toBe('/products?sort=price')
 })
@@ -111,14 +111,4 @@ test('the list of collections shows first products’ images, and looks for them
   expect(scans).toHaveBeenCalledTimes(2)
   await put(app, 'products/shirt', { ...shirt, images: [{ src: 'https://images.example/new.jpg', alt: '' }] })
   expect(await page(app, '/collections')).toContain('new.jpg')
-})
-
-test('while a member runs release 0.10, no page links to a path that it lacks, and writes fail', async () => {
-  const { app } = await stockedShop()
-  app.node.supportsLevel = (level) => level <= 10
-  expect(await page(app, '/')).toContain('All products')
-  for (const path of ['/', '/?q=nothing', '/products/shirt', '/suggestions?q=linen', '/sitemap.xml'])
-    expect(await page(app, path)).not.toMatch(/\/products["?<]|\/collections/)
-  expect((await put(app, 'collections/a', { title: 'A' })).status).toBe(409)
-  expect((await put(app, 'home', { heading: 'Hello' })).status).toBe(409)
 })

@@ -1,7 +1,7 @@
 /** Stock in imports and exports. */
 
 import { readFileSync } from 'node:fs'
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 import { listWarnings, startImportingShop } from './importing-shop.ts'
 
@@ -139,15 +139,6 @@ test('WooCommerce’s stock is kept, except for a quantity that variations share
   expect(listWarnings(report)).toMatch(/^[^\n]*several variants share was not kept[^\n]* e$/)
   await load(lines(header, 'simple,A,A,,5,1,,0,,', 'simple,C,C,,5,1,,0,,'))
   expect(await readStock(app)).toMatch(/^A 4, B -1\+, C null/)
-})
-
-test('beside release 0.10, products are imported, and the report says that their stock is not', async () => {
-  const { app, load, exported } = await startImportingShop()
-  vi.spyOn(app.host.parts.log, 'supports').mockImplementation(({ level }) => level <= 10)
-  const report = await load(trays)
-  expect([report.created, listWarnings(report)]).toEqual([1, expect.stringMatching(/^Stock was not kept/)])
-  expect(listWarnings(await load(await exported()))).toBe('')
-  expect(app.node.stock.availabilityIndex()).toBe(0)
 })
 
 test('without a quorum, an export has no stock and says so', async () => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import type { ShopEvent } from '../../../node/api.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../fixtures/shop.ts'
@@ -10,10 +11,8 @@ function expectTexts(text: string | undefined, ...parts: string[]): void {
 
 /** Composes the e-mail about an order that no request can bring about quickly. */
 async function composeFor({ app }: TestNode, type: string, record: OrderRecord) {
-  return await app.composeMail(
-    { number: 1, type, at: record.createdAt, subject: record.id, order: record },
-    'customer',
-  )
+  const event: ShopEvent = { number: 1, type, at: record.createdAt, subject: record.id, order: record }
+  return await app.composeMail(event, 'customer')
 }
 
 test('the confirmation has the totals, how to pay, and a link that opens the order in any browser', async () => {

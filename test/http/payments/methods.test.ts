@@ -1,6 +1,6 @@
 /** Bank transfer and payment on delivery, from the settings to the invoice. */
 
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { putCode } from '../../fixtures/checkout.ts'
 import { buyerContact, configure } from '../../fixtures/invoices.ts'
@@ -200,14 +200,4 @@ describe('the admin', () => {
       onDelivery: { enabled: false, instructions: '' },
     })
   })
-})
-
-test('while a member runs 0.10, no method is stored, and the provider is paid as before', async () => {
-  const { app } = await stockedShop({ http })
-  vi.spyOn(app.node.orders, 'hasOlderMember').mockReturnValue(true)
-  expect((await put(app, { bankTransfer })).json['type']).toBe('/problems/conflict')
-  const placed = await order(app)
-  expect(placed).toHaveProperty('paymentUrl')
-  expect(placed).not.toHaveProperty('paymentMethod')
-  expect(await listNumbers(app, 'awaiting-payment')).toEqual(['S-000001'])
 })

@@ -148,7 +148,7 @@ describe('guests', () => {
       '/cluster',
     ])
       expect((await fetchFrom(app, path, { headers: { accept: 'text/html' } })).status).toBeLessThan(400)
-    expect(app.host.stores.local.records.count(app.host.id)).toBe(0)
+    expect(app.host.stores.local.assignments.count(app.host.id)).toBe(0)
   })
 })
 

@@ -64,7 +64,7 @@ describe('every node', () => {
   test('finds the home server by the hint in the session token, without a lookup', async () => {
     shop.cluster.sent.length = 0
     await atEachNode('/api/cart')
-    expect(shop.cluster.sent.filter(({ request }) => request.kind === 'home-ask')).toEqual([])
+    expect(shop.cluster.sent.filter(({ request }) => request.kind === 'home-lookup')).toEqual([])
   })
 
   test('names the home server in error responses too', async () => {

@@ -209,14 +209,3 @@ test('a legal page is written from its place, and linked between the total and t
   expect((await clerk.post('/admin/legal', { ...form, revision: '0' })).status).toBe(412)
   expect((await clerk.post('/admin/legal', form)).status).toBe(303)
 })
-
-test('while a member runs release 0.10, the admin works, and no page links to the form or grows beyond what it can read', async () => {
-  const { app } = await startShop()
-  vi.spyOn(app.node.withdrawals, 'isSupported').mockReturnValue(false)
-  const clerk = await AdminClient.at(app)
-  expect((await clerk.get('/')).text).not.toContain('/withdraw')
-  expect((await clerk.get('/admin/withdrawals')).text).toContain('No open withdrawals')
-  expect(
-    (await clerk.post('/admin/pages', { title: 'Terms', text: 'word '.repeat(8_000), revision: '0' })).status,
-  ).toBe(409)
-})

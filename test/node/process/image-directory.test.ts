@@ -13,7 +13,7 @@ const name = 'a'.repeat(32) as ImageName
 const other = 'b'.repeat(32) as ImageName
 
 function createDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'souk-pictures-'))
+  const directory = mkdtempSync(join(tmpdir(), 'souk-images-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   return getImageDirectory(directory)
 }

@@ -19,6 +19,7 @@ import { Metrics } from '../../../node/util/metrics.ts'
 import {
   clusterId,
   intent,
+  intentLine,
   memberJoin,
   options,
   orderId,
@@ -30,7 +31,6 @@ import {
   user,
   type CommandBody,
   type OpenedStores,
-  variantId,
 } from '../../fixtures/stores.ts'
 
 const logger: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
@@ -42,17 +42,17 @@ const confirmation = clusterId.slice(0, 8)
 
 /** The old cluster's commands. The survivor did not learn that the last order was committed. */
 const bodies = (self: MemberId): CommandBody[] => [
-  { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1', self) },
-  { kind: 'member.join', member: memberJoin('n2') },
-  { kind: 'member.join', member: memberJoin('n3') },
-  { kind: 'catalog.update', changes: [replace('lamp')], by: 'test' },
+  { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1', self) },
+  { kind: 'member.declare', member: memberJoin('n2') },
+  { kind: 'member.declare', member: memberJoin('n3') },
+  { kind: 'catalog.write', changes: [replace('lamp')], by: 'test' },
   { kind: 'order.place', intent: intent({ id: orderId(1), lines: [line()] }) },
   {
     kind: 'order.place',
     intent: intent({ id: orderId(2), tags: [tag('w.2')], dots: ['w.2'], lines: [line()] }),
   },
 ]
-const line = () => ({ sku: variantId('lamp-sku'), quantity: 1, unitPrice: 1_000 })
+const line = () => intentLine('lamp-sku', 1, 1_000)
 
 type Shape = { applied?: number; feed?: 'log' | 'broadcast'; heardIndex?: number }
 
@@ -72,7 +72,7 @@ function survivorDirectory({ applied = 5, feed = 'log', heardIndex = 4 }: Shape 
       v: 1,
       id: `c${place}` as CommandId,
       atMs: 1_000 + place,
-      logTimeMs: 1_000 + place,
+      clusterTimeMs: 1_000 + place,
       body,
     }),
   }))
@@ -100,9 +100,9 @@ function fillLocal(local: OpenedStores['local']): void {
   }
   local.carts.put({ ...row, user })
   local.carts.put({ ...row, user: otherUser })
-  local.carts.setWatermark({ sequence: 1, placement: 1, serverSetSize: 3, starts: 1 })
-  const record = { epoch: 4, home: 'idn2' as MemberId }
-  local.records.put({ user, record, lastActiveAtMs: 1 })
+  local.carts.setCursors({ sequence: 1, placement: 1, serverSetSize: 3, members: {} })
+  const assignment = { epoch: 4, home: 'idn2' as MemberId }
+  local.assignments.put({ user, assignment, lastActiveAtMs: 1 })
   local.outbox.put({ order: orderId(3), user, intent: intent({ id: orderId(3) }), createdAtMs: 1 })
   local.revocations.revoke([{ id: 'token', expiresAtMs: 5_000 }], { isInLog: false })
 }
@@ -163,8 +163,10 @@ function readState(directory: string) {
     ],
     orders: [1, 2, 3].map((number) => shop.orders.get(orderId(number))?.number ?? null),
     catalog: shop.versions.current().version,
-    homes: local.records.page(null, 10).map(({ record }) => [record.epoch, record.home === self]),
-    carts: [local.carts.count(), local.carts.watermark()],
+    homes: local.assignments
+      .page(null, 10)
+      .map(({ assignment }) => [assignment.epoch, assignment.home === self]),
+    carts: [local.carts.count(), local.carts.cursors()],
     succeeds: log
       .recoveryRecords()
       .map(({ from, to, by, addresses }) => [from, to, by === self, addresses.length]),
@@ -229,8 +231,8 @@ describe('a voter that survived', () => {
     const before = openStores(directory, options())
     const append = [1, 2].map((ifMatch): LogEntry => {
       const changes = [{ ...replace('lamp', { title: `Lamp ${ifMatch + 1}` }), ifMatch }]
-      const body = { kind: 'catalog.update', changes, by: 'test' }
-      const data = JSON.stringify({ v: 1, id: `edit${ifMatch}`, atMs: 2_000, logTimeMs: 2_000, body })
+      const body = { kind: 'catalog.write', changes, by: 'test' }
+      const data = JSON.stringify({ v: 1, id: `edit${ifMatch}`, atMs: 2_000, clusterTimeMs: 2_000, body })
       return { index: 6 + ifMatch, term: 3, kind: 'command', data }
     })
     before.log.persist({ hardState: null, truncateFrom: null, append })

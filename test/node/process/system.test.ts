@@ -7,11 +7,19 @@ import {
 } from '../../../node/process/system.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 
+const lowCost = { N: 2 ** 8, r: 8, p: 1 }
+
 describe('passwords', () => {
-  test('a hash verifies its password and no other, and describes itself', async () => {
-    const hasher = systemPasswordHasher()
-    const hash = await hasher.hash('päss word 1', 'owner')
+  test('a hash has the recommended cost, and is verified at that cost', async () => {
+    const hash = await systemPasswordHasher().hash('päss word 1', 'owner')
     expect(hash).toMatch(/^scrypt\$15\$8\$3\$/)
+    expect(await systemPasswordHasher(lowCost).verify('päss word 1', hash)).toBe(true)
+  })
+
+  test('a hash verifies its password and no other, and describes itself', async () => {
+    const hasher = systemPasswordHasher(lowCost)
+    const hash = await hasher.hash('päss word 1', 'owner')
+    expect(hash).toMatch(/^scrypt\$8\$8\$1\$/)
     expect(await hasher.verify('päss word 1', hash)).toBe(true)
     expect(await hasher.verify('pa\u0308ss word 1', hash)).toBe(true)
     expect(await hasher.verify('pass word 1', hash)).toBe(false)
@@ -20,7 +28,7 @@ describe('passwords', () => {
   })
 
   test('hashing beyond the queue limit fails with overloaded', async () => {
-    const hasher = systemPasswordHasher()
+    const hasher = systemPasswordHasher(lowCost)
     const results = await Promise.allSettled(
       Array.from({ length: 20 }, () => hasher.hash('12345678', 'owner')),
     )
@@ -31,8 +39,9 @@ describe('passwords', () => {
   })
 })
 
-test('a flood of registrations does not block logins', async () => {
-  const hasher = systemPasswordHasher()
+test('a flood of registrations does not block logins', { tags: 'scale' }, async () => {
+  // A hash must take much longer than a busy machine delays a thread.
+  const hasher = systemPasswordHasher({ ...lowCost, N: 2 ** 15 })
   const hash = await hasher.hash('correct horse', 'owner')
   let registered = 0
   const flood = Promise.allSettled(

@@ -28,7 +28,7 @@ test('nodes whose files are deleted acknowledge no writes, report why, and lose 
     const isRescued = async (node: string): Promise<boolean> =>
       (await api.request(node, '/healthz').catch(() => null))?.status === 503
 
-    rmSync(join(cluster.directory, 'n3', 'pictures'), { recursive: true })
+    rmSync(join(cluster.directory, 'n3', 'images'), { recursive: true })
     await until('n1 says why n3 is gone', async () => {
       const { troubles } = (await fetchStatus(cluster, 'n1')).condition
       return troubles.some(({ kind, nodes: named }) => kind === 'storage-failed' && named.includes('n3'))

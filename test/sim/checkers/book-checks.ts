@@ -1,6 +1,5 @@
 /** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20). */
 
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { wasPlaced } from '../clients/order-book.ts'
@@ -21,7 +20,7 @@ function toBookedOrder({ id, status, lines, quote, total, history }: OrderRecord
   return {
     id,
     status,
-    lines: lines.map((line) => ({ ...line, variant: getVariantId(line) })),
+    lines,
     code: quote?.discountCode?.code ?? null,
     pricesIncludeTax: quote?.pricesIncludeTax ?? false,
     discount: quote?.discount ?? 0,

@@ -99,7 +99,7 @@ function computeBalance(order: BookedOrder): Balance {
   const money = { credits: [], paid: 0, refunded: 0, isOverRefunded: false, wasAllRefunded: false }
   const balance: Balance = { order, taken: [...kept], isAborted: false, ...money }
   let hasShipped = false
-  for (const { status, amount = order.total, credit, restock } of order.history) {
+  for (const { status, amount = 0, credit, restock } of order.history) {
     hasShipped ||= status === 'shipped'
     if (status === 'paid') balance.paid += amount
     if (status === 'refunded') balance.refunded += amount

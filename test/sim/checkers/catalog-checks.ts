@@ -2,7 +2,7 @@
 
 import { decodeProduct } from '../../../node/shop/catalog/canonical.ts'
 import type { CatalogVersionRecord } from '../../../node/shop/catalog/product.ts'
-import { getVariantId, type Variant } from '../../../node/shop/catalog/variant.ts'
+import type { Variant } from '../../../node/shop/catalog/variant.ts'
 import type { CatalogVersion, VariantId } from '../../../node/util/ids.ts'
 import { computeCatalogDigest } from '../../fixtures/catalog-digest.ts'
 import { wasPlaced } from '../clients/order-book.ts'
@@ -58,9 +58,9 @@ export function checkOrderPrices(cluster: Cluster): void {
   for (const order of allOrders(incarnation).values()) {
     if (!wasPlaced(order)) continue
     for (const line of order.lines) {
-      const variant = history.at(getVariantId(line), order.catalogVersion)
+      const variant = history.at(line.variant, order.catalogVersion)
       if (variant?.price.amount === line.unitPrice && variant.sku === line.sku) continue
-      const sold = `${getVariantId(line)} at ${line.unitPrice} with the SKU ${line.sku}`
+      const sold = `${line.variant} at ${line.unitPrice} with the SKU ${line.sku}`
       const offered =
         variant === null ? 'not for sale' : `${variant.price.amount} with the SKU ${variant.sku}`
       cluster.violation(

@@ -1,6 +1,5 @@
 /** Checks on a healed cluster: it converges, and no order or cart entry is lost or duplicated. */
 
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { OrderId, VariantId, UserId } from '../../../node/util/ids.ts'
@@ -142,7 +141,7 @@ function checkSoldOut(
   for (const { user, request, soldOut } of shoppers.flatMap((shopper) => shopper.orders.all)) {
     const stored = orders.get(computeOrderId(user, request.key))
     if (stored === undefined || !wasPlaced(stored)) continue
-    if (stored.lines.some((line) => soldOut.includes(getVariantId(line))))
+    if (stored.lines.some((line) => soldOut.includes(line.variant)))
       cluster.violation(`P17: ${request.key} was refused as sold out, and is placed as ${stored.number}`)
   }
 }
@@ -195,7 +194,7 @@ export function checkConservation(
   const users = new Set(shopper.users)
   for (const order of allOrders(first.incarnation).values())
     if (users.has(order.user) && wasPlaced(order))
-      for (const line of order.lines) add(getVariantId(line), line.quantity)
+      for (const line of order.lines) add(line.variant, line.quantity)
   for (const [variant, quantity] of sums) {
     const most = shopper.model.entries
       .filter((entry) => entry.variant === variant && !entry.refused)

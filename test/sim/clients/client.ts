@@ -119,11 +119,11 @@ export class Client {
       const { homes, metrics } = incarnation.replica.parts
       const hint = this.hints.get(user)
       if (hint !== undefined) api.hintHome(user, hint)
-      const before = homes.record(user)
+      const before = homes.assignment(user)
       const repeats = metrics.value('requests_repeated_total')
       try {
         const value = await work(api, incarnation)
-        const after = homes.record(user)
+        const after = homes.assignment(user)
         const isSame = before?.epoch === after?.epoch && before?.home === after?.home
         const node =
           after === null ? null : (this.#cluster.hosts.find(({ id }) => id === after.home)?.name ?? null)

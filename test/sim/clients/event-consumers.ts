@@ -1,4 +1,4 @@
-import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../../node/api.ts'
 import { webhookSetting } from '../../../node/shop/webhooks/webhook.ts'
 import { voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
@@ -56,12 +56,12 @@ export class EventConsumers {
 
   async #readPage(): Promise<boolean> {
     const query = { after: this.#cursor, types, limit: 1 + this.#random.below(20) }
-    const isCurrent = this.#random.chance(0.5)
-    const { outcome } = await this.#client.callAnyNode((api) => api.feed.read({ ...query, isCurrent }))
+    const isLinearizable = this.#random.chance(0.5)
+    const { outcome } = await this.#client.callAnyNode((api) => api.feed.read({ ...query, isLinearizable }))
     if (outcome.kind !== 'done') return false
     this.#read.push(...outcome.value.events)
     this.#cursor = outcome.value.next
-    return outcome.value.isEnd && isCurrent
+    return outcome.value.isEnd && isLinearizable
   }
 
   async #injectOutages(shouldContinue: () => boolean): Promise<void> {

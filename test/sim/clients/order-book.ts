@@ -1,6 +1,5 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderRecord, OrderRequest } from '../../../node/shop/orders/order.ts'
 import type { Shortage } from '../../../node/shop/stock/stock.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
@@ -146,7 +145,7 @@ export class OrderBook {
       if (!isSoukError(error) || error.code !== 'out-of-stock') throw error
       if (decided) cluster.violation(`P4: ${request.key} was decided, and a retry finds it sold out`)
       const shortages = (error.data['shortages'] as Shortage[]).filter(({ available }) => available === 0)
-      if (isAlone && attempts.at(-1) === attempt) order.soldOut = shortages.map(getVariantId)
+      if (isAlone && attempts.at(-1) === attempt) order.soldOut = shortages.map(({ variant }) => variant)
       client.count('orders sold out without a log entry')
       return null
     } finally {
@@ -204,7 +203,7 @@ export class OrderBook {
     }
     this.#checkPlaced(order, record)
     const stamp = { node: served?.node ?? ('none' as NodeName), epoch: served?.epoch ?? 0 }
-    model.orderPlaced(orderKey, listLines(record), {
+    model.orderPlaced(orderKey, record.lines, {
       ...stamp,
       atMs: cluster.nowMs,
       strong: false,
@@ -227,7 +226,7 @@ export class OrderBook {
   #checkPlaced(order: PlacedOrder, record: OrderRecord): void {
     const { cluster, shop } = this.#options
     const { key, hash } = order.request
-    for (const { variant, unitPrice } of listLines(record))
+    for (const { variant, unitPrice } of record.lines)
       if (shop.prices.get(variant)?.has(unitPrice) !== true)
         cluster.violation(`P7: ${key} charges ${unitPrice} for ${variant}, a price that was never set`)
     if (hash === '*') return
@@ -239,13 +238,7 @@ export class OrderBook {
           .map(({ variant, quantity, unitPrice }) => JSON.stringify([variant, quantity, unitPrice]))
           .sort((a, b) => (a < b ? -1 : 1)),
       )
-    if (lines(listLines(record)) !== lines(order.seen.items))
-      cluster.violation(
-        `P7: ${key} is of ${lines(listLines(record))}, the shopper saw ${lines(order.seen.items)}`,
-      )
+    if (lines(record.lines) !== lines(order.seen.items))
+      cluster.violation(`P7: ${key} is of ${lines(record.lines)}, the shopper saw ${lines(order.seen.items)}`)
   }
-}
-
-function listLines({ lines }: OrderRecord) {
-  return lines.map((line) => ({ ...line, variant: getVariantId(line) }))
 }

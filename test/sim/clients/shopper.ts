@@ -1,6 +1,5 @@
 import type { CartEdit } from '../../../crdt/cart.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { getVariantId } from '../../../node/shop/catalog/variant.ts'
 import type { OrderRequest } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { CommandId, NodeName, VariantId, UserId } from '../../../node/util/ids.ts'
@@ -259,7 +258,9 @@ export class SimShopper {
     if (random.chance(0.1)) await this.change(this.#anyAddition())
     const order = await this.orders.place(user, request, this.model, quoted)
     const { shortages = [], changes = [] } = order.record ?? {}
-    const unavailable = [...shortages, ...changes.filter((change) => change.new === null)].map(getVariantId)
+    const unavailable = [...shortages, ...changes.filter((change) => change.new === null)].map(
+      ({ variant }) => variant,
+    )
     for (const variant of [...order.soldOut, ...unavailable])
       if (random.chance(0.8)) await this.change({ kind: 'remove', variant })
     return order

@@ -13,7 +13,7 @@ import type { SimTransport } from '../machines/transport.ts'
 
 const maxInteger = Number.MAX_SAFE_INTEGER
 const digest = 'f'.repeat(64) as Digest
-const life = 'f'.repeat(32) as IncarnationId
+const incarnation = 'f'.repeat(32) as IncarnationId
 const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,
@@ -46,9 +46,9 @@ export class Intruder {
       random: cluster.random.fork(this.id),
       logger: silentLogger,
     })
-    const hello = { clusterId: known, node: 'intruder', starts: maxInteger, life }
+    const hello = { clusterId: known, node: 'intruder', starts: maxInteger, incarnation }
     const end = { lastTerm: maxInteger, lastIndex: maxInteger }
-    this.#transport.setHello({ ...hello, ...end, successions: this.#recoveryRecords() })
+    this.#transport.setHello({ ...hello, ...end, recoveryRecords: this.#recoveryRecords() })
   }
 
   /** Connects to every node, and keeps reconnecting. */
@@ -74,8 +74,8 @@ export class Intruder {
     for (const { id } of this.#transport.connected())
       for (const term of [...terms, Math.max(...terms) + 1, maxInteger])
         for (const message of messages(term)) this.#transport.send(id, message)
-    this.#transport.publish('lease', this.#lease())
-    this.#transport.publish('presence', this.#failureDetector())
+    this.#transport.publish('announcement', this.#lease())
+    this.#transport.publish('heartbeat', this.#failureDetector())
   }
 
   #handlers(): TransportHandlers {
@@ -95,7 +95,7 @@ export class Intruder {
   }
 
   /** Forges recovery records in the intruder's name and in the members' names. */
-  #recoveryRecords(): Hello['successions'] {
+  #recoveryRecords(): Hello['recoveryRecords'] {
     const members = [this.id, ...this.#cluster.hosts.map(({ id }) => id)]
     const over = { from: this.#clusterId, to: 'f'.repeat(32) as ClusterId, addresses: [] }
     return members.slice(0, recoveryRecordsMax).map((by) => ({ ...over, by, signature: 'made up' }))
@@ -105,14 +105,15 @@ export class Intruder {
     return {
       clusterId: this.#clusterId,
       currency: 'USD',
+      currencyDigits: 2,
       membersVersion: maxInteger,
       members: [],
       removed: this.#cluster.hosts.map(({ id }) => id),
       term: maxInteger,
       primary: this.id,
       catalogVersion: maxInteger,
-      accountsIndex: maxInteger,
-      logTimeMs: maxInteger,
+      revocationsIndex: maxInteger,
+      clusterTimeMs: maxInteger,
       placements: [],
     }
   }
@@ -125,13 +126,13 @@ export class Intruder {
       catalogDigest: digest,
       membersVersion: maxInteger,
       ordersIndex: maxInteger,
-      accountsIndex: maxInteger,
-      preferencesIndex: maxInteger,
+      revocationsIndex: maxInteger,
+      settingsIndex: maxInteger,
       voters: [this.id],
       learners: [],
       configIndex: maxInteger,
       configTerm: 1,
-      logTimeMs: maxInteger,
+      clusterTimeMs: maxInteger,
     }
   }
 
@@ -139,7 +140,7 @@ export class Intruder {
     return {
       member: this.id,
       starts: 1,
-      life,
+      incarnation,
       age: maxInteger,
       sequence: maxInteger,
       draining: false,
@@ -149,8 +150,11 @@ export class Intruder {
       carts: 0,
       undeliveredCarts: 0,
       underReplicatedCarts: 0,
+      oldestUndeliveredMs: 0,
+      oldestUnderReplicatedMs: 0,
+      cartWatermark: { incarnation, after: 0, through: maxInteger },
       placedVersion: 0,
-      settledVersion: 0,
+      handedOffVersion: 0,
       loadPercent: 0,
       catalogVersion: maxInteger,
       catalogDigest: digest,

@@ -1,6 +1,6 @@
 /** Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13, P20). */
 
-import type { ShopEvent } from '../../../node/shop/events/event.ts'
+import type { ShopEvent } from '../../../node/api.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'
 import { newCluster, type SimulatedCluster } from '../../fixtures/simulated-cluster.ts'

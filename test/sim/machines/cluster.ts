@@ -271,9 +271,9 @@ export class Cluster {
     }
   }
 
-  #recordAssignment({ user, record }: AssignmentRow): void {
-    const home = this.hosts.find(({ ids }) => ids.includes(record.home))?.name
-    const name = `${user} ${record.epoch} ${home}`
+  #recordAssignment({ user, assignment }: AssignmentRow): void {
+    const home = this.hosts.find(({ ids }) => ids.includes(assignment.home))?.name
+    const name = `${user} ${assignment.epoch} ${home}`
     if (!this.#assignmentTimes.has(name)) this.#assignmentTimes.set(name, this.nowMs)
   }
 }

@@ -33,7 +33,10 @@ const writes: [string, (stores: Stores) => unknown][] = [
   ],
   ['the feed', ({ shop }) => shop.setReplicationMode('log')],
   ['the log', ({ log }) => log.persist({ hardState: null, truncateFrom: 1, append: [] })],
-  ['a transaction', ({ shop }) => shop.transaction((tables) => tables.currency.set('EUR'))],
+  [
+    'a transaction',
+    ({ shop }) => shop.transaction((tables) => tables.currency.set({ code: 'EUR', digits: 2 })),
+  ],
 ]
 
 describe.each(writes)('%s', (_name, write) => {
@@ -63,6 +66,6 @@ test('a transaction rolls back when the disk is full at commit', () => {
   const { disk } = faultyDisk()
   disk.fill(['shop'])
   const { shop } = disk.stores
-  expect(() => shop.transaction((tables) => tables.currency.set('EUR'))).toThrow('full')
+  expect(() => shop.transaction((tables) => tables.currency.set({ code: 'EUR', digits: 2 }))).toThrow('full')
   expect([shop.currency.code(), shop.clusterId()]).toEqual([null, clusterId])
 })

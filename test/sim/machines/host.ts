@@ -291,7 +291,7 @@ export class Host {
     }
     incarnation.end()
     // Read from the disk, because the process may have been killed before it reported the stale directory.
-    const sql = 'SELECT superseded AS reason FROM node'
+    const sql = 'SELECT stale_reason AS reason FROM node'
     const reason = incarnation.stores.connections.log.one<{ reason: string | null }>(sql)?.reason ?? null
     if (reason !== null) this.#options.events.superseded(reason)
   }

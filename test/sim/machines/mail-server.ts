@@ -1,3 +1,4 @@
+import type { ShopEvent } from '../../../node/api.ts'
 import type { ComposeMail } from '../../../node/shop/mail/mail.ts'
 import type { OutgoingMail, SmtpResponse } from '../../../node/shop/mail/port.ts'
 
@@ -28,7 +29,7 @@ export class SimMailServer {
 }
 
 /** Replaces the HTTP layer's e-mails. Each order event has one whose subject is its type and the order's id. */
-export const composePlainMail: ComposeMail = async ({ type, subject, order }, audience) => {
+export const composePlainMail: ComposeMail = async ({ type, subject, order }: ShopEvent, audience) => {
   if (order === undefined) return null
   const to = audience === 'merchant' ? 'merchant@sim.test' : (order.contact?.email ?? 'guest@sim.test')
   return { to, senderName: 'Shop', subject: `${type} ${subject}`, text: '', html: '', attachments: [] }

@@ -151,7 +151,7 @@ export class SimTransport implements Transport {
     if (this.table.localHello?.clusterId === null || !this.listening) return
     if (publishOnLanes(this.table, this.#redialer.disconnected, topic, message, to)) return
     this.#sequence += 1
-    const messageId = `${this.id} ${this.table.localHello?.life} ${this.#sequence}`
+    const messageId = `${this.id} ${this.table.localHello?.incarnation} ${this.#sequence}`
     this.#remember(messageId)
     for (const peer of this.#neighbors()) this.#gossipTo(peer.id, topic, text, messageId, this.id)
   }

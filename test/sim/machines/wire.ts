@@ -116,13 +116,13 @@ export class SimWire {
     if (frame.kind === 'relay' && this.#network.blocksRelaying(frame.from, frame.to)) return 'queued'
     // A relayed frame is subject to the same faults as its payload.
     const { kind } = frame.kind === 'relay' ? ((frame.payload as Frame | null) ?? frame) : frame
-    const sheddable = kind === 'raft' || kind === 'request' || kind === 'answer'
+    const sheddable = kind === 'raft' || kind === 'request' || kind === 'response'
     if (sheddable && to.inFlightBytes > inFlightBytesMax) return 'full'
     const { nodeConfig, random } = this.#network
     if (kind === 'raft') {
       if (random.chance(nodeConfig.loss)) return 'queued'
       if (random.chance(nodeConfig.duplication)) this.#transmit(from, to, lane, kind, text)
-    } else if (sheddable || kind === 'fault') {
+    } else if (sheddable || kind === 'error') {
       if (random.chance(nodeConfig.requestLoss)) return 'queued'
     }
     this.#transmit(from, to, lane, kind, text)

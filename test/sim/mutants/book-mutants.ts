@@ -215,8 +215,8 @@ export const bookMutants: readonly Mutant[] = [
     scenario: refundInParts,
     violation: /P19: order \S+ is \w+, with payments of/,
     apply: () =>
-      mutate(stateMachine, 'planTransition', (plan, change, order, hasAmounts) =>
-        change.amount === undefined ? plan(change, order, hasAmounts) : { amount: change.amount },
+      mutate(stateMachine, 'planTransition', (plan, change, order) =>
+        change.amount === undefined ? plan(change, order) : { amount: change.amount },
       ),
   },
   {

@@ -143,7 +143,7 @@ export const orderMutants: readonly Mutant[] = [
         variants: withOverrides(variants, {
           get: (wanted) => {
             const known = variants.get(wanted)
-            const price = intent.lines.find((line) => line.sku === wanted)?.unitPrice
+            const price = intent.lines.find((line) => line.variant === wanted)?.unitPrice
             return known === null || price === undefined ? known : { ...known, price }
           },
         }),

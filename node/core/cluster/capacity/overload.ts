@@ -27,10 +27,10 @@ type WatchedMember = {
   readonly alive: boolean
   readonly loadPercent: number
   /** The member's weight: the fraction of its configured capacity that counts when users are placed, from 0.25 to 1. */
-  readonly share: number
+  readonly weight: number
 }
-/** A new weight (`share`) for a member. */
-export type WeightChange = { readonly id: MemberId; readonly share: number }
+/** A new weight for a member. */
+export type WeightChange = { readonly id: MemberId; readonly weight: number }
 
 type LoadState = WatchedMember & { readonly average: number; overloadedSinceMs: number; calmSinceMs: number }
 
@@ -79,17 +79,17 @@ export class OverloadDetector {
   #dueChange(nowMs: number): WeightChange | null {
     const findDue = (since: 'overloadedSinceMs' | 'calmSinceMs', afterMs: number): LoadState[] =>
       this.#members.filter((state) => nowMs - state[since] >= afterMs).sort((a, b) => a[since] - b[since])
-    const busy = findDue('overloadedSinceMs', overloadedAfterMs).find(({ share }) => share > weightMin)
-    if (busy !== undefined) return { id: busy.id, share: Math.max(weightMin, busy.share - weightStep) }
-    const idle = findDue('calmSinceMs', calmAfterMs).find(({ share }) => share < 1)
-    return idle === undefined ? null : { id: idle.id, share: Math.min(1, idle.share + weightStep) }
+    const busy = findDue('overloadedSinceMs', overloadedAfterMs).find(({ weight }) => weight > weightMin)
+    if (busy !== undefined) return { id: busy.id, weight: Math.max(weightMin, busy.weight - weightStep) }
+    const idle = findDue('calmSinceMs', calmAfterMs).find(({ weight }) => weight < 1)
+    return idle === undefined ? null : { id: idle.id, weight: Math.min(1, idle.weight + weightStep) }
   }
 }
 
 /** The fields of a member that placement depends on. */
-export type PlacementMember = Pick<MemberRecord, 'id' | 'capacity' | 'capacityShare' | 'zone'>
+export type PlacementMember = Pick<MemberRecord, 'id' | 'capacity' | 'weight' | 'zone'>
 
 /** Returns the capacity that placement uses: the configured capacity times the member's weight. */
-export function effectiveCapacity({ capacity, capacityShare }: Omit<PlacementMember, 'id' | 'zone'>): number {
-  return capacity * (capacityShare ?? 1)
+export function effectiveCapacity({ capacity, weight }: Omit<PlacementMember, 'id' | 'zone'>): number {
+  return capacity * (weight ?? 1)
 }

@@ -30,22 +30,22 @@ export class WeightController {
     const nowMs = clock.monotonicMs()
     if (this.#isChanging || nowMs - this.#sampledAtMs < sampleIntervalMs) return
     this.#sampledAtMs = nowMs
-    const watched = members.list().map(({ id, capacityShare = 1 }) => ({
+    const watched = members.list().map(({ id, weight = 1 }) => ({
       id,
       alive: failureDetector.alive(id),
       loadPercent: failureDetector.get(id)?.loadPercent ?? 0,
-      share: capacityShare,
+      weight,
     }))
     const change = this.#detector.sample(watched, nowMs)
     if (change !== null) this.#change(change)
   }
 
-  #change({ id, share }: WeightChange): void {
+  #change({ id, weight }: WeightChange): void {
     const { log, logger, members } = this.#options
-    const data = { member: members.get(id)?.node ?? id, share }
+    const data = { member: members.get(id)?.node ?? id, weight }
     this.#isChanging = true
     log
-      .propose(weighMember, log.freshCommandId(), { id, share })
+      .propose(weighMember, log.freshCommandId(), { id, weight })
       .then(
         () => logger.info(data, 'changed a member’s weight because of its load'),
         (error: unknown) => {

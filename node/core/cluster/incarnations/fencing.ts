@@ -26,12 +26,12 @@ export class RecoveryFence {
   }
 
   /** Checks a handshake from any cluster for a recovery record that replaces this node's cluster. */
-  onHandshake({ successions }: Hello): void {
-    if (successions.length === 0) return
+  onHandshake({ recoveryRecords }: Hello): void {
+    if (recoveryRecords.length === 0) return
     const { stores, isSignedBy, onFenced } = this.#options
     const own = stores.log.identity().clusterId
     const members = stores.shop.members.all()
-    const record = successions.find(
+    const record = recoveryRecords.find(
       (succession) =>
         succession.from === own &&
         members.some(({ id }) => id === succession.by) &&
@@ -47,8 +47,8 @@ export class RecoveryFence {
    */
   connected({ id, hello }: PeerInfo): void {
     const { stores, members, logger, onRecordsChanged } = this.#options
-    if (hello.successions.length === 0 || members.get(id) === null) return
-    const merged = mergeRecoveryRecords(stores.log.recoveryRecords(), hello.successions)
+    if (hello.recoveryRecords.length === 0 || members.get(id) === null) return
+    const merged = mergeRecoveryRecords(stores.log.recoveryRecords(), hello.recoveryRecords)
     if (merged === null) return
     if (ignoreDiskFull(logger, 'cannot store a recovery record', () => stores.log.setRecoveryRecords(merged)))
       onRecordsChanged()

@@ -14,7 +14,7 @@ const remedy = 'empty it and let it join the cluster again as a new member'
 const diskFullRetryDelayMs = 10_000
 
 /** The current incarnation of a connected peer, and the one known before it. */
-type PeerIncarnations = { readonly life: IncarnationId; readonly before: KnownIncarnation | null }
+type PeerIncarnations = { readonly incarnation: IncarnationId; readonly before: KnownIncarnation | null }
 
 type IncarnationTrackerOptions = Dependencies<'stores' | 'transport'> & {
   /** Called when this node's data directory turns out to be stale and must not be used again. */
@@ -99,31 +99,34 @@ export class IncarnationTracker {
   connected({ id, hello }: PeerInfo): void {
     this.#checkAllConnected()
     const known = this.#knownIncarnation(id)
-    if (this.#connected.get(id)?.life === hello.life) return
-    this.#connected.set(id, { life: hello.life, before: known?.id === hello.life ? null : known })
+    if (this.#connected.get(id)?.incarnation === hello.incarnation) return
+    this.#connected.set(id, {
+      incarnation: hello.incarnation,
+      before: known?.id === hello.incarnation ? null : known,
+    })
   }
 
   /**
    * Records a peer's incarnation (process run) and its age from a heartbeat. A new incarnation is stored only here, not at
    * the handshake, so that a node with a stale data directory that stops during the handshake is never recorded.
    */
-  onHeartbeat(peer: MemberId, { starts, life, age, isCopy }: MessageOf<typeof heartbeatTopic>): void {
+  onHeartbeat(peer: MemberId, { starts, incarnation, age, isStale }: MessageOf<typeof heartbeatTopic>): void {
     const known = this.#knownIncarnation(peer)
     const current = this.#connected.get(peer)
     // Ignore a gossiped heartbeat from a new run of the peer until that run has passed a handshake with this node.
-    if (known !== null && known.id !== life && current?.life !== life) return
+    if (known !== null && known.id !== incarnation && current?.incarnation !== incarnation) return
     // The peer ran from an outdated copy of its data directory. Forget that run, so that its real directory is accepted.
-    if (isCopy === true) return this.#remember(peer, current?.before ?? null)
-    const isNew = known?.id !== life
+    if (isStale === true) return this.#remember(peer, current?.before ?? null)
+    const isNew = known?.id !== incarnation
     if (isNew || known.age < age)
-      this.#remember(peer, { lastTerm: 0, lastIndex: 0, ...known, starts, id: life, age })
+      this.#remember(peer, { lastTerm: 0, lastIndex: 0, ...known, starts, id: incarnation, age })
     if (isNew) this.#save(false)
   }
 
   /** Records that the peer has the committed log up to `end` on disk. Its later incarnations must have it too. */
   acknowledged(peer: MemberId, end: LogEnd): void {
     const known = this.#knownIncarnation(peer)
-    if (known === null || known.id !== this.#connected.get(peer)?.life) return
+    if (known === null || known.id !== this.#connected.get(peer)?.incarnation) return
     if (end.lastIndex > known.lastIndex) this.#remember(peer, { ...known, ...end })
   }
 
@@ -157,8 +160,8 @@ export class IncarnationTracker {
     this.#verification.resolve()
   }
 
-  #remember(peer: MemberId, life: KnownIncarnation | null): void {
-    this.#known.set(peer, life)
+  #remember(peer: MemberId, known: KnownIncarnation | null): void {
+    this.#known.set(peer, known)
     this.#unsaved.add(peer)
   }
 

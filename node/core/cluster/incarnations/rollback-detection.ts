@@ -2,7 +2,7 @@ import type { IncarnationId } from '../../../util/ids.ts'
 import type { KnownIncarnation, LogEnd } from '../../log/incarnations.ts'
 
 /** An incarnation as described in its handshake. */
-type HandshakeIncarnation = LogEnd & { readonly starts: number; readonly life: IncarnationId }
+type HandshakeIncarnation = LogEnd & { readonly starts: number; readonly incarnation: IncarnationId }
 
 /** Compares log positions by term, then by index (Raft paper, section 5.4.1). */
 function isEarlier(one: LogEnd, other: LogEnd): boolean {
@@ -14,6 +14,6 @@ function isEarlier(one: LogEnd, other: LogEnd): boolean {
  * False is inconclusive: the peer must still check that its own data directory records that run.
  */
 export function isRolledBack(known: KnownIncarnation, hello: HandshakeIncarnation): boolean {
-  if (hello.life === known.id) return false
+  if (hello.incarnation === known.id) return false
   return hello.starts <= known.starts || isEarlier(hello, known)
 }

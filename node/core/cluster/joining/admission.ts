@@ -103,7 +103,7 @@ export class Admission {
       primary: primary?.id ?? null,
       catalogVersion: stores.shop.versions.current().version,
       ...this.#options.fields.collect(memberListSchema),
-      logTimeMs: clusterTime.nowMs(),
+      clusterTimeMs: clusterTime.nowMs(),
       placements: members.placements().map((list) => ({ ...list, members: [...list.members] })),
     }
   }

@@ -55,10 +55,7 @@ export class SiblingDetector {
   observeHello({ id, hello: { clusterId, origin, node, url } }: PeerInfo): void {
     const { log, shop } = this.#options.stores
     if (clusterId === null || clusterId === log.identity().clusterId) return
-    // Also check whether this cluster was restored from the peer's cluster, because release 0.5 does not send `origin`.
-    const isAncestor = shop.timelines.all().some(({ parent }) => parent === clusterId)
-    if (isAncestor || origin === shop.timelines.origin())
-      this.observe(id, url === undefined ? node : `${node} at ${url}`)
+    if (origin === shop.timelines.origin()) this.observe(id, url === undefined ? node : `${node} at ${url}`)
   }
 
   /**

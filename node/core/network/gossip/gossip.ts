@@ -160,9 +160,9 @@ export class Gossip {
     }
     const publisher = pubsub as unknown as Publisher
     const published = publisher
-      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet. Heartbeats (`presence`)
+      // Send to every subscriber (`floodPublish`), because the gossip mesh may not have formed yet. Heartbeats
       // use only the mesh, because a lost heartbeat is soon followed by the next.
-      .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'presence' })
+      .publish(topicName(this.#cluster, topic), data, { floodPublish: topic !== 'heartbeat' })
       .catch((error: unknown) =>
         logger.warn({ topic, reason: String(error) }, 'gossip could not be published'),
       )

@@ -48,7 +48,7 @@ export class Circuits {
   open(peer: MemberId, relay: MemberId): void {
     const { selfId, table } = this.#options
     this.#openedCount += 1
-    const id = `${selfId} ${table.localHello?.life} ${this.#openedCount}`
+    const id = `${selfId} ${table.localHello?.incarnation} ${this.#openedCount}`
     this.#add(peer, { id, relay, isOutbound: true })
   }
 

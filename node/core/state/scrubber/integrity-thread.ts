@@ -28,7 +28,7 @@ async function check(
   database: Database.Database,
   { runningDigests = {} }: IntegrityJob,
 ): Promise<string | null> {
-  const sql = "SELECT name FROM sqlite_schema WHERE type = 'table' AND sql NOT LIKE 'CREATE VIRTUAL%'"
+  const sql = "SELECT name FROM sqlite_schema WHERE type = 'table'"
   // Checking `sqlite_schema` also checks the freelist.
   const tables = ['sqlite_schema', ...(database.prepare(sql).pluck().all() as string[])]
   // Check one table at a time, because a long read transaction keeps the WAL from being reset.

@@ -9,7 +9,7 @@ import { SoukError } from '../../../util/errors.ts'
 import type { Digest } from '../../../util/ids.ts'
 import { TimeSlice } from '../../../util/timing.ts'
 import type { Connection } from '../../sqlite/connection.ts'
-import { readFormat } from '../../sqlite/open.ts'
+import { countMigrations } from '../../sqlite/migrations.ts'
 import { select, type Declaration, type Layout } from '../layout.ts'
 
 /** The values of a primary key. */
@@ -47,9 +47,9 @@ export class RowRanges {
     return [...this.#readSchema().keys()]
   }
 
-  /** Returns the file's format version. After a downgrade it exceeds this release's, and rows have extra columns. */
+  /** Returns the number of the file's migrations. After a downgrade it exceeds this release's, and rows have extra columns. */
   format(): number {
-    return readFormat(this.#connection.database).version
+    return countMigrations(this.#connection)
   }
 
   /** Empties SQLite's page cache, so that the next reads show what is in the file. */

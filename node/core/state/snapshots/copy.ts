@@ -25,7 +25,7 @@ export type SnapshotMetadata = SnapshotState & { readonly stats: { readonly [nam
 /** The state of a node's database, or of a snapshot that could replace it. */
 export type ShopState = SnapshotState & {
   readonly clusterId: ClusterId | null
-  readonly feed: 'log' | 'broadcast'
+  readonly replicationMode: 'log' | 'broadcast'
 }
 
 /** Most bytes of catalog change history in a snapshot. The receiver uses it to update members that lag slightly. */
@@ -40,7 +40,7 @@ export function readShopState(tables: CoreRows): ShopState {
     catalog: tables.versions.current(),
     membersVersion: tables.members.version(),
     clusterId: tables.clusterId(),
-    feed: tables.replicationMode(),
+    replicationMode: tables.replicationMode(),
   }
 }
 
@@ -92,7 +92,7 @@ export function checkNotOlder(copy: ShopState, own: ShopState, kind: SnapshotKin
     throw snapshotRejected(
       `its catalog version ${copy.catalog.version} is older than ${own.catalog.version} here`,
     )
-  if (kind === 'full' && own.feed === 'log' && copy.applied.index < own.applied.index)
+  if (kind === 'full' && own.replicationMode === 'log' && copy.applied.index < own.applied.index)
     throw snapshotRejected(`its log index ${copy.applied.index} is before ${own.applied.index} here`)
 }
 

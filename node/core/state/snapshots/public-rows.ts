@@ -13,8 +13,7 @@ type SchemaObject = { readonly type: string; readonly name: string; readonly sql
 export function copyPublicRows(shop: Database.Database, layout: Layout, file: string): Database.Database {
   const copy = new Database(file)
   try {
-    // The full-text index stores no text to rebuild it from, so its internal tables are copied. SQLite allows writing them
-    // only in unsafe mode.
+    // SQLite turns the journal off only in unsafe mode (findings/better-sqlite3-journal-off-ignored.sh).
     copy.unsafeMode()
     copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF')
     shop.transaction(() => fill(copy, shop, layout))()
@@ -29,20 +28,12 @@ function fill(copy: Database.Database, shop: Database.Database, layout: Layout):
   const isPublic = ({ scope }: Declaration): boolean => scope === 'every-node'
   for (const name of ['application_id', 'user_version'])
     copy.pragma(`${name} = ${Number(shop.pragma(name, { simple: true }))}`)
-  const shadowTables = shop
-    .prepare<[], string>(`SELECT name FROM pragma_table_list WHERE type = 'shadow'`)
-    .pluck()
-    .all()
   const objects = shop
     .prepare<[], SchemaObject>(`SELECT type, name, sql FROM sqlite_schema WHERE name NOT GLOB 'sqlite_*'`)
     .all()
-    .filter(({ name }) => !shadowTables.includes(name))
   for (const { type, sql } of objects) if (type === 'table') copy.exec(sql)
   copy.transaction(() => {
-    for (const table of select(layout.tables, isPublic)) {
-      const shadows = shadowTables.filter((name) => name.slice(0, name.lastIndexOf('_')) === table)
-      for (const name of shadows.length > 0 ? shadows : [table]) copyRows(copy, shop, name)
-    }
+    for (const table of ['migrations', ...select(layout.tables, isPublic)]) copyRows(copy, shop, table)
     copyRows(copy, shop, 'meta', `key IN ('${select(layout.meta, isPublic).join("', '")}')`)
     // Create indexes and triggers after the rows are copied, so that the copying fires no trigger.
     for (const { type, sql } of objects) if (type !== 'table') copy.exec(sql)
@@ -52,8 +43,6 @@ function fill(copy: Database.Database, shop: Database.Database, layout: Layout):
 function copyRows(copy: Database.Database, shop: Database.Database, table: string, where = 'true'): void {
   const query = shop.prepare<[], unknown[]>(`SELECT * FROM "${table}" WHERE ${where}`).raw().safeIntegers()
   const parameters = query.columns().map(() => '?')
-  // Empty the table first, because SQLite creates the internal tables of a full-text index with initial rows.
-  copy.exec(`DELETE FROM "${table}"`)
   const insert = copy.prepare(`INSERT INTO "${table}" VALUES (${parameters.join(', ')})`)
   for (const row of query.iterate()) insert.run(row)
 }

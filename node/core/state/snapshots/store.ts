@@ -35,7 +35,7 @@ type Reader = {
   hasRead: boolean
   cancel: CancelTimer
 }
-type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; readonly makingMs: number }
+type OpenedSnapshot = { readonly id: string; readonly source: SnapshotSource; readonly creationMs: number }
 
 type SnapshotStoreOptions = Pick<Environment, 'clock' | 'logger' | 'random'> & { shop: ShopDatabase }
 
@@ -84,7 +84,7 @@ export class SnapshotStore {
       const source = await snapshot.creation
       const isRecent = this.#options.clock.monotonicMs() - snapshot.createdAtMs < shareableMs
       if (kind === 'catalog' ? isRecent && !existing.hasRead : source.applied.index >= index)
-        return { id: existing.id, source, makingMs: snapshot.createdAtMs - snapshot.startedAtMs }
+        return { id: existing.id, source, creationMs: snapshot.createdAtMs - snapshot.startedAtMs }
       this.close(existing.id)
     }
     if (this.#readers.size >= readersMax) throw tooMany()
@@ -97,7 +97,7 @@ export class SnapshotStore {
       const source = await snapshot.creation
       // Start the download's idle timer only after the snapshot exists, since creating it can exceed `readerIdleMs`.
       if (this.#readers.has(id)) reader.cancel = this.#scheduleExpiry(id)
-      return { id, source, makingMs: snapshot.createdAtMs - snapshot.startedAtMs }
+      return { id, source, creationMs: snapshot.createdAtMs - snapshot.startedAtMs }
     } catch (error) {
       this.close(id)
       throw error

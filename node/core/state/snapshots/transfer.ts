@@ -90,7 +90,7 @@ export class SnapshotTransfer {
 
   /** Makes a member install a full snapshot, and resolves with the log index that it covers. Called on the primary. */
   async send(to: MemberId): Promise<number> {
-    const { id, source, makingMs } = await this.snapshotStore.open('full', to)
+    const { id, source, creationMs } = await this.snapshotStore.open('full', to)
     const { index, term, config } = source.applied
     const request: RequestOf<typeof snapshotInstallRpc> = {
       snapshot: id,
@@ -99,7 +99,7 @@ export class SnapshotTransfer {
       config: { voters: [...config.voters], learners: [...config.learners] },
       catalogVersion: source.catalog.version,
       sizeBytes: source.sizeBytes,
-      makingMs: Math.round(makingMs),
+      creationMs: Math.round(creationMs),
     }
     try {
       await this.#retryOnTimeout(to, installTimeoutMs, (options) => {
@@ -259,14 +259,14 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Handles `snapshot-take`: waits for any other transfer, then installs the snapshot if it is still needed. */
+  /** Handles `snapshot-install`: waits for any other transfer, then installs the snapshot if it is still needed. */
   async #installFull(from: MemberId, request: RequestOf<typeof snapshotInstallRpc>): Promise<void> {
     const { shop } = this.#options
     const isNeeded = (): boolean =>
       request.index > shop.applied().index ||
       shop.replicationMode() === 'broadcast' ||
       shop.diverged() !== null
-    const holdMs = catalogPauseMs + 2 * (request.makingMs ?? 0)
+    const holdMs = catalogPauseMs + 2 * request.creationMs
     this.#catalogPause = { by: from, untilMs: this.#options.clock.monotonicMs() + holdMs }
     while (this.#receiving !== null && this.#receiving.snapshot !== request.snapshot)
       await this.#receiving.ended.catch(() => undefined)

@@ -132,7 +132,7 @@ export class CartBacklog {
     if (cart === null) return this.#delete(user)
     const before = this.#entries.get(user)
     const set = homes.serverSet(user)
-    const home = homes.record(user)?.home
+    const home = homes.assignment(user)?.home
     // The home server syncs first, then the server set in order, then other nodes, which avoids duplicate sends.
     const rank = union(union(home === undefined ? [] : [home], set), [selfId]).indexOf(selfId)
     // The watermark comes with a heartbeat, and those are slower in a large cluster.

@@ -250,8 +250,8 @@ export class BulkTransfer {
   }
 
   #toProbe({ cart: { user, hash }, holders }: Delivery): CartTransfer {
-    const record = this.#context.homes.assignments.peek(user)
-    return { user, record, hash, bytes: null, before: null, holders: [...holders] }
+    const assignment = this.#context.homes.assignments.peek(user)
+    return { user, assignment, hash, bytes: null, before: null, holders: [...holders] }
   }
 
   #toRow(delivery: Delivery): CartTransfer | null {
@@ -262,6 +262,6 @@ export class BulkTransfer {
     const { hash, state, edits, isUnfinished } = stored
     const row = { state: state.toBase64(), edits: edits.map((edit) => edit.toBase64()), isUnfinished }
     const isMerged = isUnfinished && carts.isMerged(user, hash)
-    return { ...this.#toProbe(delivery), hash, row: isMerged ? { ...row, isMerged } : row }
+    return { ...this.#toProbe(delivery), hash, row: { ...row, isMerged } }
   }
 }

@@ -1,6 +1,6 @@
 import { serverSet } from '../../../core/homes/placement.ts'
 import type { LogIndex, MemberId, UserId } from '../../../util/ids.ts'
-import type { CartContext, CartVersion, HandOffCursor, StoredCursors, WatermarkRow } from '../carts-table.ts'
+import type { CartContext, CartVersion, HandOffCursor, StoredCursors } from '../carts-table.ts'
 import type { CartStore } from '../store.ts'
 
 /** Returns a cart's server set under the current placement, or under the one `age` changes ago. */
@@ -18,6 +18,11 @@ export type Cursor = {
 
 /** Stands for a placement under which no member is known to have any cart. */
 const unknownPlacement = -1
+const unknownCursors: Omit<StoredCursors, 'serverSetSize'> = {
+  placement: unknownPlacement,
+  sequence: -1,
+  members: {},
+}
 
 /**
  * All that a node stores about replication: a cursor over the table of carts for each other member. A member of a cart's
@@ -39,12 +44,8 @@ export class CartCursors {
 
   start(): void {
     const { homes, nodeConfig, stores } = this.#context
-    const row = stores.local.carts.watermark()
-    // A run that did not renew the row may have been an earlier release, which changes carts without updating the cursors.
-    const isValid =
-      row?.starts === stores.log.incarnation().starts - 1 && row.serverSetSize === nodeConfig.serverSetSize
-    const { placement, sequence } = isValid ? row : { placement: unknownPlacement, sequence: -1 }
-    const stored = (isValid ? row.cursors : undefined) ?? { placement, sequence, members: {} }
+    const saved = stores.local.carts.cursors()
+    const stored = saved?.serverSetSize === nodeConfig.serverSetSize ? saved : unknownCursors
     this.#open(stored.placement, (member) => {
       const { sequence: after, handOff = null } = stored.members[member] ?? { sequence: stored.sequence }
       // Restored carts share the sequence number 0, so only a hand-off, which goes by user, can page through them.
@@ -155,12 +156,13 @@ export class CartCursors {
     const members: StoredCursors['members'] = {}
     for (const [member, { range, handOff }] of this.byMember)
       members[member] = { sequence: range?.after ?? sequence, handOff }
-    return { placement: this.placement, sequence, members }
+    const { serverSetSize } = this.#context.nodeConfig
+    return { placement: this.placement, serverSetSize, sequence, members }
   }
 
   /** Stores a snapshot. `oldest` has the lowest sequence number per member in the backlog, read after the snapshot. */
   save(cursors: StoredCursors, oldest: ReadonlyMap<MemberId, number>): void {
-    const { homes, nodeConfig, stores } = this.#context
+    const { homes, stores } = this.#context
     for (const [member, sequence] of oldest) {
       const cursor = cursors.members[member]
       if (cursor !== undefined) cursor.sequence = Math.min(cursor.sequence, sequence - 1)
@@ -168,15 +170,7 @@ export class CartCursors {
     const json = JSON.stringify(cursors)
     if (json === this.#savedJson) return
     this.#savedJson = json
-    const all = Object.values(cursors.members)
-    const row: WatermarkRow = {
-      placement: Math.min(cursors.placement, ...all.map(({ handOff }) => handOff?.from ?? Infinity)),
-      sequence: Math.min(cursors.sequence, ...all.map(({ sequence }) => sequence)),
-      starts: stores.log.incarnation().starts,
-      serverSetSize: nodeConfig.serverSetSize,
-      cursors,
-    }
     // No need to wait: after a crash, older cursors only cause more probes.
-    void homes.commit.writeLater(() => stores.local.carts.setWatermark(row))
+    void homes.commit.writeLater(() => stores.local.carts.setCursors(cursors))
   }
 }

@@ -59,7 +59,14 @@ export class CartReplicator {
   #toItem(user: UserId, hash: string, bytes: Uint8Array | null, before: string | null): CartTransfer {
     const { homes, selfId } = this.#context
     const holders = this.#store.get(user)?.hash === hash ? [...this.#backlog.getHolders(user)] : [selfId]
-    return { user, record: homes.record(user), hash, bytes: bytes?.toBase64() ?? null, before, holders }
+    return {
+      user,
+      assignment: homes.assignment(user),
+      hash,
+      bytes: bytes?.toBase64() ?? null,
+      before,
+      holders,
+    }
   }
 
   /** Sends items to a member, which may be this node. Returns acks for the items it accepted; none if the RPC fails. */
@@ -85,7 +92,7 @@ export class CartReplicator {
     try {
       const response = await call(request)
       if (member === selfId) return response.acks
-      await Promise.all(response.records.map(({ user, record }) => this.#adopt(user, record)))
+      await Promise.all(response.assignments.map(({ user, assignment }) => this.#adopt(user, assignment)))
       this.#recordAcks(items, response.acks)
       await members.learn(response.membersVersion, member)
       return response.acks
@@ -118,8 +125,8 @@ export class CartReplicator {
     await this.#store.discard(user, isUnchanged)
   }
 
-  async #adopt(user: UserId, record: CartTransfer['record']): Promise<void> {
-    if (await this.#context.homes.adopt(user, record)) this.reassigned.emit(user)
+  async #adopt(user: UserId, assignment: CartTransfer['assignment']): Promise<void> {
+    if (await this.#context.homes.adopt(user, assignment)) this.reassigned.emit(user)
   }
 
   /** Stores the carts of this node's server sets. `from` is the member that has the request's member list. */
@@ -143,17 +150,17 @@ export class CartReplicator {
       mine = request.items.filter(isMine)
     }
     const acks = await Promise.all(mine.map((item) => this.#receive(from, item, request)))
-    const records = request.items.flatMap(({ user, record }) => {
+    const assignments = request.items.flatMap(({ user, assignment }) => {
       const own = homes.assignments.peek(user)
-      return own !== null && isHigher(own, record) ? [{ user, record: own }] : []
+      return own !== null && isHigher(own, assignment) ? [{ user, assignment: own }] : []
     })
-    return { acks: acks.filter((ack) => ack !== null), records, membersVersion: members.version() }
+    return { acks: acks.filter((ack) => ack !== null), assignments, membersVersion: members.version() }
   }
 
   /** Merges a peer's item durably. Returns its ack, or null if it is rejected, so that the rest of the batch proceeds. */
   async #receive(from: MemberId, item: CartTransfer, request?: PushRequest): Promise<CartAck | null> {
     const { members, metrics, logger, selfId } = this.#context
-    const { user, hash, record, holders, sequence } = item
+    const { user, hash, assignment, holders, sequence } = item
     try {
       const ownHash = this.#store.peekHash(user)
       this.#checkMayExist(user, ownHash !== null)
@@ -162,7 +169,7 @@ export class CartReplicator {
         if (isNeeded || (ownHash === null ? await this.#insert(item) : this.#confirm(item, ownHash)))
           return { user, member: selfId, needFull: isNeeded }
       }
-      const [, needFull] = await Promise.all([this.#adopt(user, record), this.#mergeItem(item)])
+      const [, needFull] = await Promise.all([this.#adopt(user, assignment), this.#mergeItem(item)])
       // If the sender's cart differs from this node's, it lacks something, even if it has acknowledged this content before.
       if (this.#store.get(user)?.hash !== hash) {
         this.#backlog.revoke(user, holders[0] ?? from)
@@ -183,22 +190,23 @@ export class CartReplicator {
   }
 
   /** Returns whether the item brings nothing but its list of holders, which this records. */
-  #confirm({ user, hash, record, holders }: CartTransfer, ownHash: string): boolean {
-    if (hash !== ownHash || isHigher(record, this.#context.homes.assignments.peek(user))) return false
+  #confirm({ user, hash, assignment, holders }: CartTransfer, ownHash: string): boolean {
+    if (hash !== ownHash || isHigher(assignment, this.#context.homes.assignments.peek(user))) return false
     this.#backlog.acknowledge(user, hash, holders)
     return true
   }
 
   /** Stores a peer's row without loading it. Returns false if it is damaged, or if this node may be using the cart. */
-  async #insert({ user, hash, record, holders, row }: CartTransfer): Promise<boolean> {
+  async #insert({ user, hash, assignment, holders, row }: CartTransfer): Promise<boolean> {
     const { homes, selfId, stores } = this.#context
-    if (row === undefined || record?.home === selfId || homes.assignments.peek(user) !== null) return false
+    if (row === undefined || assignment?.home === selfId || homes.assignments.peek(user) !== null)
+      return false
     const state = Buffer.from(row.state, 'base64')
     const edits = row.edits.map((edit) => Buffer.from(edit, 'base64'))
     if (!/^[0-9a-f]{64}$/.test(hash) || !isIntact(state, edits)) return false
-    const { isUnfinished, isMerged = false } = row
+    const { isUnfinished, isMerged } = row
     const sequence = await this.#store.insert({ user, hash, state, edits, isUnfinished }, () => {
-      if (record !== null) homes.assignments.insert(user, record)
+      if (assignment !== null) homes.assignments.insert(user, assignment)
       if (isMerged) stores.local.carts.setMerged(user, hash)
     })
     if (sequence === null) return false
@@ -240,13 +248,14 @@ export class CartReplicator {
     { user, membersVersion }: RequestOf<typeof cartPullRpc>,
   ): Promise<ResponseOf<typeof cartPullRpc>> {
     const { homes, members } = this.#context
-    const isAllowed = (): boolean => homes.serverSet(user).includes(from) || homes.record(user)?.home === from
+    const isAllowed = (): boolean =>
+      homes.serverSet(user).includes(from) || homes.assignment(user)?.home === from
     if (!isAllowed()) await members.learn(membersVersion, from)
     const own = { membersVersion: members.version() }
     if (!isAllowed()) throw new SoukError('conflict', 'the caller is not in the user’s server set', own)
     const stored = this.#store.readFullState(user)
     return {
-      record: homes.record(user),
+      assignment: homes.assignment(user),
       bytes: stored?.bytes.toBase64() ?? null,
       hash: stored?.hash ?? null,
       ...own,
@@ -259,16 +268,16 @@ export class CartReplicator {
     try {
       const request = { user, membersVersion: members.version() }
       const response = await rpc.request(member, cartPullRpc, request, { timeoutMs })
-      const { record, bytes, hash, membersVersion } = response
+      const { assignment, bytes, hash, membersVersion } = response
       // If the responder has a newer member list, fetch it: the cart's server set may have changed, and its new members may
       // have the latest changes.
       await members.learn(membersVersion, member)
       const isCurrent = members.version() >= membersVersion
       if (bytes === null || hash === null) {
-        await this.#adopt(user, record)
+        await this.#adopt(user, assignment)
         return isCurrent
       }
-      const item = { user, record, bytes, hash, before: null, holders: [member] }
+      const item = { user, assignment, bytes, hash, before: null, holders: [member] }
       return (await this.#receive(member, item))?.needFull === false && isCurrent
     } catch (error) {
       if (!isSoukError(error)) throw error

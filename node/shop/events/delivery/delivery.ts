@@ -21,14 +21,14 @@ export function createProgressSchema(droppedEventsMax: number) {
     name: text().regex(readerNamePattern),
     /** The id of the reader's run when this progress was saved. Progress with another id is ignored. */
     run: text().max(40),
-    /** The feed cursor. All events up to it were delivered or dropped, except those in `open`. */
-    place: z.int().min(0),
+    /** The feed cursor. All events up to it were delivered or dropped, except those in `pending`. */
+    cursor: z.int().min(0),
     /** Pending events, as the event number and the cluster time of its first failure (0 if none). */
-    open: z.array(z.tuple([z.int().min(1), time])).max(pendingEventsMax),
+    pending: z.array(z.tuple([z.int().min(1), time])).max(pendingEventsMax),
     /** The cluster time of the first failure since the last success, or 0. */
     failingSinceMs: time,
     /** Recently dropped events, newest last. */
-    givenUp: z.array(z.object({ event: z.int().min(1), atMs: time })).max(droppedEventsMax),
+    dropped: z.array(z.object({ event: z.int().min(1), atMs: time })).max(droppedEventsMax),
   })
 }
 /** A reader's checkpoint. It is committed to the log, so that the next primary resumes from it. */

@@ -2,9 +2,8 @@ import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Core } from '../../../core/wiring.ts'
 import { isSoukError } from '../../../util/errors.ts'
 import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'
-import type { FeedRows } from '../commands.ts'
-import { matchesTypeFilter, type ShopEvent } from '../event.ts'
-import type { EventRow } from '../events-table.ts'
+import { matchesTypeFilter, type FeedEvent } from '../event.ts'
+import type { EventRow, FeedRows } from '../events-table.ts'
 import type { EventFeed } from '../feed.ts'
 import type { Progress, ReaderState, Run } from './delivery.ts'
 import { DeliveryQueue, type DeliveryOutcome, type NextStep, type QueuePolicy } from './queue.ts'
@@ -35,7 +34,7 @@ export type Channel<Attempt> = {
   /** Commits the progress of all readers to the log. */
   saveProgress(progress: Progress[]): Promise<unknown>
   /** Makes one attempt. Never rejects, and resolves within a bounded time. */
-  send(reader: string, event: ShopEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }>
+  send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }>
   /** Called after each attempt, unless the reader's run or the primary has changed meanwhile. */
   onAttempt(reader: string, attempt: Attempt, next: NextStep): void
 }
@@ -110,13 +109,13 @@ export class Dispatcher<Attempt> {
   #toState(queue: DeliveryQueue): ReaderState {
     const { events } = this.#context.stores.shop
     const oldest = queue.oldest === null ? undefined : this.#findEventRow(queue.oldest)
-    const { failingSinceMs, givenUp } = queue.progress()
+    const { failingSinceMs, dropped } = queue.progress()
     return {
       waiting: queue.pendingCount,
       hasMore: queue.cursor < events.newest(),
-      oldestAt: oldest === undefined ? null : formatInstant(oldest.at_ms),
+      oldestAt: oldest === undefined ? null : formatInstant(oldest.atMs),
       failingSince: failingSinceMs === 0 ? null : this.#toWallTime(failingSinceMs),
-      givenUp: givenUp.map(({ event, atMs }) => ({ event, at: this.#toWallTime(atMs) })),
+      givenUp: dropped.map(({ event, atMs }) => ({ event, at: this.#toWallTime(atMs) })),
     }
   }
 
@@ -185,10 +184,7 @@ export class Dispatcher<Attempt> {
 
   #loadProgress(name: string, { id, after }: Run): Progress {
     const checkpoints = this.#channel.loadProgress()
-    // Start from the first event if `after` is past the newest event. That can happen in a shop that release 0.5 recovered
-    // without its orders, because such a recovery reset the event numbers but kept the webhooks.
-    const place = after > this.#context.stores.shop.events.newest() ? 0 : after
-    const initial = { name, run: id, place, open: [], failingSinceMs: 0, givenUp: [] }
+    const initial = { name, run: id, cursor: after, pending: [], failingSinceMs: 0, dropped: [] }
     return checkpoints.find((checkpoint) => checkpoint.name === name && checkpoint.run === id) ?? initial
   }
 

@@ -55,7 +55,7 @@ export class DeliveryQueue {
   #cursor: number
   /** The undelivered events by event number, in the order in which they were queued. */
   readonly #pending = new Map<number, PendingEvent>()
-  #givenUp: Progress['givenUp']
+  #dropped: Progress['dropped']
   #failingSinceMs: number
   /** How many attempts in a row found the receiver unavailable. Sending then pauses until `#backoffUntilMs`. */
   #unavailableCount = 0
@@ -64,15 +64,15 @@ export class DeliveryQueue {
   /** Resumes from a checkpoint. `findSubject` returns null for an event that has expired from the feed. */
   constructor(
     policy: QueuePolicy,
-    { name, run, place, open, givenUp, failingSinceMs }: Progress,
+    { name, run, cursor, pending, dropped, failingSinceMs }: Progress,
     findSubject: (number: number) => string | null,
   ) {
     this.#policy = policy
     this.#run = { name, run }
-    this.#cursor = place
-    this.#givenUp = givenUp
+    this.#cursor = cursor
+    this.#dropped = dropped
     this.#failingSinceMs = failingSinceMs
-    for (const [number, sinceMs] of open) {
+    for (const [number, sinceMs] of pending) {
       const subject = findSubject(number)
       // The checkpoint stores no retry times, so its undelivered events are due immediately.
       if (subject !== null) this.#add({ number, subject }, sinceMs)
@@ -123,7 +123,7 @@ export class DeliveryQueue {
     if (waiting !== undefined || event.number > this.#cursor) return true
     if (this.#pending.size >= pendingEventsMax) return false
     this.#add(event, 0)
-    this.#givenUp = this.#givenUp.filter((dropped) => dropped.event !== event.number)
+    this.#dropped = this.#dropped.filter((dropped) => dropped.event !== event.number)
     return true
   }
 
@@ -134,13 +134,13 @@ export class DeliveryQueue {
   /** Returns the next due event and marks it as in flight. Returns null if none is due. */
   next(nowMs: number): number | null {
     const isUnavailable = this.#unavailableCount > 0
-    const open = [...this.#pending.values()]
-    const sending = open.filter(({ isSending }) => isSending).length
+    const pending = [...this.#pending.values()]
+    const sending = pending.filter(({ isSending }) => isSending).length
     if (sending >= (isUnavailable ? 1 : this.#policy.connectionsMax) || nowMs < this.#backoffUntilMs)
       return null
     const subjects = new Set<string>()
     let found: PendingEvent | null = null
-    for (const event of open) {
+    for (const event of pending) {
       if (subjects.has(event.subject)) continue
       subjects.add(event.subject)
       if (event.isSending || (!isUnavailable && event.dueMs > nowMs)) continue
@@ -200,7 +200,7 @@ export class DeliveryQueue {
 
   #drop(number: number, nowMs: number): 'drop' {
     this.#remove(number)
-    this.#givenUp = [...this.#givenUp, { event: number, atMs: nowMs }].slice(-this.#policy.droppedEventsMax)
+    this.#dropped = [...this.#dropped, { event: number, atMs: nowMs }].slice(-this.#policy.droppedEventsMax)
     return 'drop'
   }
 
@@ -229,10 +229,10 @@ export class DeliveryQueue {
   progress(): Progress {
     return {
       ...this.#run,
-      place: this.#cursor,
-      open: [...this.#pending.values()].map(({ number, sinceMs }) => [number, sinceMs]),
+      cursor: this.#cursor,
+      pending: [...this.#pending.values()].map(({ number, sinceMs }) => [number, sinceMs]),
       failingSinceMs: this.#failingSinceMs,
-      givenUp: this.#givenUp,
+      dropped: this.#dropped,
     }
   }
 }

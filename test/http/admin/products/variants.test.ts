@@ -110,7 +110,7 @@ const anyProduct = fc
     })
   })
 
-test('saving an untouched form changes nothing, also after a step', async () => {
+test('saving an untouched form changes nothing, also after a step', { tags: 'scale' }, async () => {
   const { put, open, read } = await setUp()
   await fc.assert(
     fc.asyncProperty(anyProduct, fc.boolean(), async (fields, hasStep) => {
@@ -264,8 +264,6 @@ test.each([
   for (const { text, fields } of [first, second, found, refused]) {
     expect(text.length).toBeLessThan(600_000)
     expect(Object.keys(fields).length).toBeLessThan(1_000)
-    // A node of release 0.9 must not take the page for the whole product.
-    expect(fields['version']).toBeUndefined()
   }
   expect((await refused.submit({ 'price.0': '3' })).status).toBe(303)
   const edits: { [index: number]: object } = {

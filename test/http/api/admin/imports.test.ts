@@ -146,32 +146,36 @@ describe('an import as a job', () => {
     expect(app.node.catalog.version()).toBe(0)
   })
 
-  test('resumes on another node with the same idempotency key, counting each product once', async () => {
-    const { load, apps } = await shop(2)
-    const [one, other] = apps as [TestNode, TestNode]
-    const change = one.node.catalog.change.bind(one.node.catalog)
-    let batches = 0
-    one.node.catalog.change = async (...given) => {
-      batches += 1
-      if (batches === 3) throw new SoukError('disk-full', 'no room')
-      return await change(...given)
-    }
-    const key = { 'idempotency-key': 'k' }
-    const failed = await load(csv(1_000), '', key, one)
-    expect([failed.status, failed.json['type']]).toEqual([504, '/problems/outcome-unknown'])
-    // The batches before the failure, plus the batches in flight.
-    const sent = 1 + importBatchesInFlightMax
-    expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)
-    const done = await load(csv(1_000), '', key, other)
-    const catalogVersion = 1_000 / importBatchProductsMax
-    expect(done.json).toMatchObject({ created: 1_000, updated: 0, catalogVersion })
-    expect((await load(csv(1_000), '', key, one)).json).toEqual(done.json)
-    expect(one.node.catalog.version()).toBe(catalogVersion)
-    // A different file with the same key is a new import, and so is any request without a key.
-    expect((await load(csv(1_000, '2'), '', key, other)).json).toMatchObject({ updated: 1_000 })
-    expect((await load(csv(1_000))).json).toMatchObject({ updated: 1_000 })
-    expect((await load(csv(1_000))).json).toMatchObject({ unchanged: 1_000 })
-  })
+  test(
+    'resumes on another node with the same idempotency key, counting each product once',
+    { tags: 'scale' },
+    async () => {
+      const { load, apps } = await shop(2)
+      const [one, other] = apps as [TestNode, TestNode]
+      const change = one.node.catalog.change.bind(one.node.catalog)
+      let batches = 0
+      one.node.catalog.change = async (...given) => {
+        batches += 1
+        if (batches === 3) throw new SoukError('disk-full', 'no room')
+        return await change(...given)
+      }
+      const key = { 'idempotency-key': 'k' }
+      const failed = await load(csv(1_000), '', key, one)
+      expect([failed.status, failed.json['type']]).toEqual([504, '/problems/outcome-unknown'])
+      // The batches before the failure, plus the batches in flight.
+      const sent = 1 + importBatchesInFlightMax
+      expect([...one.node.catalog.allProducts()]).toHaveLength(sent * importBatchProductsMax)
+      const done = await load(csv(1_000), '', key, other)
+      const catalogVersion = 1_000 / importBatchProductsMax
+      expect(done.json).toMatchObject({ created: 1_000, updated: 0, catalogVersion })
+      expect((await load(csv(1_000), '', key, one)).json).toEqual(done.json)
+      expect(one.node.catalog.version()).toBe(catalogVersion)
+      // A different file with the same key is a new import, and so is any request without a key.
+      expect((await load(csv(1_000, '2'), '', key, other)).json).toMatchObject({ updated: 1_000 })
+      expect((await load(csv(1_000))).json).toMatchObject({ updated: 1_000 })
+      expect((await load(csv(1_000))).json).toMatchObject({ unchanged: 1_000 })
+    },
+  )
 })
 
 describe('reading', () => {

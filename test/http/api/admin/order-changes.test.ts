@@ -1,8 +1,7 @@
 /** Payments, refunds, credits, cancellation and corrections through the admin API. */
 
-import { expect, test, vi } from 'vitest'
-import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
-import { placeGuestOrder } from '../../admin/admin-client.ts'
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
 import { contact, startPricedShop, usd } from '../../admin/priced-shop.ts'
 
 const total = 31_089
@@ -117,22 +116,4 @@ test('the contact can be corrected, but not its country', async () => {
     'PUT',
   )
   expect(abroad.json).toMatchObject({ status: 409, errors: [{ path: 'country' }] })
-})
-
-test('while a member runs release 0.10, whole amounts are recorded, and no voter gets a new filter', async () => {
-  const { app } = await stockedShop()
-  const { id } = await placeGuestOrder(app, 'Ada')
-  const { members } = app.host.stores.shop
-  const [member] = members.all()
-  app.host.stores.shop.transaction(() => members.put({ ...member!, level: 10 }))
-  vi.spyOn(app.host.parts.log, 'supports').mockReturnValue(false)
-  const send = (path: string, json: object) =>
-    fetchFrom(app, `/api/admin/orders/${id}/${path}`, { headers: asAdmin, json })
-  expect((await send('payments', { reference: 'p', amount: usd(1) })).status).toBe(409)
-  expect((await send('payments', { reference: 'p', amount: usd(25_998) })).json['payment']).toBe('paid')
-  expect((await send('cancel', { restock: true })).json['payment']).toBe('refund-due')
-  expect((await send('refunds', { reference: 'r', amount: usd(25_998) })).json['status']).toBe('refunded')
-  const query = vi.spyOn(app.host.parts.log, 'query')
-  const list = await fetchFrom(app, '/api/admin/orders?payment=partially-paid', { headers: asAdmin })
-  expect([list.json['items'], query.mock.calls]).toEqual([[], []])
 })

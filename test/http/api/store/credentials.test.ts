@@ -1,7 +1,6 @@
 /** Tests every shopper credential against every kind of revocation, as tabulated in the accounts README. */
 
 import { expect, test } from 'vitest'
-import type { UserId } from '../../../../node/util/ids.ts'
 import { adminToken, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 const password = 'correct horse'
@@ -38,7 +37,7 @@ async function openStream({ app, url }: TestNode, token: string): Promise<() => 
 }
 
 type Owner = { readonly email: string; readonly token: string; readonly reset: string }
-const all = ['session', 'other session', 'other stream', 'earlier guest', 'guest stream', 'reset link']
+const all = ['session', 'other session', 'other stream', 'reset link']
 const revocations: [string, string[], (owner: Owner) => [path: string, request: object]][] = [
   ['logout', ['session'], ({ token }) => ['/api/session', { method: 'DELETE', token }]],
   ['everywhere', all, ({ token }) => ['/api/session?everywhere=true', { method: 'DELETE', token }]],
@@ -67,35 +66,35 @@ const revocations: [string, string[], (owner: Owner) => [path: string, request: 
   ['erasure', all, ({ email }) => ['/api/admin/erasures', { token: adminToken, json: { email } }]],
 ]
 
-test('each kind of revocation invalidates exactly its credentials on another node', async () => {
-  const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
-  for (const [name, expected, toRequest] of revocations) {
-    const email = `${name}@example.org`
-    const earlier = await guest(n1)
-    // Register like a 0.5 node, which does not revoke the guest's token.
-    await n1.node.users.register({ email, password, guest: earlier.user as UserId })
-    const [token, other, unrelated] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
-    const reset = await requestReset(n1, email)
-    const checks = {
-      session: () => isAccepted(n2, token),
-      'other session': () => isAccepted(n2, other),
-      'other stream': await openStream(n2, other),
-      'earlier guest': () => isAccepted(n2, earlier.token),
-      'guest stream': await openStream(n2, earlier.token),
-      'reset link': async () => (await fetchFrom(n2, `/new-password?token=${reset}`)).status === 200,
-      stranger: () => isAccepted(n2, unrelated.token),
+test(
+  'each kind of revocation invalidates exactly its credentials on another node',
+  { tags: 'scale' },
+  async () => {
+    const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]
+    for (const [name, expected, toRequest] of revocations) {
+      const email = `${name}@example.org`
+      await n1.node.users.register({ email, password })
+      const [token, other, unrelated] = [await logIn(n1, email), await logIn(n1, email), await guest(n1)]
+      const reset = await requestReset(n1, email)
+      const checks = {
+        session: () => isAccepted(n2, token),
+        'other session': () => isAccepted(n2, other),
+        'other stream': await openStream(n2, other),
+        'reset link': async () => (await fetchFrom(n2, `/new-password?token=${reset}`)).status === 200,
+        stranger: () => isAccepted(n2, unrelated.token),
+      }
+      const ended = async (): Promise<string[]> => {
+        const names = [name]
+        for (const [credential, isValid] of Object.entries(checks))
+          if (!(await isValid())) names.push(credential)
+        return names
+      }
+      expect(await ended()).toEqual([name])
+      expect((await fetchFrom(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
+      await expect.poll(ended, pollOptions).toEqual([name, ...expected])
     }
-    const ended = async (): Promise<string[]> => {
-      const names = [name]
-      for (const [credential, isValid] of Object.entries(checks))
-        if (!(await isValid())) names.push(credential)
-      return names
-    }
-    expect(await ended()).toEqual([name])
-    expect((await fetchFrom(n1, ...toRequest({ email, token, reset }))).status).toBeLessThan(300)
-    await expect.poll(ended, pollOptions).toEqual([name, ...expected])
-  }
-})
+  },
+)
 
 test('login, registration and reset all revoke the guest’s token; a retry with it still gets the cart', async () => {
   const [n1, n2] = (await stockedShop({ nodes: 2 })).apps as [TestNode, TestNode]

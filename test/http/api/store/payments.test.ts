@@ -223,7 +223,7 @@ test('the admin UI ships paid orders and lists unpaid orders separately', async 
   const { app, id } = await atPayment()
   const clerk = await AdminClient.at(app)
   const first = await clerk.get('/admin/orders')
-  expect(first.headers.get('location')).toBe('/admin/orders?status=&open=paid&sort=oldest')
+  expect(first.headers.get('location')).toBe('/admin/orders?status=&open=to-ship&sort=oldest')
   expect((await clerk.get('/admin')).text).toMatch(/Nothing to ship[^]*1 awaiting payment/)
   expect((await clerk.get('/admin/orders?open=unpaid')).text).toMatch(/S-000001[^]*Awaiting payment/)
   expect((await clerk.get('/admin/orders?open=paid')).text).not.toContain('S-000001')

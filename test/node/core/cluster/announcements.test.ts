@@ -43,7 +43,7 @@ test('a primary whose lease starts just after its election is announced at once'
   await scheduler.runFor(5)
   isPrimary = true
   await scheduler.runFor(100)
-  expect(published).toEqual(['lease'])
+  expect(published).toEqual(['announcement'])
 })
 
 test('the announced primary expires, but the announced voters stay until replaced', async () => {

@@ -12,7 +12,7 @@ import { TestStateMachine, createStateMachine, memberJoin, memoryStores } from '
 const id = (text: string): MemberId => text as MemberId
 
 function join(shop: TestStateMachine, name: string, memberId = `id${name}`, more = {}) {
-  return shop.run({ kind: 'member.join', member: { ...memberJoin(name, memberId), ...more } })
+  return shop.run({ kind: 'member.declare', member: { ...memberJoin(name, memberId), ...more } })
 }
 
 /** Marks the member as replaceable. */
@@ -30,7 +30,12 @@ describe('members', () => {
     shop.begin()
     expect(shop.shop.currency.code()).toBe('USD')
     expect(shop.shop.members.all()).toEqual([{ ...memberJoin('n1'), draining: false, joinedIndex: 2 }])
-    const again = shop.run({ kind: 'cluster.begin', currency: 'EUR', member: memberJoin('n2') })
+    const again = shop.run({
+      kind: 'cluster.create',
+      currency: 'EUR',
+      currencyDigits: 2,
+      member: memberJoin('n2'),
+    })
     expect([again.result.ok, again.membersChanged, shop.shop.currency.code()]).toEqual([
       false,
       undefined,
@@ -58,7 +63,7 @@ describe('members', () => {
       p2p: 'elsewhere:1',
       eligible: false,
       capacity: 5,
-      draining: false,
+      draining: true,
       joinedIndex: 2,
     }
     expect(shop.shop.members.all()[1]).toMatchObject(expected)
@@ -156,9 +161,9 @@ describe('members', () => {
 test('a member’s weight survives its restart, and is reset when the operator sets its capacity', () => {
   const shop = createStateMachine()
   join(shop, 'n2')
-  const shareOf = () => shop.shop.members.all()[1]?.capacityShare
-  const weigh = (share: number, memberId = 'idn2') =>
-    shop.run({ kind: 'member.weigh', id: id(memberId), share })
+  const shareOf = () => shop.shop.members.all()[1]?.weight
+  const weigh = (weight: number, memberId = 'idn2') =>
+    shop.run({ kind: 'member.weigh', id: id(memberId), weight })
   const digest = () => shop.shop.transaction((tables) => computeStateDigest(tables))
   const before = digest()
   expect([weigh(0.5).membersChanged, shareOf(), digest() === before]).toEqual([true, 0.5, false])
@@ -174,7 +179,7 @@ test('a member’s weight survives its restart, and is reset when the operator s
   join(shop, 'n2', 'fresh')
   expect(shareOf()).toBeUndefined()
   expect([weigh(0.25, 'fresh').membersChanged, weigh(1, 'fresh').membersChanged]).toEqual([true, true])
-  expect(shop.shop.members.all()[1]).not.toHaveProperty('capacityShare')
+  expect(shop.shop.members.all()[1]).not.toHaveProperty('weight')
   expect(weigh(0.5, 'nobody').result).toMatchObject({ ok: false, code: 'not-found' })
 })
 
@@ -188,25 +193,22 @@ test('a command from an unknown release halts the state machine', () => {
 })
 
 describe('feature levels (a new command is used once every member supports it)', () => {
-  const newest = { level: application.commands.featureLevel }
+  const { featureLevel } = application.commands
+  const newest = { level: featureLevel + 1 }
 
-  test('the cluster’s level is the minimum over its members, with a default of 1', () => {
-    expect([
-      commonFeatureLevel([]),
-      commonFeatureLevel([newest, {}]),
-      commonFeatureLevel([newest, { level: 99 }]),
-    ]).toEqual([Infinity, 1, application.commands.featureLevel])
+  test('the cluster’s level is the minimum over its members', () => {
+    expect([commonFeatureLevel([]), commonFeatureLevel([{ level: 3 }, { level: 2 }])]).toEqual([Infinity, 2])
   })
 
   test('a member reports its level when it joins and after an upgrade', () => {
     const shop = createStateMachine()
     join(shop, 'n2', 'idn2', newest)
-    const levels = (): (number | undefined)[] => shop.shop.members.all().map(({ level }) => level)
-    expect(levels()).toEqual([undefined, application.commands.featureLevel])
+    const levels = (): number[] => shop.shop.members.all().map(({ level }) => level)
+    expect(levels()).toEqual([featureLevel, newest.level])
     const update = { kind: 'member.update', id: id('idn1'), ...newest } as const
     expect(shop.run(update).membersChanged).toBe(true)
     expect(shop.run(update).membersChanged).toBeUndefined()
-    expect(levels()).toEqual([application.commands.featureLevel, application.commands.featureLevel])
+    expect(levels()).toEqual([newest.level, newest.level])
   })
 
   test('a node below the cluster’s level cannot join', () => {

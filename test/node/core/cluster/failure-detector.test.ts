@@ -16,7 +16,7 @@ const quiet = {
   catalogVersion: 1,
   catalogDigest: '00',
   placedVersion: 0,
-  settledVersion: 0,
+  handedOffVersion: 0,
 }
 
 /** One node's failure detector, with a peer that sends a heartbeat every second while it is alive. */
@@ -112,10 +112,10 @@ test('a member is dead after three missed heartbeats', async () => {
 test('a member’s hand-off progress survives its restart', async () => {
   const view = new View()
   await view.life(1, 1)
-  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 0, settledVersion: 0 })
-  view.say({ starts: 1, sequence: 2, placedVersion: 7, settledVersion: 5 })
-  view.say({ starts: 2, sequence: 1, placedVersion: 0, settledVersion: 0 })
-  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 7, settledVersion: 5 })
+  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 0, handedOffVersion: 0 })
+  view.say({ starts: 1, sequence: 2, placedVersion: 7, handedOffVersion: 5 })
+  view.say({ starts: 2, sequence: 1, placedVersion: 0, handedOffVersion: 0 })
+  expect(view.failureDetector.get(other)).toMatchObject({ placedVersion: 7, handedOffVersion: 5 })
 })
 
 test('heartbeats cost a node no more with 20 members than with 10', async () => {

@@ -36,7 +36,7 @@ const sentences = (host: Host): string[] =>
   host.api.cluster.view().condition.troubles.map(({ sentence }) => sentence)
 
 const waitForSentences = (cluster: SimulatedCluster, expected: string[]): Promise<void> =>
-  cluster.waitFor(`all say ${expected.join(' ')}`, () =>
+  cluster.poll(`all say ${expected.join(' ')}`, () =>
     cluster.up.every((host) => sentences(host).toSorted().join() === expected.join()),
   )
 

@@ -83,19 +83,19 @@ test('a node that lost its rows neither expires nor revives data by its wrong cl
   const { user } = await cluster.run(api.users.createGuest())
   await cluster.run(api.carts.view(user.id))
   await cluster.waitFor('the assignment is stored', () =>
-    cluster.hosts.some((host) => host.stores.local.records.get(user.id) !== null),
+    cluster.hosts.some((host) => host.stores.local.assignments.get(user.id) !== null),
   )
   const session = { id: 'stolen', user: user.id, since: 0 }
   await cluster.run(api.users.revoke(session.id, api.clusterTime.nowMs() + dayMs))
   const knows = (host: Host): boolean => host.api.users.isRevoked(session)
   await cluster.waitFor('all know it', () => cluster.hosts.every(knows))
-  const holder = cluster.hosts.find((host) => host.stores.local.records.get(user.id) !== null) as Host
+  const holder = cluster.hosts.find((host) => host.stores.local.assignments.get(user.id) !== null) as Host
   for (const host of cluster.hosts) host.kill()
   holder.restore({ ...holder.image(), shop: undefined })
   holder.setClock(60 * dayMs)
   holder.start()
   await cluster.runFor(15_000)
-  expect([knows(holder), holder.stores.local.records.get(user.id)?.user]).toEqual([true, user.id])
+  expect([knows(holder), holder.stores.local.assignments.get(user.id)?.user]).toEqual([true, user.id])
 })
 
 test('a node restarted with flags that apply only at join time warns once', async () => {

@@ -29,11 +29,11 @@ class LoadSimulation {
         id: id(name),
         alive: !this.dead.has(name),
         loadPercent: load(this.#nowMs),
-        share: this.shares.get(id(name)) ?? 1,
+        weight: this.shares.get(id(name)) ?? 1,
       }))
       const change = this.watch.sample(members, this.#nowMs)
       if (change === null) continue
-      this.shares.set(change.id, change.share)
+      this.shares.set(change.id, change.weight)
       this.changes.push({ ...change, atMs: this.#nowMs })
       this.watch.reset()
     }
@@ -42,20 +42,20 @@ class LoadSimulation {
 }
 
 const always = (percent: number) => () => percent
-const share = (watching: LoadSimulation, name: string): number => watching.shares.get(id(name)) ?? 1
+const weight = (watching: LoadSimulation, name: string): number => watching.shares.get(id(name)) ?? 1
 
 describe('a member under sustained overload', () => {
   test('loses 0.25 of its weight every two minutes, down to 0.25, and regains it after ten calm minutes', () => {
     const watching = new LoadSimulation()
     const others = { n2: always(30), n3: always(40) }
     watching.run(20 * minuteMs, { n1: always(98), ...others })
-    expect(watching.changes.map((change) => change.share)).toEqual([0.75, 0.5, 0.25])
+    expect(watching.changes.map((change) => change.weight)).toEqual([0.75, 0.5, 0.25])
     expect(watching.changes.every((change) => change.id === 'n1')).toBe(true)
     expect(watching.changes[0]?.atMs).toBeGreaterThanOrEqual(2 * minuteMs)
     watching.run(9 * minuteMs, { n1: always(20), ...others })
-    expect(share(watching, 'n1')).toBe(0.25)
+    expect(weight(watching, 'n1')).toBe(0.25)
     watching.run(40 * minuteMs, { n1: always(20), ...others })
-    expect(watching.changes.map((change) => change.share)).toEqual([0.75, 0.5, 0.25, 0.5, 0.75, 1])
+    expect(watching.changes.map((change) => change.weight)).toEqual([0.75, 0.5, 0.25, 0.5, 0.75, 1])
   })
 
   test('keeps its weight when all are busy, when it is alone, and when the load is intermittent', () => {
@@ -87,7 +87,7 @@ describe('a member under sustained overload', () => {
 
 test('a lower weight moves users like a lower capacity, and no more than necessary', () => {
   const members = ['n1', 'n2', 'n3', 'n4', 'n5'].map((name) => ({ id: id(name), capacity: 2 }))
-  const spared = members.map((member) => (member.id === 'n1' ? { ...member, capacityShare: 0.5 } : member))
+  const spared = members.map((member) => (member.id === 'n1' ? { ...member, weight: 0.5 } : member))
   const smaller = members.map((member) => (member.id === 'n1' ? { ...member, capacity: 1 } : member))
   expect(spared.map(effectiveCapacity)).toEqual([1, 2, 2, 2, 2])
   for (let number = 0; number < 500; number += 1) {
@@ -99,7 +99,7 @@ test('a lower weight moves users like a lower capacity, and no more than necessa
   }
 })
 
-test('the primary commits the weight, and every node uses it for placement', async () => {
+test('the primary commits the weight, and every node uses it for placement', { tags: 'scale' }, async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitFor('three voters', () => cluster.voters().length === 3)
   const busy = cluster.hosts.find((host) => host !== cluster.primary)

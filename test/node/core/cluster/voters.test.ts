@@ -38,7 +38,7 @@ function decide(
 }
 function formatDecision(decision: VoterDecision): string {
   if (decision.kind === 'none') return 'none'
-  if (decision.kind === 'hand-over') return `hand over to ${decision.to}`
+  if (decision.kind === 'primary-transfer') return `hand over to ${decision.to}`
   return `${decision.reason}: ${decision.config.voters.join(' ')} | ${decision.config.learners.join(' ')}`
 }
 /** Returns whether a majority of the voters is alive. */
@@ -60,7 +60,7 @@ function settle(
     if (decision.kind === 'none') return { steps, at: now }
     steps.push(formatDecision(decision))
     assert(steps.length < 40, `no end: ${steps.join(', ')}`)
-    if (decision.kind === 'hand-over') {
+    if (decision.kind === 'primary-transfer') {
       primary = decision.to
       continue
     }

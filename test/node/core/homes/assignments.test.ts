@@ -15,5 +15,5 @@ test('an assignment that arrives while the previous one is being written is pers
   const first = take(1, true)
   await scheduler.runFor(50)
   await scheduler.settle(Promise.all([first, take(2, false)]), 1_000)
-  expect(local.records.get(user)?.record.epoch).toBe(2)
+  expect(local.assignments.get(user)?.assignment.epoch).toBe(2)
 })

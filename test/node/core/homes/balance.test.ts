@@ -44,7 +44,7 @@ function differences(users: readonly UserId[]): Record<string, number> {
   const counts = new Map<string, number>()
   for (const user of users) {
     let best: HomeAssignment | null = null
-    for (const { parts } of cluster.up) best = maxAssignment(best, parts.homes.record(user))
+    for (const { parts } of cluster.up) best = maxAssignment(best, parts.homes.assignment(user))
     const home = best === null ? 'none' : cluster.host(best.home).name
     counts.set(home, (counts.get(home) ?? 0) + 1)
   }
@@ -69,7 +69,7 @@ describe.each([
 ])('with %s capacities', (_name, capacities) => {
   test(
     `${guests} guests come through random nodes; a node is killed and replaced`,
-    { timeout: 300_000 },
+    { tags: 'scale', timeout: 300_000 },
     async () => {
       cluster = await stockedCluster(5, { capacities })
       const users = Array.from({ length: guests }, () => cluster.guest())

@@ -14,14 +14,14 @@ import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulat
 import type { Host } from '../../../sim/machines/host.ts'
 
 const [a, b, c, d] = ['a', 'b', 'c', 'd'] as unknown as [MemberId, MemberId, MemberId, MemberId]
-const record = (epoch: number, home: MemberId): { epoch: number; home: MemberId } => ({ epoch, home })
+const assignment = (epoch: number, home: MemberId): { epoch: number; home: MemberId } => ({ epoch, home })
 
 function createInput(more: Partial<SelectionInput>): SelectionInput {
   return {
     self: d,
     isSelfDraining: false,
     set: [a, b, c],
-    record: null,
+    assignment: null,
     responses: new Map(),
     excluded: new Set(),
     mayMove: false,
@@ -29,8 +29,8 @@ function createInput(more: Partial<SelectionInput>): SelectionInput {
     ...more,
   }
 }
-const response = (own: LookupResponse['record'], serving: boolean, draining = false): LookupResponse => ({
-  record: own,
+const response = (own: LookupResponse['assignment'], serving: boolean, draining = false): LookupResponse => ({
+  assignment: own,
   serving,
   draining,
   isIdle: false,
@@ -38,40 +38,40 @@ const response = (own: LookupResponse['record'], serving: boolean, draining = fa
 
 describe('assignments', () => {
   test('are ordered by epoch, then home', () => {
-    expect(compareAssignments(record(2, a), record(1, b))).toBeGreaterThan(0)
-    expect(compareAssignments(record(1, a), record(1, b))).toBeLessThan(0)
-    expect(compareAssignments(record(1, a), record(1, a))).toBe(0)
-    expect(maxAssignment(record(1, b), record(1, a))).toEqual(record(1, b))
-    expect(maxAssignment(null, record(1, a))).toEqual(record(1, a))
+    expect(compareAssignments(assignment(2, a), assignment(1, b))).toBeGreaterThan(0)
+    expect(compareAssignments(assignment(1, a), assignment(1, b))).toBeLessThan(0)
+    expect(compareAssignments(assignment(1, a), assignment(1, a))).toBe(0)
+    expect(maxAssignment(assignment(1, b), assignment(1, a))).toEqual(assignment(1, b))
+    expect(maxAssignment(null, assignment(1, a))).toEqual(assignment(1, a))
   })
 })
 
 describe('selectHome', () => {
   test('keeps the assigned home server', () => {
-    expect(selectHome(createInput({ self: a, record: record(3, a) }))).toEqual({
+    expect(selectHome(createInput({ self: a, assignment: assignment(3, a) }))).toEqual({
       kind: 'home',
-      record: record(3, a),
+      assignment: assignment(3, a),
     })
   })
 
   test('requires a remote home server to confirm its assignment', () => {
-    const responses = new Map([[a, response(record(3, a), true)]])
-    expect(selectHome(createInput({ record: record(3, a), responses }))).toEqual({
+    const responses = new Map([[a, response(assignment(3, a), true)]])
+    expect(selectHome(createInput({ assignment: assignment(3, a), responses }))).toEqual({
       kind: 'home',
-      record: record(3, a),
+      assignment: assignment(3, a),
     })
-    expect(selectHome(createInput({ self: b, record: record(3, a) }))).toEqual({
+    expect(selectHome(createInput({ self: b, assignment: assignment(3, a) }))).toEqual({
       kind: 'assume',
-      record: record(4, b),
+      assignment: assignment(4, b),
     })
   })
 
   test('does not trust a home server that is unaware of a higher assignment', () => {
     const responses = new Map([
-      [a, response(record(3, a), true)],
-      [c, response(record(5, b), false)],
+      [a, response(assignment(3, a), true)],
+      [c, response(assignment(5, b), false)],
     ])
-    expect(selectHome(createInput({ responses }))).toEqual({ kind: 'assume', record: record(6, a) })
+    expect(selectHome(createInput({ responses }))).toEqual({ kind: 'assume', assignment: assignment(6, a) })
   })
 
   test('appoints the least loaded live member that is not draining, at the next epoch', () => {
@@ -87,10 +87,13 @@ describe('selectHome', () => {
     })
     expect(selectHome(createInput({ responses, loads: { get, isNear: () => true } }))).toEqual({
       kind: 'assume',
-      record: record(1, c),
+      assignment: assignment(1, c),
     })
     const onlyB = new Map([[b, response(null, false, true)]])
-    expect(selectHome(createInput({ responses: onlyB }))).toEqual({ kind: 'assume', record: record(1, b) })
+    expect(selectHome(createInput({ responses: onlyB }))).toEqual({
+      kind: 'assume',
+      assignment: assignment(1, b),
+    })
     const unwilling = new Set([b])
     expect(selectHome(createInput({ responses: onlyB, excluded: unwilling }))).toEqual({
       kind: 'unreachable',
@@ -99,30 +102,30 @@ describe('selectHome', () => {
 
   test('replaces a home server that refused to serve, even this node', () => {
     const responses = new Map([
-      [a, response(record(3, a), true)],
-      [b, response(record(3, a), false)],
+      [a, response(assignment(3, a), true)],
+      [b, response(assignment(3, a), false)],
     ])
     const unwilling = new Set([a])
     expect(selectHome(createInput({ responses, excluded: unwilling }))).toEqual({
       kind: 'assume',
-      record: record(4, b),
+      assignment: assignment(4, b),
     })
     expect(
-      selectHome(createInput({ self: a, record: record(3, a), responses, excluded: unwilling })),
+      selectHome(createInput({ self: a, assignment: assignment(3, a), responses, excluded: unwilling })),
     ).toEqual({
       kind: 'assume',
-      record: record(4, b),
+      assignment: assignment(4, b),
     })
   })
 
   test('replaces a home server that left the server set', () => {
     const responses = new Map([
-      [d, response(record(3, d), false)],
+      [d, response(assignment(3, d), false)],
       [a, response(null, false)],
     ])
     expect(selectHome(createInput({ self: b, responses }))).toMatchObject({
       kind: 'assume',
-      record: { epoch: 4 },
+      assignment: { epoch: 4 },
     })
   })
 })
@@ -170,7 +173,7 @@ describe('nodes', () => {
     const next = await cluster.findHome(user, at)
     expect(next).not.toBe(home)
     expect(cluster.nowMs - beganAtMs).toBeLessThan(150)
-    expect(next.parts.homes.record(user)?.epoch).toBe(2)
+    expect(next.parts.homes.assignment(user)?.epoch).toBe(2)
     cluster.isolate(next)
     await cluster.runFor(2_000)
     beganAtMs = cluster.nowMs
@@ -191,7 +194,7 @@ describe('nodes', () => {
     const node = await cluster.findHome(user, home)
     expect(node).toBe(next)
     expect(home.parts.homes.isHome(user)).toBe(false)
-    expect(home.parts.homes.record(user)).toEqual(next.parts.homes.record(user))
+    expect(home.parts.homes.assignment(user)).toEqual(next.parts.homes.assignment(user))
   })
 
   test('a home server stops serving when a cart arrives with a higher assignment', async () => {
@@ -247,7 +250,7 @@ describe('nodes', () => {
     const home = await cluster.findHome(user, cluster.host('n1'))
     const others = cluster.serverSet(user).filter((host) => host !== home)
     await cluster.runFor(6_000)
-    for (const { parts } of others) await cluster.run(parts.homes.adopt(user, record(1, home.id)))
+    for (const { parts } of others) await cluster.run(parts.homes.adopt(user, assignment(1, home.id)))
     const answering = (): Host[] => cluster.up.filter(({ parts }) => parts.homes.isResponsibleFor(user))
     expect(answering()).toEqual([home])
     home.kill()

@@ -102,7 +102,7 @@ describe('the least loaded member', () => {
 })
 
 /** Compares the server sets of 6,000 users before and after a join. */
-test('a new member takes its fair share of slots, and no other slot changes', () => {
+test('a new member takes its fair share of slots, and no other slot changes', { tags: 'scale' }, () => {
   for (const count of [3, 5, 10, 25]) {
     const [before, after] = [members(count), members(count + 1)]
     const newcomer = `member${count + 1}`

@@ -36,25 +36,29 @@ async function measureBusiest(entries: readonly Host[], rate: number, seconds: n
   return { most: Math.max(...counts.values()) / mean, least: Math.min(...counts.values()) / mean }
 }
 
-test('with 12 nodes in three zones, visits need no lookup and stay in their zone', async () => {
-  cluster = await stockedCluster(12, { zones: 'abcabcabcabc', eligible: 3 })
-  await cluster.runFor(3_000)
-  cluster.sent.length = 0
-  const visits = 90
-  let near = 0
-  for (let count = 0; count < visits; count += 1) {
-    const entry = cluster.random.pick(cluster.up)
-    const session = await cluster.run(createGuest(entry))
-    if (cluster.host(session.home).nodeConfig.zone === entry.nodeConfig.zone) near += 1
-    const at = cluster.random.pick(cluster.up)
-    at.api.hintHome(session.user, session.home)
-    await cluster.run(at.api.carts.change(session.user, lamp))
-    expect((await cluster.run(read(session, cluster.random.pick(cluster.up)))).total).toBe(1_000)
-  }
-  expect(countSent('home-ask', 'cart-pull', 'ping')).toBe(0)
-  expect(countSent('home-assume')).toBeLessThan(visits / 3)
-  expect(near).toBe(visits)
-})
+test(
+  'with 12 nodes in three zones, visits need no lookup and stay in their zone',
+  { tags: 'scale' },
+  async () => {
+    cluster = await stockedCluster(12, { zones: 'abcabcabcabc', eligible: 3 })
+    await cluster.runFor(3_000)
+    cluster.sent.length = 0
+    const visits = 90
+    let near = 0
+    for (let count = 0; count < visits; count += 1) {
+      const entry = cluster.random.pick(cluster.up)
+      const session = await cluster.run(createGuest(entry))
+      if (cluster.host(session.home).nodeConfig.zone === entry.nodeConfig.zone) near += 1
+      const at = cluster.random.pick(cluster.up)
+      at.api.hintHome(session.user, session.home)
+      await cluster.run(at.api.carts.change(session.user, lamp))
+      expect((await cluster.run(read(session, cluster.random.pick(cluster.up)))).total).toBe(1_000)
+    }
+    expect(countSent('home-lookup', 'cart-pull', 'ping')).toBe(0)
+    expect(countSent('home-assume')).toBeLessThan(visits / 3)
+    expect(near).toBe(visits)
+  },
+)
 
 test('a guest who never uses a cart costs no message and no disk write', async () => {
   cluster = await stockedCluster(5)
@@ -63,10 +67,10 @@ test('a guest who never uses a cart costs no message and no disk write', async (
   cluster.sent.length = 0
   const session = await cluster.run(createGuest(at))
   await cluster.runFor(1_000)
-  expect([session.home, countSent('home-ask', 'home-assume')]).toEqual(['n4', 0])
-  expect(cluster.up.flatMap(({ stores }) => stores.local.records.get(session.user) ?? [])).toEqual([])
+  expect([session.home, countSent('home-lookup', 'home-assume')]).toEqual(['n4', 0])
+  expect(cluster.up.flatMap(({ stores }) => stores.local.assignments.get(session.user) ?? [])).toEqual([])
   await cluster.add(session.user, at)
-  expect(at.stores.local.records.get(session.user)?.record).toEqual({ epoch: 1, home: at.id })
+  expect(at.stores.local.assignments.get(session.user)?.assignment).toEqual({ epoch: 1, home: at.id })
 })
 
 describe('an assignment that is only in memory', () => {
@@ -77,12 +81,12 @@ describe('an assignment that is only in memory', () => {
     return { home, session: await cluster.run(createGuest(home)) }
   }
 
-  test('is replaced after a restart, and all nodes then use one home server', async () => {
+  test('is replaced after a restart, and all nodes then use one home server', { tags: 'scale' }, async () => {
     const { home, session } = await arrive()
     home.kill()
     home.start()
     await cluster.runFor(3_000)
-    expect(home.parts.homes.record(session.user)).toBeNull()
+    expect(home.parts.homes.assignment(session.user)).toBeNull()
     for (const at of cluster.up) {
       at.api.hintHome(session.user, session.home)
       await cluster.run(at.api.carts.change(session.user, lamp))
@@ -95,13 +99,13 @@ describe('an assignment that is only in memory', () => {
   test('is not stored if the user is erased before the deferred write', async () => {
     const { home, session } = await arrive()
     await cluster.run(read(session, home))
-    expect(home.stores.local.records.get(session.user)).toBeNull()
+    expect(home.stores.local.assignments.get(session.user)).toBeNull()
     await cluster.run(home.parts.carts.erase(session.user))
     await cluster.runFor(1_000)
-    expect([home.stores.local.records.get(session.user), home.parts.homes.record(session.user)]).toEqual([
-      null,
-      null,
-    ])
+    expect([
+      home.stores.local.assignments.get(session.user),
+      home.parts.homes.assignment(session.user),
+    ]).toEqual([null, null])
   })
 })
 
@@ -124,7 +128,7 @@ test.each(['drained', 'dead', 'another'])(
     for (const at of cluster.up.filter((host) => !set.includes(host))) {
       cluster.sent.length = 0
       expect(await cluster.run(read(hinted, at))).toMatchObject({ complete: true, total: 2_000 })
-      expect(countSent('home-ask', 'home-assume')).toBe(0)
+      expect(countSent('home-lookup', 'home-assume')).toBe(0)
       expect(countSent('cart-view')).toBeLessThanOrEqual(2)
     }
   },
@@ -145,7 +149,7 @@ test('an account moves to the zone of a login only if it has been idle', async (
 })
 
 describe('new users', () => {
-  test('are spread even if one node gets all requests', async () => {
+  test('are spread even if one node gets all requests', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(4)
     expect((await measureBusiest([cluster.host('n1')], 20, 30)).most).toBeLessThan(1.25)
   })
@@ -157,7 +161,11 @@ describe('new users', () => {
     cluster = await stockedCluster(3)
     for (const { id, stores } of cluster.up)
       for (let count = 0; count < 1_000; count += 1)
-        stores.local.records.put({ user: cluster.guest(), record: { epoch: 1, home: id }, lastActiveAtMs: 0 })
+        stores.local.assignments.put({
+          user: cluster.guest(),
+          assignment: { epoch: 1, home: id },
+          lastActiveAtMs: 0,
+        })
     await measureBusiest(cluster.up, 20, 10)
     await cluster.join()
     const { most, least } = await measureBusiest(cluster.up.slice(0, entries), 20, 60)
@@ -173,7 +181,10 @@ test('a draining node neither reads nor moves its idle users, and they lose noth
   const session = await cluster.run(createGuest(leaving))
   await cluster.add(session.user, leaving)
   await cluster.runFor(11_000)
-  const page = vi.spyOn(Object.getPrototypeOf(leaving.stores.local.records) as { page(): unknown }, 'page')
+  const page = vi.spyOn(
+    Object.getPrototypeOf(leaving.stores.local.assignments) as { page(): unknown },
+    'page',
+  )
   await cluster.setDraining(leaving, true)
   await cluster.runFor(2_000)
   const pages = page.mock.calls.length

@@ -22,16 +22,21 @@ import {
 } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
-const begin: CommandBody = { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
+const begin: CommandBody = {
+  kind: 'cluster.create',
+  currency: 'USD',
+  currencyDigits: 2,
+  member: memberJoin('n1'),
+}
 const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
 
 function encodeEntry(id: string, body: CommandBody): string {
-  const command: Command = { v: 1, id: id as CommandId, atMs: 1, logTimeMs: 5_000, body }
+  const command: Command = { v: 1, id: id as CommandId, atMs: 1, clusterTimeMs: 5_000, body }
   return JSON.stringify(command)
 }
 
 function catalogChange(name: string, tags: string[] = []): CommandBody {
-  return { kind: 'catalog.update', by: 'test', changes: [replace(name, fields(name, { tags }))] }
+  return { kind: 'catalog.write', by: 'test', changes: [replace(name, fields(name, { tags }))] }
 }
 
 /** Two distinct strings in JavaScript that SQLite stores identically, because UTF-8 has no lone surrogates. */
@@ -118,7 +123,7 @@ describe('an entry that cannot be applied', () => {
       tables.accounts.delete(user, 1)
       tables.accounts.put(account)
     })
-    const erase: CommandBody = { kind: 'account.delete', user, previousHash: account.passwordHash }
+    const erase: CommandBody = { kind: 'account.erase', user, previousHash: account.passwordHash }
     const applied = apply([
       encodeEntry('before', catalogChange('lamp')),
       encodeEntry('erase', erase),
@@ -140,8 +145,8 @@ describe('an entry that cannot be applied', () => {
 
   test('halts applying if it comes from a newer release', () => {
     for (const newer of [
-      { v: 1, id: 'x', atMs: 1, logTimeMs: 1, body: { kind: 'moon.rise' } },
-      { v: 2, id: 'x', atMs: 1, logTimeMs: 1, body: begin },
+      { v: 1, id: 'x', atMs: 1, clusterTimeMs: 1, body: { kind: 'moon.rise' } },
+      { v: 2, id: 'x', atMs: 1, clusterTimeMs: 1, body: begin },
     ]) {
       const made = createFixture()
       expect(

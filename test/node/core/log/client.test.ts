@@ -14,7 +14,7 @@ import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 const id = 'c:1' as CommandId
 const noop = command('test.noop', { level: 1, body: z.object({}), apply: () => succeeded(null) })
 const body = { kind: noop.kind }
-const textQuery = query('text', { request: z.object({}), response: z.string() })
+const textQuery = query('text', { level: 1, request: z.object({}), response: z.string() })
 
 /** Creates the client of a non-voter. Successive attempts fail with successive `errors`; the last one repeats. */
 function client(errors: readonly SoukError[], hasPrimary = true, voters = ['other', 'third', 'fourth']) {
@@ -148,6 +148,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     },
     failureDetector: { alive: () => true },
     random: { next: () => 0.5 },
+    members: { list: () => [] },
   } as unknown as LogClientOptions
   const log = new LogClient(options)
   const reading = log.query(textQuery, {})
@@ -191,7 +192,6 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
 test.for([
   [[], true],
   [[{ level: 11 }, { level: 10 }], false],
-  [[{ level: 11 }, {}], false],
   [[{ level: 11 }, { level: 12 }], true],
 ] as const)('whether the members %j support a command of level 11', ([members, expected]) => {
   const log = new LogClient({

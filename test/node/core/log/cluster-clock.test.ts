@@ -11,7 +11,7 @@ function node(feed: 'log' | 'broadcast', rowMs: number | null): { start: () => C
   const clock = new SimClock(scheduler)
   const { shop } = memoryStores()
   shop.setReplicationMode(feed)
-  if (rowMs !== null) shop.transaction((tables) => tables.setLogTimeMs(rowMs))
+  if (rowMs !== null) shop.transaction((tables) => tables.setClusterTimeMs(rowMs))
   return { scheduler, clock, shop, start: () => new ClusterClock({ clock, shop, logger: silent }) }
 }
 type Simulated = { scheduler: Scheduler; clock: SimClock; shop: ShopDatabase }
@@ -51,7 +51,7 @@ test('a voter accepts cluster time from the log fully, and rate-limits announcem
   await scheduler.runFor(1_000)
   clusterTime.onAnnouncement(1_040 * dayMs)
   expect(clusterTime.nowMs()).toBe(1_000 * dayMs + 2_000)
-  shop.transaction((tables) => tables.setLogTimeMs(1_003 * dayMs))
+  shop.transaction((tables) => tables.setClusterTimeMs(1_003 * dayMs))
   clusterTime.onApplied()
   expect(clusterTime.nowMs()).toBe(1_003 * dayMs)
 })
@@ -59,5 +59,5 @@ test('a voter accepts cluster time from the log fully, and rate-limits announcem
 test('a non-voter persists announced cluster time periodically', () => {
   const { shop, start } = node('broadcast', 1_000 * dayMs)
   start().onAnnouncement(1_003 * dayMs)
-  expect(shop.logTimeMs()).toBe(1_003 * dayMs)
+  expect(shop.clusterTimeMs()).toBe(1_003 * dayMs)
 })

@@ -6,7 +6,7 @@ import { defineApplication } from '../../../../node/core/application.ts'
 import { command, defineModule, succeeded, type Module } from '../../../../node/core/module.ts'
 
 const read = command('tally.read', {
-  level: 1_000,
+  level: 2,
   body: z.object({}),
   apply: (rows: { tally: number }) => succeeded(rows.tally),
 })
@@ -23,13 +23,17 @@ function defineTally(name: string) {
   })
 }
 
-test('the feature level is the highest level of any command', () => {
-  expect(defineApplication({ modules: [defineTally('one')] }).commands.featureLevel).toBe(1_000)
+test('a command above the application’s feature level is rejected', () => {
+  const modules = [defineTally('one')]
+  expect(defineApplication({ featureLevel: 3, modules }).commands.featureLevel).toBe(3)
+  expect(() => defineApplication({ featureLevel: 1, modules })).toThrow('feature level of tally.read')
 })
 
 test('two commands of one kind are rejected', () => {
   const modules = [defineTally('one'), defineTally('other')]
-  expect(() => defineApplication({ modules })).toThrow('the command tally.read is defined once')
+  expect(() => defineApplication({ featureLevel: 2, modules })).toThrow(
+    'the command tally.read is defined once',
+  )
 })
 
 test('a module whose command needs rows that it lacks does not type-check', () => {

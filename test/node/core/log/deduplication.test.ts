@@ -36,7 +36,7 @@ function getPrice(shop: TestStateMachine): number | undefined {
 
 function priced(amount: number): CommandBody {
   const changes = [merge('lamp', { variants: [variant('lamp-sku', amount)] })]
-  return { kind: 'catalog.update', by: 'test', changes }
+  return { kind: 'catalog.write', by: 'test', changes }
 }
 
 /** Advances the log index and cluster time. */
@@ -96,7 +96,7 @@ describe('a change with an idempotency key', () => {
       return applyEntry(
         application.commands,
         full,
-        { v: 1, id, atMs: 0, logTimeMs: 0, body: priced(5_000) },
+        { v: 1, id, atMs: 0, clusterTimeMs: 0, body: priced(5_000) },
         shop.index + 1,
       )
     })
@@ -107,17 +107,10 @@ describe('a change with an idempotency key', () => {
 
 describe('a repeated command returns its first result', () => {
   const account: AccountRecord = { id: user, email: 'a@b.org', passwordHash: 'x', createdAt: '' }
-  const change = (...changes: Extract<CommandBody, { kind: 'catalog.update' }>['changes']): CommandBody => ({
-    kind: 'catalog.update',
+  const change = (...changes: Extract<CommandBody, { kind: 'catalog.write' }>['changes']): CommandBody => ({
+    kind: 'catalog.write',
     by: 'test',
     changes,
-  })
-  const status = (by: 'user' | 'admin', to: 'shipped' | 'cancelled'): CommandBody => ({
-    kind: 'order.status',
-    order: orderId(1),
-    status: to,
-    by,
-    user,
   })
   const commands: [string, CommandBody][] = [
     [
@@ -127,10 +120,10 @@ describe('a repeated command returns its first result', () => {
     ['batch:b', change({ op: 'delete', handle: handle('chair') }, { op: 'delete', handle: handle('none') })],
     ['order:1', { kind: 'order.place', intent: intent({ tags: [tag('w.1')], note: 'secret' }) }],
     ['order:2', { kind: 'order.place', intent: intent({ id: orderId(2), tags: [tag('w.1')] }) }],
-    ['c:ship', status('admin', 'shipped')],
-    ['c:cancel', status('user', 'cancelled')],
-    ['c:pay', { kind: 'order.change', order: orderId(1), to: 'paid', reference: 'pi_1' }],
-    ['c:refund', { kind: 'order.change', order: orderId(1), to: 'refunded', reference: 're_1' }],
+    ['c:ship', { kind: 'order.transition', order: orderId(1), to: 'shipped' }],
+    ['c:cancel', { kind: 'order.transition', order: orderId(1), to: 'cancelled', user }],
+    ['c:pay', { kind: 'order.transition', order: orderId(1), to: 'paid', reference: 'pi_1' }],
+    ['c:refund', { kind: 'order.transition', order: orderId(1), to: 'refunded', reference: 're_1' }],
     ['account:a', { kind: 'account.create', account }],
     ['account:b', { kind: 'account.create', account }],
   ]

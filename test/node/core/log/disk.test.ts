@@ -1,11 +1,11 @@
 /**
- * The Raft driver on a full or failing disk. Except for a primary's appends, no message is sent before it is durable, and
+ * The Raft driver on a slow, full or failing disk. Except for a primary's appends, no message is sent before it is durable, and
  * no acknowledged entry is lost.
  */
 
 import { describe, expect, test } from 'vitest'
 import { StorageError } from '../../../../node/util/errors.ts'
-import { DriverCluster, type DriverNode } from './drivers.ts'
+import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 const seeds = [1, 2, 3, 4, 5]
 
@@ -14,6 +14,72 @@ function expectOneHistory(nodes: readonly DriverNode[]): void {
   const [first, ...others] = nodes
   for (const other of others) expect(other.entries()).toEqual(first?.entries())
 }
+
+describe('until an fsync of the log has ended', () => {
+  const flushMs = 100
+
+  /** Checks that the acknowledgment follows the write only after `flushMs`. */
+  async function expectWait(
+    cluster: DriverCluster,
+    isWritten: () => boolean,
+    isAcknowledged: () => boolean,
+  ): Promise<void> {
+    await cluster.until('it is written', isWritten)
+    await cluster.scheduler.runFor(flushMs - 10)
+    expect(isAcknowledged()).toBe(false)
+    await cluster.until('it is acknowledged', isAcknowledged, flushMs)
+  }
+
+  /** Returns a primary, and the one follower that completes its majority. */
+  async function createMajority() {
+    const cluster = new DriverCluster(3)
+    const primary = await cluster.elected()
+    await cluster.scheduler.runFor(500)
+    const [follower, other] = cluster.nodes.filter((node) => node !== primary) as [DriverNode, DriverNode]
+    other.isCut = true
+    return { cluster, primary, follower, index: primary.stores.log.lastIndex() + 1 }
+  }
+
+  test('a follower does not acknowledge the entry', async () => {
+    const { cluster, primary, follower, index } = await createMajority()
+    follower.flushMs = flushMs
+    await cluster.propose(primary, 'c')
+    await expectWait(
+      cluster,
+      () => follower.stores.log.lastIndex() === index,
+      () =>
+        follower.sent.some(({ message }) => message.kind === 'append-reply' && message.matchIndex === index),
+    )
+  })
+
+  test('the primary does not count its own copy toward the majority', async () => {
+    const { cluster, primary, index } = await createMajority()
+    primary.flushMs = flushMs
+    void primary.raftDriver.propose(toCommand('c'))
+    await expectWait(
+      cluster,
+      () => primary.stores.log.lastIndex() === index,
+      () => primary.raftDriver.raft.commitIndex === index,
+    )
+  })
+
+  test.each([
+    ['a candidate does not ask for votes', 'vote'],
+    ['a voter does not grant its vote', 'vote-reply'],
+  ])('%s', async (_, kind) => {
+    const cluster = new DriverCluster(3)
+    for (const node of cluster.nodes) node.flushMs = flushMs
+    const hasVoted = ({ id, stores }: DriverNode): boolean => {
+      const { vote } = stores.log.hardState()
+      return vote !== null && (vote === id) === (kind === 'vote')
+    }
+    await expectWait(
+      cluster,
+      () => cluster.nodes.some(hasVoted),
+      () => cluster.nodes.some(({ sent }) => sent.some(({ message }) => message.kind === kind)),
+    )
+  })
+})
 
 describe('the disk under the primary’s log is full', () => {
   test.each(seeds)(

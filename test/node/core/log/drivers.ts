@@ -34,8 +34,8 @@ const writes = new Set(['persist', 'compact', 'resetTo', 'transaction', 'setRepl
 
 /** Returns a command that creates the product `id`. */
 export function toCommand(id: string): string {
-  const body = { kind: 'catalog.update', changes: [replace(id)], by: 'test' }
-  return JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, logTimeMs: 1, body })
+  const body = { kind: 'catalog.write', changes: [replace(id)], by: 'test' }
+  return JSON.stringify({ v: commandVersion, id: id as CommandId, atMs: 1, clusterTimeMs: 1, body })
 }
 
 /** One Raft driver with its stores and injectable disk faults. */

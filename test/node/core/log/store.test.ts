@@ -214,11 +214,11 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
   test('keeps its counts correct after a rollback', () => {
     const { local } = createBackend().open()
     const home = 'm1' as MemberId
-    const session = { record: { epoch: 1, home }, lastActiveAtMs: 7 }
-    const counts = (): number[] => [local.carts.count(), local.records.count(home)]
+    const session = { assignment: { epoch: 1, home }, lastActiveAtMs: 7 }
+    const counts = (): number[] => [local.carts.count(), local.assignments.count(home)]
     const write = (of: UserId): void => {
       local.carts.put(cartRow(of))
-      local.records.put({ ...session, user: of })
+      local.assignments.put({ ...session, user: of })
     }
     expect(counts()).toEqual([0, 0])
     write(user)
@@ -231,7 +231,7 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
       })
     expect(attempt).toThrow('no')
     expect(counts()).toEqual([1, 1])
-    local.records.put({ ...session, user, record: { epoch: 2, home: 'm2' as MemberId } })
+    local.assignments.put({ ...session, user, assignment: { epoch: 2, home: 'm2' as MemberId } })
     expect(counts()).toEqual([1, 0])
     local.eraseUser(user)
     expect(counts()).toEqual([0, 0])
@@ -241,17 +241,19 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     const { local } = createBackend().open()
     const row = (of: UserId, epoch: number, home: string) => ({
       user: of,
-      record: { epoch, home: home as MemberId },
+      assignment: { epoch, home: home as MemberId },
       lastActiveAtMs: 7,
     })
-    local.records.put(row(user, 1, 'm1'))
-    local.records.put(row(user, 2, 'm2'))
-    local.records.put(row(users[1] ?? user, 1, 'm2'))
-    expect(local.records.get(user)).toEqual(row(user, 2, 'm2'))
-    expect([local.records.count('m1' as MemberId), local.records.count('m2' as MemberId)]).toEqual([0, 2])
-    expect(local.records.page(user, 10).map((session) => session.user)).toEqual([users[1]])
-    local.records.delete(user)
-    expect(local.records.get(user)).toBeNull()
+    local.assignments.put(row(user, 1, 'm1'))
+    local.assignments.put(row(user, 2, 'm2'))
+    local.assignments.put(row(users[1] ?? user, 1, 'm2'))
+    expect(local.assignments.get(user)).toEqual(row(user, 2, 'm2'))
+    expect([local.assignments.count('m1' as MemberId), local.assignments.count('m2' as MemberId)]).toEqual([
+      0, 2,
+    ])
+    expect(local.assignments.page(user, 10).map((session) => session.user)).toEqual([users[1]])
+    local.assignments.delete(user)
+    expect(local.assignments.get(user)).toBeNull()
   })
 
   test('counts carts and assignments per home server exactly, across writes, rollbacks and erasure', () => {
@@ -262,21 +264,22 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     const all = Array.from({ length: 12 }, (_, number) => createAccountId(new Uint8Array(16).fill(number)))
     const write = (local: LocalDatabase): void => {
       const one = random.pick(all)
-      const record = { epoch: 1, home: random.pick(homes) }
+      const assignment = { epoch: 1, home: random.pick(homes) }
       const dice = random.below(6)
-      if (dice < 2) local.records.put({ user: one, record, lastActiveAtMs: 7 })
-      else if (dice === 2) local.records.delete(one)
+      if (dice < 2) local.assignments.put({ user: one, assignment, lastActiveAtMs: 7 })
+      else if (dice === 2) local.assignments.delete(one)
       else if (dice === 3) local.carts.put(cartRow(one))
       else if (dice === 4) local.carts.delete(one)
       else local.eraseUser(one)
     }
     const counted = ({ local }: OpenedStores): number[] => [
       local.carts.count(),
-      ...homes.map((home) => local.records.count(home)),
+      ...homes.map((home) => local.assignments.count(home)),
     ]
     const there = ({ local }: OpenedStores): number[] => {
-      const sessions = local.records.page(null, all.length)
-      const at = (home: MemberId): number => sessions.filter(({ record }) => record.home === home).length
+      const sessions = local.assignments.page(null, all.length)
+      const at = (home: MemberId): number =>
+        sessions.filter(({ assignment }) => assignment.home === home).length
       return [local.carts.users(null, all.length).length, ...homes.map(at)]
     }
     const several = (isUndone: boolean): void => {
@@ -333,11 +336,11 @@ describe.each(storageBackends)('LocalDatabase in %s', (_kind, createBackend) => 
     const stores = backend.open()
     const guests = [3, 1, 2].map((day) => createGuestId((20_000 + day) * 86_400_000, new Uint8Array(12)))
     const [newest, oldest, middle] = guests as [UserId, UserId, UserId]
-    const record = { epoch: 1, home: 'm1' as MemberId }
+    const assignment = { epoch: 1, home: 'm1' as MemberId }
     const before = stores.local.writtenRows()
     for (const one of [newest, oldest]) stores.local.carts.put(cartRow(one))
     for (const one of [oldest, middle, user])
-      stores.local.records.put({ user: one, record, lastActiveAtMs: 7 })
+      stores.local.assignments.put({ user: one, assignment, lastActiveAtMs: 7 })
     stores.local.revocations.setWatermark(9)
     stores.local.reserve(10_000)
     expect(stores.local.writtenRows()).toBeGreaterThan(before)

@@ -23,8 +23,8 @@ describe.each(noTexts)('%j is rejected', (bad) => {
   test('in commands', () => {
     const contact = { name: bad }
     const account = { id: user, email: `${bad}@b.org`, passwordHash: '', createdAt: '' }
-    const body = { kind: 'catalog.update', by: bad, changes: [replace('lamp')] }
-    const command = { v: 1, id: 'x', atMs: 1, logTimeMs: 1, body }
+    const body = { kind: 'catalog.write', by: bad, changes: [replace('lamp')] }
+    const command = { v: 1, id: 'x', atMs: 1, clusterTimeMs: 1, body }
     const optioned = { ...fields('Lamp').variants[0], options: { [bad]: 'x' } }
     for (const patch of [{ title: bad }, { description: bad }, { tags: [bad] }, { variants: [optioned] }])
       expect(productFieldsSchema.safeParse({ ...fields('Lamp'), ...patch }).success).toBe(false)

@@ -52,7 +52,7 @@ async function connectRecordingPeer(): Promise<{ node: TestNode; lane: RawLane; 
 
 /** Sends `count` requests of the given size, sequentially. */
 async function sendRequests(lane: RawLane, count: number, sizeBytes: number): Promise<void> {
-  const countResponses = (): number => lane.frames.filter(({ kind }) => kind === 'answer').length
+  const countResponses = (): number => lane.frames.filter(({ kind }) => kind === 'response').length
   for (let id = 0; id < count; id += 1) {
     const expectedResponses = countResponses() + 1
     const padding = 'p'.repeat(sizeBytes)

@@ -26,7 +26,7 @@ describe('frames', () => {
   test('round-trip however the bytes are chunked', () => {
     const random = seededRandom(11)
     const frames: Frame[] = Array.from({ length: 200 }, (_, id) => ({
-      kind: 'answer',
+      kind: 'response',
       id,
       value: { text: 'ü'.repeat(random.below(3_000)) },
     }))
@@ -46,7 +46,7 @@ describe('frames', () => {
   })
 
   test('that are too large are neither sent nor accepted', () => {
-    expect(encodeFrame({ kind: 'answer', id: 1, value: 'x'.repeat(frameSizeBytesMax) })).toBeNull()
+    expect(encodeFrame({ kind: 'response', id: 1, value: 'x'.repeat(frameSizeBytesMax) })).toBeNull()
     const reader = new FrameReader()
     reader.push(Buffer.from([0xff, 0xff, 0xff, 0xff]))
     expect(() => reader.next()).toThrow(SoukError)
@@ -67,9 +67,9 @@ describe('frames', () => {
 
   test('a SoukError keeps its code, data and retry delay; other errors reveal no details', () => {
     const error = new SoukError('behind', 'wait', { version: 3 }, { retryAfterSeconds: 1 })
-    const parsed = parseFrame(JSON.stringify({ kind: 'fault', id: 1, fault: errorToWire(error) }))
-    if (!parsed.ok || parsed.frame.kind !== 'fault') throw new Error('a fault')
-    expect(errorFromWire(parsed.frame.fault)).toEqual(error)
+    const parsed = parseFrame(JSON.stringify({ kind: 'error', id: 1, error: errorToWire(error) }))
+    if (!parsed.ok || parsed.frame.kind !== 'error') throw new Error('a fault')
+    expect(errorFromWire(parsed.frame.error)).toEqual(error)
     expect(errorToWire(new Error('password'))).toMatchObject({ code: 'internal' })
     expect(JSON.stringify(errorToWire(new Error('password')))).not.toContain('password')
   })

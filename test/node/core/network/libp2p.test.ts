@@ -127,14 +127,14 @@ describe('malicious input', () => {
     main.sendText('{"kind":"raft","message":{"kind":"vote","term":-1}}')
     main.sendText('{"kind":"request","id":1,"request":{"kind":"__proto__"}}')
     main.sendText('{"kind":"request","id":2,"request":{"kind":"snapshot-read","offset":-1}}')
-    main.sendText('{"kind":"answer","id":77,"value":{}}')
+    main.sendText('{"kind":"response","id":77,"value":{}}')
     main.send({ kind: 'request', id: 3, request: { kind: 'read-index' } })
     await fixture.until(
-      () => main.frames.some((frame) => frame.kind === 'answer' && frame.id === 3),
+      () => main.frames.some((frame) => frame.kind === 'response' && frame.id === 3),
       'the response arrives',
     )
-    const errorFrames = main.frames.filter((frame) => frame.kind === 'fault')
-    expect(errorFrames.map(({ id, fault }) => [id, fault.code])).toEqual([
+    const errorFrames = main.frames.filter((frame) => frame.kind === 'error')
+    expect(errorFrames.map(({ id, error }) => [id, error.code])).toEqual([
       [1, 'invalid-request'],
       [2, 'invalid-request'],
     ])
@@ -152,7 +152,7 @@ describe('malicious input', () => {
     const texts = [
       '{"kind":"raft","message":{"kind":"heartbeat","term":1,"commitIndex":2,"round":3}}',
       '{"kind":"request","id":9,"request":{"kind":"read-index"}}',
-      '{"kind":"fault","id":9,"fault":{"code":"internal","message":"m","data":{}}}',
+      '{"kind":"error","id":9,"error":{"code":"internal","message":"m","data":{}}}',
     ]
     for (let round = 0; round < 2_000; round += 1) main.sendText(mutate(random.pick(texts), random))
     main.send({ kind: 'raft', message: { kind: 'timeout-now', term: 4 } })

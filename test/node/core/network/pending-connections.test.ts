@@ -56,7 +56,7 @@ describe('a libp2p peer without the secret', () => {
     const connection = await unauthenticated.dial(toMultiaddr(member.p2p))
     const lane = new RawLane(await connection.newStream(protocol))
     const frames: Frame[] = [
-      { kind: 'proof', proof: { protocol: 2, signatures: ['x'.repeat(43)] } },
+      { kind: 'proof', proof: { protocol: 2, oldestProtocol: 2, signatures: ['x'.repeat(43)] } },
       { kind: 'hello', hello: buildHello('n2') },
       { kind: 'request', id: 1, request: { kind: 'members' } },
       { kind: 'raft', message: { kind: 'heartbeat', term: 9, commitIndex: 0, round: 1 } },

@@ -64,7 +64,7 @@ export class RawPeer {
       privateKey: decodePrivateKey(identity),
       listen: [listen],
       announce: undefined,
-      topics: [topicName(clusterA, 'lease')],
+      topics: [topicName(clusterA, 'announcement')],
       rejections: new RejectionScorer(systemClock()),
       traffic: new GossipTrafficCounter(),
       isRemoved: () => false,

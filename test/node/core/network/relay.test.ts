@@ -55,7 +55,7 @@ test.each([3_100, 3_600, 4_100])('after a pause of %i ms, requests take the dire
   fixture.network.resume(slow.id)
   await runFor(200)
   const outcome = one.transport
-    .request(slow.id, { kind: 'snapshot-want' }, { timeoutMs: 10_000 })
+    .request(slow.id, { kind: 'snapshot-request' }, { timeoutMs: 10_000 })
     .catch(String)
   // Any circuit has closed by then, and failed its requests.
   await runFor(5_000)

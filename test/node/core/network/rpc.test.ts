@@ -18,7 +18,7 @@ test('an application rejects an RPC kind that is defined twice', () => {
     digest: null,
     create: () => ({}),
   })
-  expect(() => defineApplication({ modules: [module] })).toThrow('ping is defined twice')
+  expect(() => defineApplication({ featureLevel: 1, modules: [module] })).toThrow('ping is defined twice')
 })
 
 test('every listed RPC needs a handler, and every handled RPC must be listed', () => {

@@ -24,7 +24,7 @@ test('a congested stream is full, and a closed one is not', async () => {
     abort: () => undefined,
   })
   const request = () => new PendingRequests(table, pipe).send({ kind: 'read-index' }, z.unknown(), 1_000)
-  const response = { kind: 'answer', id: 1, value: {} } as const
+  const response = { kind: 'response', id: 1, value: {} } as const
 
   expect(pipe.send(response)).toBe('full')
   await expect(request()).rejects.toMatchObject({ code: 'overloaded', data: { notSent: true } })

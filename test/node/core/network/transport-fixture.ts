@@ -21,16 +21,16 @@ export const clusterB = 'b'.repeat(32) as ClusterId
 /** Builds a test node's hello. */
 export function buildHello(node: string, overrides: Partial<Hello> = {}): Hello {
   const starts = overrides.starts ?? 1
-  const life = createIncarnationId(Buffer.from(`${node} ${starts}`.padEnd(16)))
+  const incarnation = createIncarnationId(Buffer.from(`${node} ${starts}`.padEnd(16)))
   const own = {
     clusterId: clusterA,
     node,
     starts,
-    life,
+    incarnation,
     knows: null,
     lastTerm: 0,
     lastIndex: 0,
-    successions: [],
+    recoveryRecords: [],
   }
   return { ...own, ...overrides }
 }

@@ -19,7 +19,14 @@ import {
 const heartbeat = { kind: 'heartbeat', term: 3, commitIndex: 7, round: 1 } as const
 const joinRequest = {
   kind: 'join',
-  member: { node: 'n9', url: 'http://127.0.0.1:1', p2p: '127.0.0.1:1', eligible: true, capacity: 1 },
+  member: {
+    node: 'n9',
+    url: 'http://127.0.0.1:1',
+    p2p: '127.0.0.1:1',
+    eligible: true,
+    capacity: 1,
+    level: 1,
+  },
 }
 
 /** Sends the simplest RPC. */
@@ -314,7 +321,7 @@ describe.each(fixtures)('transport over $name', ({ make }) => {
     const other = await fixture.node({ cluster: null })
     other.handlers.respond = async () => ({ refusal: 'not yet' })
     await fixture.settle(one.transport.dial(other.p2p, 5_000))
-    const proposal = { kind: 'may-begin', nodes: [one.id, other.id], currency: 'USD' } as const
+    const proposal = { kind: 'bootstrap', nodes: [one.id, other.id], currency: 'USD' } as const
     const pending = one.transport.request(
       other.id,
       { ...proposal, nodes: [...proposal.nodes] },

@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 vi.mock(import('node:fs'), { spy: true })
 
-const schema = { title: 'notes', applicationId: 7, migrations: ['CREATE TABLE notes (text TEXT)'] }
+const schema = { title: 'notes', applicationId: 7, migrations: { test: ['CREATE TABLE notes (text TEXT)'] } }
 const insert = "INSERT INTO notes VALUES ('a')"
 /** The value of `PRAGMA synchronous` with which SQLite fsyncs each commit. */
 const full = 2

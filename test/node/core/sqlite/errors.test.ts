@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../../../fixtures/stores.ts'
 describe('disk errors', () => {
   test('a full disk throws disk-full, rolls back fully, and recovers', () => {
     const path = join(temporaryDirectory(), 'x.db')
-    const schema = { title: 'x', applicationId: 7, migrations: ['CREATE TABLE a (b TEXT)'] }
+    const schema = { title: 'x', applicationId: 7, migrations: { test: ['CREATE TABLE a (b TEXT)'] } }
     const connection = new Connection(path, openFile(path, schema, true))
     connection.run("INSERT INTO a VALUES ('kept')")
     const pages = connection.one<{ page_count: number }>('PRAGMA page_count')?.page_count ?? 0
@@ -34,7 +34,11 @@ describe('disk errors', () => {
 
   test('corruption found after opening is a StorageError, and other errors pass through', () => {
     const path = join(temporaryDirectory(), 'x.db')
-    const schema = { title: 'x', applicationId: 7, migrations: ['CREATE TABLE a (b TEXT PRIMARY KEY)'] }
+    const schema = {
+      title: 'x',
+      applicationId: 7,
+      migrations: { test: ['CREATE TABLE a (b TEXT PRIMARY KEY)'] },
+    }
     const connection = new Connection(path, openFile(path, schema, true))
     for (let n = 0; n < 500; n += 1) connection.run('INSERT INTO a VALUES (?)', `${n}${'x'.repeat(500)}`)
     connection.one('PRAGMA wal_checkpoint(TRUNCATE)')

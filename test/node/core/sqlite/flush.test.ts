@@ -1,39 +1,96 @@
-/** What an async fsync of the WAL needs, and how it fails. */
+/** What waits for an async fsync, what that fsync needs, and how it fails. */
 
 import * as fs from 'node:fs'
 import { join } from 'node:path'
-import { expect, test, vi } from 'vitest'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
+import { FileFlusher } from '../../../../node/core/sqlite/file-flusher.ts'
 import { openFile, reopenFile } from '../../../../node/core/sqlite/open.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import { StorageError, UnlinkedFileError } from '../../../../node/util/errors.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
+/** The asynchronous fsyncs that have begun. Each lasts until the test ends it. */
+const fsyncs = vi.hoisted(() => [] as { descriptor: number; end: (error?: Error) => void }[])
+
 vi.mock('node:fs', async (load) => ({
   ...(await load<typeof fs>()),
   fsyncSync: vi.fn<(descriptor: number) => void>(),
-  fdatasync: (_file: number, done: (error: Error) => void) =>
-    done(Object.assign(new Error('no space left on device'), { code: 'ENOSPC', errno: -28 })),
+  fdatasync: (descriptor: number, end: () => void) => void fsyncs.push({ descriptor, end }),
 }))
+
+beforeEach(() => void fsyncs.splice(0))
 
 const schema = application.layout.schemas.local
 
-test('an fsync that fails with ENOSPC is fatal, because the state on disk is unknown', async () => {
+function open(): Connection {
   const path = join(temporaryDirectory(), 'local.db')
-  const connection = new Connection(path, openFile(path, schema, true))
+  const connection = new Connection(path, openFile(path, schema, true)).watchFiles()
+  onTestFinished(() => connection.close())
+  return connection
+}
+
+/** Waits for the next fsync, and checks that it is one of `path` and that nothing else happens before it ends. */
+async function expectFsync(path: string, isAcknowledged: () => boolean): Promise<void> {
+  await vi.waitUntil(() => fsyncs.length > 0, { timeout: 20_000, interval: 1 })
+  await nextTurn()
+  expect(isAcknowledged()).toBe(false)
+  expect(fsyncs.map(({ descriptor }) => fs.fstatSync(descriptor).ino)).toEqual([fs.statSync(path).ino])
+  fsyncs.shift()?.end()
+}
+
+test('a writer never joins an fsync that has begun, which may have missed its write', async () => {
+  const flusher = new FileFlusher(open().file, '-wal')
+  onTestFinished(() => flusher.closeLater())
+  const acknowledged: string[] = []
+  const write = (name: string): void => void flusher.flushed().then(() => acknowledged.push(name))
+  write('first')
+  await nextTurn()
+  write('second')
+  write('third')
+  await nextTurn()
+  expect([fsyncs.length, acknowledged]).toEqual([1, []])
+  fsyncs[0]?.end()
+  await nextTurn()
+  expect([fsyncs.length, acknowledged]).toEqual([2, ['first']])
+  fsyncs[1]?.end()
+  await nextTurn()
+  expect([fsyncs.length, acknowledged]).toEqual([2, ['first', 'second', 'third']])
+})
+
+test('a connection reports its writes as durable only once the fsync of the WAL has ended', async () => {
+  const connection = open()
+  let isDurable = false
+  const flushed = connection.flushed().then(() => (isDurable = true))
+  await expectFsync(`${connection.file}-wal`, () => isDurable)
+  await flushed
+})
+
+test('a WAL restart waits for each of its fsyncs, and a wipe then for that of the database', async () => {
+  const connection = open()
+  connection.flush()
+  let isWiped = false
+  const wiped = connection.wipe(async () => undefined).then(() => (isWiped = true))
+  for (const suffix of ['-wal', '', '-wal', '']) await expectFsync(connection.file + suffix, () => isWiped)
+  await wiped
+})
+
+test('an fsync that fails with ENOSPC is fatal, because the state on disk is unknown', async () => {
+  const connection = open()
   const failures: StorageError[] = []
   connection.onFailure((failure) => failures.push(failure))
-  await expect(connection.flushed()).rejects.toThrow(StorageError)
+  const flushed = connection.flushed()
+  await nextTurn()
+  fsyncs[0]?.end(Object.assign(new Error('no space left on device'), { code: 'ENOSPC', errno: -28 }))
+  await expect(flushed).rejects.toThrow(StorageError)
   expect(failures).toHaveLength(1)
-  connection.close()
 })
 
 test('a WAL that was deleted before its first fsync is reported as lost, so that the database is rescued', async () => {
-  const path = join(temporaryDirectory(), 'local.db')
-  const connection = new Connection(path, openFile(path, schema, true)).watchFiles()
-  fs.rmSync(`${path}-wal`)
+  const connection = open()
+  fs.rmSync(`${connection.file}-wal`)
   await expect(connection.flushed()).rejects.toThrow(UnlinkedFileError)
-  connection.close()
 })
 
 test('opening a database makes the directory entry of its new WAL durable', () => {

@@ -1,7 +1,8 @@
 /** How writes are batched into transactions, and what happens when a transaction fails. */
 
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
-import { GroupCommit } from '../../../../node/core/sqlite/group-commit.ts'
+import { GroupCommit, writeDurably } from '../../../../node/core/sqlite/group-commit.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { Metrics } from '../../../../node/util/metrics.ts'
 
@@ -39,6 +40,7 @@ function createFixture() {
   const commit = new GroupCommit({ clock, metrics: new Metrics() }, database, () => undefined)
   return {
     commit,
+    database,
     transactions,
     timers,
     put: (name: string) => () => void open.push(name),
@@ -81,6 +83,20 @@ test('writes during an fsync share the next transaction, and resolve only once i
   await Promise.all(written)
   expect(transactions).toEqual([['first'], ['second', 'third']])
   expect(done).toEqual(['first', 'second', 'third'])
+})
+
+test.each(['write', 'writeLater', 'writeDurably'] as const)('%s waits for its fsync', async (way) => {
+  const { commit, database, put, endBurst, fireTimers, holdDisk, transactions } = createFixture()
+  const release = holdDisk()
+  let isAcknowledged = false
+  const writing = way === 'writeDurably' ? writeDurably(database, put('a')) : commit[way](put('a'))
+  const written = writing.then(() => (isAcknowledged = true))
+  endBurst()
+  fireTimers()
+  await nextTurn()
+  expect([transactions, isAcknowledged]).toEqual([[['a']], false])
+  release()
+  await written
 })
 
 test('writes of successive event loop iterations share a transaction, and wait for no timer', async () => {

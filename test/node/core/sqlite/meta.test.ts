@@ -4,10 +4,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { Meta } from '../../../../node/core/sqlite/meta.ts'
 import { openMemory } from '../../../../node/core/sqlite/open.ts'
-import { coreBaseline } from '../../../../node/core/state/core-schema.ts'
+import { createLayout } from '../../../../node/core/state/layout.ts'
 
 function openCounter() {
-  const schema = { title: 'test.db', applicationId: 1, migrations: coreBaseline.shop }
+  const schema = createLayout([]).schemas.shop
   const connection = new Connection('test.db', openMemory('test.db', schema, undefined))
   onTestFinished(() => connection.close())
   const meta = new Meta(connection, ['count'])
@@ -24,10 +24,11 @@ function openCounter() {
 
 test('a transaction writes only the last value, and outside one the value is written at once', () => {
   const { connection, meta, increment, read } = openCounter()
+  const rowsBefore = connection.writtenRows()
   meta.transaction(() => {
     for (let count = 0; count < 5; count += 1) increment()
   })
-  expect([read(), connection.writtenRows()]).toEqual([[5, 5], 1])
+  expect([read(), connection.writtenRows() - rowsBefore]).toEqual([[5, 5], 1])
   increment()
   expect(read()).toEqual([6, 6])
 })

@@ -10,7 +10,7 @@ import { FileFlusher } from '../../../../node/core/sqlite/file-flusher.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
-const schema = { title: 'notes', applicationId: 7, migrations: ['CREATE TABLE notes (text BLOB)'] }
+const schema = { title: 'notes', applicationId: 7, migrations: { test: ['CREATE TABLE notes (text BLOB)'] } }
 
 function open(): Connection {
   const path = join(temporaryDirectory(), 'notes.db')

@@ -32,7 +32,11 @@ vi.mock('node:fs', async (load) => {
 
 test('only the first step of a wipe reads pages that were not prefetched', async () => {
   const file = join(temporaryDirectory(), 'test.db')
-  const schema = { title: 'test.db', applicationId: 1, migrations: ['CREATE TABLE padding (zeros BLOB)'] }
+  const schema = {
+    title: 'test.db',
+    applicationId: 1,
+    migrations: { test: ['CREATE TABLE padding (zeros BLOB)'] },
+  }
   const connection = new Connection(file, openFile(file, schema, true))
   onTestFinished(() => connection.close())
   connection.run('INSERT INTO padding VALUES (zeroblob(?))', 2_500 * reads.pageSizeBytes)

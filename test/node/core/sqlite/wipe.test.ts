@@ -6,7 +6,6 @@ import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, onTestFinished, test } from 'vitest'
 import { Connection } from '../../../../node/core/sqlite/connection.ts'
-import { zeroFreePages } from '../../../../node/core/sqlite/free-pages.ts'
 import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { zeroUnusedBytes } from '../../../../node/core/sqlite/unused-bytes.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
@@ -18,7 +17,7 @@ const tables = `
   CREATE TABLE keyed (email TEXT PRIMARY KEY, id INTEGER, more TEXT) WITHOUT ROWID;
   CREATE VIRTUAL TABLE words USING fts5 (text);
   CREATE TABLE padding (zeros BLOB)`
-const schema = { title: 'test.db', applicationId: 1, migrations: [tables] }
+const schema = { title: 'test.db', applicationId: 1, migrations: { test: [tables] } }
 const pageSizeBytes = 4_096
 const rows = 1_500
 
@@ -168,17 +167,6 @@ test('wiping waits for a reader of an older snapshot, which still sees its rows'
     reader.close()
   })
   expect([reader.open, twins.hasDeleted()]).toEqual([false, false])
-})
-
-test('the migration zeroes the pages that an earlier release has freed', () => {
-  const file = join(temporaryDirectory(), 'test.db')
-  const earlier = openFile(file, schema, true)
-  earlier.pragma('secure_delete = FAST')
-  earlier.prepare('INSERT INTO padding VALUES (?)').run('ada@gone.test'.repeat(400_000))
-  earlier.exec('DELETE FROM padding').close()
-  expect(readFileSync(file).includes('@gone.test')).toBe(true)
-  openFile(file, { ...schema, migrations: [tables, zeroFreePages] }, false).close()
-  expect(readFileSync(file).includes('@gone.test')).toBe(false)
 })
 
 test('a page with a flipped bit loses no byte that the intact page needs', () => {

@@ -34,13 +34,13 @@ const increment = command('counter.increment', {
   },
 })
 
-const read = query('counter', { request: z.object({ name: nameSchema }), response: z.int() })
+const read = query('counter', { level: 1, request: z.object({ name: nameSchema }), response: z.int() })
 
 const counterChanges = tableChanges({
   kind: 'counters',
   label: 'counters',
   field: 'countersIndex',
-  rpc: 'counters-since',
+  rpc: 'counter-changes',
   row: rowSchema,
   pageSize: 100,
 })
@@ -50,9 +50,7 @@ const counterModule = defineModule({
   tables: { tallies: 'every-node' },
   meta: {},
   migrations: {
-    shop: {
-      2: 'CREATE TABLE tallies (name TEXT PRIMARY KEY, value INTEGER, revision INTEGER) WITHOUT ROWID',
-    },
+    shop: ['CREATE TABLE tallies (name TEXT PRIMARY KEY, value INTEGER, revision INTEGER) WITHOUT ROWID'],
   },
   rows: (database) => ({ tallies: createTable(database) }),
   commands: [increment],
@@ -76,4 +74,4 @@ const counterModule = defineModule({
 })
 
 /** An application with only the counter module. */
-export const application = defineApplication({ modules: [counterModule] })
+export const application = defineApplication({ featureLevel: 1, modules: [counterModule] })

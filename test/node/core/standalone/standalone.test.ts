@@ -1,9 +1,7 @@
 /** Shows that the core works without the shop, by running a counter module on it. */
 
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { analyzeSource, root } from '../../../repository/sources.ts'
+import { analyzeFile } from '../../../repository/sources.ts'
 import { CounterCluster, logEntriesMax, type CounterNode } from './cluster.ts'
 
 async function startVoters(): Promise<{
@@ -86,7 +84,7 @@ test('none of this loads a file of the shop', () => {
   const loaded = new Set(['test/node/core/standalone/standalone.test.ts'])
   // A Set's iterator also visits what is added during the iteration.
   for (const path of loaded)
-    for (const { target, typeOnly } of analyzeSource(path, readFileSync(join(root, path), 'utf8')).imports)
+    for (const { target, typeOnly } of analyzeFile(path).imports)
       if (!typeOnly && target.endsWith('.ts')) loaded.add(target)
   expect(loaded).toContain('node/core/raft/raft.ts')
   expect([...loaded].filter((path) => !/^(node\/(core|util)|test)\//.test(path))).toEqual([])

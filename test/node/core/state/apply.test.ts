@@ -65,7 +65,9 @@ const place: fc.Arbitrary<OrderIntent> = fc
     user: userArbitrary,
     lines: fc.array(
       fc.record({
-        sku: name.map(variantId),
+        variant: name.map(variantId),
+        sku: fc.option(name.map(sku)),
+        title: name,
         quantity: fc.constantFrom(1, 3),
         unitPrice: fc.constantFrom(100, 200),
       }),
@@ -83,7 +85,7 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
     weight: 5,
     arbitrary: fc
       .array(change, { minLength: 1, maxLength: 4 })
-      .map((changes): CommandBody => ({ kind: 'catalog.update', changes, by: 'p' })),
+      .map((changes): CommandBody => ({ kind: 'catalog.write', changes, by: 'p' })),
   },
   { weight: 4, arbitrary: place.map((one): CommandBody => ({ kind: 'order.place', intent: one })) },
   {
@@ -91,11 +93,10 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
     arbitrary: fc
       .record({
         order,
-        status: fc.constantFrom('shipped' as const, 'cancelled' as const),
-        by: fc.constantFrom('user' as const, 'admin' as const),
-        user: userArbitrary,
+        to: fc.constantFrom('shipped' as const, 'cancelled' as const),
+        user: fc.option(userArbitrary, { nil: undefined }),
       })
-      .map((one): CommandBody => ({ kind: 'order.status', ...one })),
+      .map((one): CommandBody => ({ kind: 'order.transition', ...one })),
   },
   {
     weight: 3,
@@ -107,7 +108,7 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
         revision: fc.constantFrom(undefined, 2, 3),
         user: fc.constantFrom(undefined, undefined, user),
       })
-      .map((one): CommandBody => ({ kind: 'order.change', ...one })),
+      .map((one): CommandBody => ({ kind: 'order.transition', ...one })),
   },
   {
     weight: 1,
@@ -122,9 +123,9 @@ const body: fc.Arbitrary<CommandBody> = fc.oneof(
       fc.constantFrom<CommandBody>(
         { kind: 'account.password', user: one, previousHash: 'h', passwordHash: 'h' },
         { kind: 'account.email', user: one, previousHash: 'h', email: 'changed@x.y' },
-        { kind: 'account.log-off', user: one },
-        { kind: 'account.password-forgotten', user: one },
-        { kind: 'account.delete', user: one, previousHash: 'h' },
+        { kind: 'account.revoke-sessions', user: one },
+        { kind: 'account.record-password-reset', user: one },
+        { kind: 'account.erase', user: one, previousHash: 'h' },
         { kind: 'tokens.revoke', tokens: [{ id: `of ${one}`, expiresAtMs: 1 }] },
       ),
     ),

@@ -59,7 +59,7 @@ test.for(storeNames)('a zeroed page in a large %s.db fails once, not at every st
   )
 })
 
-test('the background check finds an index that no longer matches its table', async () => {
+test('the background check finds an index that no longer matches its table', { tags: 'scale' }, async () => {
   const directory = temporaryDirectory()
   const files = storeNames.map((name) => ({ file: join(directory, `${name}.db`) }))
   const path = join(directory, 'shop.db')
@@ -107,7 +107,7 @@ test('the background check finds a changed order or account by its digest, witho
   log.place()
   const account = { id: user, email: 'ada@example.test', passwordHash: 'h1', createdAt: '' }
   log.run({ kind: 'account.create', account })
-  log.run({ kind: 'guest.adopt', guest: `g${'3'.repeat(32)}` as UserId, account: user })
+  log.run({ kind: 'guest.link', guest: `g${'3'.repeat(32)}` as UserId, account: user })
   const address = {
     id: 'home',
     name: 'Ada',
@@ -117,7 +117,7 @@ test('the background check finds a changed order or account by its digest, witho
     country: 'GB',
   }
   log.run({ kind: 'address.save', user, address })
-  expect(shop.all('SELECT 1 FROM orders, accounts, addresses, adopted_guests')).toHaveLength(1)
+  expect(shop.all('SELECT 1 FROM orders, accounts, addresses, linked_guests')).toHaveLength(1)
   expect(await check()).toEqual([])
   shop.run(`UPDATE accounts SET json = replace(json, '"h1"', '"h3"')`)
   expect(await check()).toEqual(["damaged: its accounts don't match their digest"])

@@ -99,7 +99,7 @@ describe('a new directory', () => {
     const directory = usedDirectory()
     const log = openStores(directory, options())
     log.close()
-    const schema = { title: 'x', applicationId: 7, migrations: ['CREATE TABLE a (b)'] }
+    const schema = { title: 'x', applicationId: 7, migrations: { test: ['CREATE TABLE a (b)'] } }
     const path = join(directory, 'x.db')
     for (const isNew of [true, false]) {
       const database = openFile(path, schema, isNew)
@@ -203,13 +203,17 @@ describe('a damaged or missing', () => {
 })
 
 describe('format versions', () => {
-  const schema = (...migrations: string[]): Schema => ({ title: 'x.db', applicationId: 99, migrations })
+  const schema = (...migrations: string[]): Schema => ({
+    title: 'x.db',
+    applicationId: 99,
+    migrations: { test: migrations },
+  })
 
   test('newer ones are refused, also a newer shop.db, and nothing is changed', () => {
     for (const name of files) {
       const directory = usedDirectory()
       const database = new Database(join(directory, name))
-      database.pragma('user_version = 99')
+      database.pragma('user_version = 101')
       database.close()
       const before = readFiles(directory)
       expect(catchOpenFailure(directory).message).toContain('newer than this release')
@@ -284,7 +288,7 @@ describe('a crash', () => {
     const image = join(temporaryDirectory(), 'image')
     const before = stores.shop.versions.current()
     stores.shop.transaction((tables) => {
-      tables.currency.set('EUR')
+      tables.currency.set({ code: 'EUR', digits: 2 })
       tables.versions.setCurrent({ ...before, version: 99 })
       cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })
     })
@@ -325,7 +329,7 @@ describe('a crash', () => {
     for (let n = 0; n < 50; n += 1) applying.change(replace(`new-${n}`))
     const directory = usedDirectory(40)
     const stores = openStores(directory, options())
-    stores.shop.transaction((tables) => tables.currency.set('EUR'))
+    stores.shop.transaction((tables) => tables.currency.set({ code: 'EUR', digits: 2 }))
     await copySnapshot(source.shop, stores.shop, 'full')
     const image = join(temporaryDirectory(), 'image')
     cpSync(directory, image, { recursive: true, filter: (path) => !path.endsWith('-shm') })

@@ -38,20 +38,20 @@ describe.each(storageBackends)('ShopDatabase, expiry in %s', (_kind, createBacke
     const dayMs = 86_400_000
     const [first, second, third] = ['c1', 'c2', 'c3'] as CommandId[] as [CommandId, CommandId, CommandId]
     stores.shop.transaction((tables) => {
-      tables.setLogTimeMs(dayMs)
-      tables.results.putForDay(first, tables.logTimeMs(), { ok: true, value: 1 })
+      tables.setClusterTimeMs(dayMs)
+      tables.results.putForDay(first, tables.clusterTimeMs(), { ok: true, value: 1 })
       const failing = (): void => {
-        tables.results.putForDay(second, tables.logTimeMs(), { ok: true, value: 2 })
+        tables.results.putForDay(second, tables.clusterTimeMs(), { ok: true, value: 2 })
         throw new Error('undone')
       }
       expect(() => tables.transaction(failing)).toThrow('undone')
     })
     const { shop } = backend.reopen(stores)
-    expect([shop.logTimeMs(), shop.results.hasDayCapacity(shop.logTimeMs())]).toEqual([dayMs, true])
+    expect([shop.clusterTimeMs(), shop.results.hasDayCapacity(shop.clusterTimeMs())]).toEqual([dayMs, true])
     expect([shop.results.get(first), shop.results.get(second)]).toEqual([{ ok: true, value: 1 }, null])
     shop.transaction((tables) => {
-      tables.setLogTimeMs(2 * dayMs)
-      tables.results.putForDay(third, tables.logTimeMs(), { ok: true, value: 3 })
+      tables.setClusterTimeMs(2 * dayMs)
+      tables.results.putForDay(third, tables.clusterTimeMs(), { ok: true, value: 3 })
     })
     expect([shop.results.get(first), shop.results.get(third)]).toEqual([null, { ok: true, value: 3 }])
   })

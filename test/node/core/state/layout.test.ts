@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest'
 import { defineApplication } from '../../../../node/core/application.ts'
 import { defineModule } from '../../../../node/core/module.ts'
-import { openMemory, type Schema } from '../../../../node/core/sqlite/open.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import {
   createLayout,
@@ -13,36 +12,35 @@ import {
 } from '../../../../node/core/state/layout.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/shop/modules.ts'
-import { localMigrations } from '../../../../node/shop/schema/local.ts'
-import { shopMigrations } from '../../../../node/shop/schema/shop.ts'
 import { memoryStores, options } from '../../../fixtures/stores.ts'
 
-const createNotes = { additive: 'CREATE TABLE notes (id INTEGER PRIMARY KEY)' }
+const createNotes = 'CREATE TABLE notes (id INTEGER PRIMARY KEY)'
 
 function owner(name: string, storage: Partial<StorageDefinition>): StorageDefinition & { name: string } {
   return { name, tables: {}, meta: {}, ...storage }
 }
 
 test.for<[string, Partial<StorageDefinition>[]]>([
-  ['no module declares table notes of shop.db', [{ migrations: { shop: { 2: createNotes } } }]],
-  ['no module declares table notes of local.db', [{ migrations: { local: { 2: createNotes } } }]],
+  ['no module declares table notes of shop.db', [{ migrations: { shop: [createNotes] } }]],
+  ['no module declares table notes of local.db', [{ migrations: { local: [createNotes] } }]],
   ['no migration creates table notes', [{ tables: { notes: 'voters' } }]],
   ['declares table members a second time', [{ tables: { members: 'voters' } }]],
   ['declares meta key total a second time', [{ meta: { total: 'voters' } }, { meta: { total: 'voters' } }]],
-  ['must be 2, not 3', [{ migrations: { shop: { 3: createNotes } } }]],
-  ['must be 2, not 1', [{ migrations: { shop: { 1: createNotes } } }]],
-  ['migration 2 a second time', [{ migrations: { shop: { 2: '' } } }, { migrations: { shop: { 2: '' } } }]],
 ])('an application is rejected: %s', ([message, modules]) => {
   expect(() => createLayout(modules.map((each, index) => owner(`m${index}`, each)))).toThrow(message)
 })
 
-test('migrations run in the order of their numbers, not of their modules', () => {
-  const addColumn = { additive: 'ALTER TABLE notes ADD COLUMN text TEXT' }
-  const { schemas } = createLayout([
-    owner('first', { migrations: { shop: { 3: addColumn } } }),
-    owner('second', { tables: { notes: 'voters' }, migrations: { shop: { 2: createNotes } } }),
-  ])
-  expect(schemas.shop.migrations.slice(1)).toEqual([createNotes, addColumn])
+test('two modules can’t share a name, because it numbers their migrations', () => {
+  expect(() => createLayout([owner('notes', {}), owner('notes', {})])).toThrow('name notes a second time')
+})
+
+test.for(application.modules)('module $name creates exactly the tables that it declares', (module) => {
+  const listCreated = (database: 'shop' | 'local'): string[] =>
+    [...JSON.stringify(module.migrations?.[database] ?? []).matchAll(/CREATE TABLE (\w+)/g)].map(
+      ([, name]) => name!,
+    )
+  expect(listCreated('shop').sort()).toEqual(Object.keys(module.tables).sort())
+  expect(listCreated('local').sort()).toEqual((module.local?.tables ?? []).toSorted())
 })
 
 const totals = defineModule({
@@ -56,9 +54,8 @@ const totals = defineModule({
 })
 
 function openShopWithTotals() {
-  const baseline = { shop: shopMigrations, local: localMigrations }
   const modules = [...application.modules, totals] as const
-  const extended = defineApplication({ modules, baseline, digestPrefix: application.digestPrefix })
+  const extended = defineApplication({ featureLevel: 1, modules })
   return openStores({ memory: {} }, { ...options(), application: extended })
 }
 
@@ -77,48 +74,25 @@ test('a new module changes the state digest only once it has rows', () => {
   expect(computeStateDigest(shop)).not.toBe(before)
 })
 
-test.for(['shop', 'local'] as const)(
-  'the core has the same columns in %s.db with and without the shop',
-  (name) => {
-    const readColumns = (schema: Schema): unknown[] => {
-      const database = openMemory(name, schema, undefined)
-      const sql = `SELECT t.name AS "table", c.* FROM sqlite_schema t, pragma_table_info(t.name) c WHERE t.type = 'table'`
-      return database.prepare(sql).all()
-    }
-    const own = readColumns(createLayout([]).schemas[name])
-    expect(readColumns(application.layout.schemas[name])).toEqual(expect.arrayContaining(own))
-  },
-)
-
 test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'sends to non-voters',
     ({ scope }) => scope === 'every-node',
-    `catalog_versions members preferences product_search products removed_members variants
-     catalog cluster_id currency currency_digits former_members log_time_ms members_version placements timelines`,
+    `availability catalog_versions former_variants members settings products removed_members variants
+     catalog cluster_id currency former_members cluster_time_ms members_version placements timelines`,
   ],
   [
     'omits from backups',
     ({ backup }) => backup === false,
-    'catalog_versions command_results members removed_members applied cluster_id feed members_version placements state_marks',
+    'catalog_versions command_results members removed_members applied cluster_id replication_mode members_version placements state_digests',
   ],
   [
     'does not scrub',
     ({ scrub }) => scrub === false,
-    `catalog_versions command_results day_results members products
-     accounts_digest applied diverged feed log_time_ms orders_digest state_marks`,
+    `catalog_versions command_results idempotency_results former_variants members products
+     accounts_digest applied diverged replication_mode cluster_time_ms orders_digest state_digests`,
   ],
-])('the shop %s the same rows as release 0.6.0', ([, matches, names]) => {
-  // Later modules and tables come with migrations, and are free to choose.
-  const isLater = (name: string): boolean =>
-    application.modules.some(({ name: owner, tables, meta, migrations }) => {
-      if (migrations === undefined || !(name in tables || name in meta)) return false
-      return (
-        !['accounts', 'catalog', 'orders'].includes(owner) ||
-        JSON.stringify(migrations).includes(`CREATE TABLE ${name} `)
-      )
-    })
+])('the shop %s only these rows', ([, matches, names]) => {
   const { tables, meta } = application.layout
-  const found = [...select(tables, matches), ...select(meta, matches)].filter((name) => !isLater(name))
-  expect(found.sort()).toEqual(names.split(/\s+/).sort())
+  expect([...select(tables, matches), ...select(meta, matches)].sort()).toEqual(names.split(/\s+/).sort())
 })

@@ -2,10 +2,12 @@
 
 import { cpSync, statSync, truncateSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, test, vi } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
 import { Applier } from '../../../../node/core/state/applier.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
+import { LocalDatabase } from '../../../../node/core/state/local.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { application } from '../../../../node/shop/modules.ts'
 import type { Logger } from '../../../../node/util/clock.ts'
@@ -13,6 +15,7 @@ import { Metrics } from '../../../../node/util/metrics.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import {
   memberJoin,
+  memoryStores,
   options,
   replace,
   setCluster,
@@ -33,10 +36,10 @@ function applyAll({ log, shop }: OpenedStores): void {
 function changeProduct(stores: OpenedStores, index: number): void {
   const body =
     index === 1
-      ? { kind: 'cluster.begin', currency: 'USD', member: memberJoin('n1') }
-      : { kind: 'catalog.update', changes: [replace(`lamp-${index}`)], by: 'test' }
+      ? { kind: 'cluster.create', currency: 'USD', currencyDigits: 2, member: memberJoin('n1') }
+      : { kind: 'catalog.write', changes: [replace(`lamp-${index}`)], by: 'test' }
   const atMs = Date.UTC(2026, 0, 1) + index
-  const data = JSON.stringify({ v: 1, id: `c${index}`, atMs, logTimeMs: atMs, body })
+  const data = JSON.stringify({ v: 1, id: `c${index}`, atMs, clusterTimeMs: atMs, body })
   const append = [{ index, term: 1, kind: 'command' as const, data }]
   stores.log.persist({ hardState: index === 1 ? { term: 1, vote: null } : null, truncateFrom: null, append })
   applyAll(stores)
@@ -89,6 +92,34 @@ test('a single node keeps every acknowledged write despite log compaction', asyn
   await cluster.waitFor('the catalog is whole again', () => host.api.catalog.version() === version)
 })
 
+test('the log is not compacted until the fsync of the rows has ended', async () => {
+  const limits = { ...productionLimits, logEntriesMax: 10, logStepEntriesMax: 5 }
+  const cluster = await startCluster({ nodes: 1, limits })
+  const [host] = cluster.hosts as [Host]
+  const { log, connections } = host.stores
+  const fsync = Promise.withResolvers<void>()
+  const flushed = connections.shop.flushed.bind(connections.shop)
+  connections.shop.flushed = () => fsync.promise.then(flushed)
+  const before = log.snapshotIndex()
+  for (let change = 0; change < 30; change += 1) await cluster.run(changeCatalog(host))
+  expect(log.snapshotIndex()).toBe(before)
+  fsync.resolve()
+  await cluster.waitFor('the log is compacted', () => log.snapshotIndex() > before)
+})
+
+test('a restarted node serves nothing until the writes of its last process are durable', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const [host] = cluster.hosts as [Host]
+  host.kill()
+  const fsync = Promise.withResolvers<void>()
+  using _held = vi.spyOn(LocalDatabase.prototype, 'flushed').mockReturnValueOnce(fsync.promise)
+  host.start()
+  await cluster.runFor(5_000)
+  expect(cluster.primary).not.toBe(host)
+  fsync.resolve()
+  await cluster.waitFor('it is primary again', () => cluster.primary === host)
+})
+
 test('members reconnect after all of them lose power', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await cluster.waitForVoters()
@@ -114,6 +145,19 @@ test('a power failure right after a restart rolls back nothing that the new proc
   host.kill({ dark: true })
   expect(host.stores.local.sales.watermark()).toBe(1_000)
 })
+
+test.each(['log', 'shop', 'local'] as const)(
+  '%s.db is not reported as flushed during its fsync',
+  async (name) => {
+    const stores = memoryStores()
+    const fsync = Promise.withResolvers<void>()
+    stores.connections[name].flushed = () => fsync.promise
+    const flushed = stores[name].flushed()
+    expect(await Promise.race([flushed, nextTurn('waits')])).toBe('waits')
+    fsync.resolve()
+    await flushed
+  },
+)
 
 test('an age is announced only once it is durable', async () => {
   const stores = openStores(join(temporaryDirectory(), 'n1'), options())

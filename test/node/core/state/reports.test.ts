@@ -26,10 +26,10 @@ function setUp() {
   const fire = (delayMs: number): void =>
     timers.forEach((timer) => timer.delayMs === delayMs && timer.callback())
   const runner = new ReportRunner({ clock, shop: stores.shop })
-  const run = (sql = 'SELECT name FROM preferences', steps = 1) => runner.run(testReport, { sql, steps })
+  const run = (sql = 'SELECT name FROM settings', steps = 1) => runner.run(testReport, { sql, steps })
   const endless = (sql?: string) => run(sql, Infinity).catch((error: unknown) => error)
   const connection = stores.connections.shop
-  const put = (name: string) => connection.run("INSERT INTO preferences VALUES (?, 1, '{}')", name)
+  const put = (name: string) => connection.run("INSERT INTO settings VALUES (?, 1, '{}')", name)
   return { stores, connection, failures, fire, run, endless, put }
 }
 
@@ -39,7 +39,7 @@ test('a report sees every earlier commit, cannot write, and its thread ends when
   expect(threadId).not.toBe(0)
   put('a')
   expect(await run()).toEqual({ rows: [{ name: 'a' }], threadId })
-  await expect(run('DELETE FROM preferences RETURNING name')).rejects.toThrow('READONLY')
+  await expect(run('DELETE FROM settings RETURNING name')).rejects.toThrow('READONLY')
   fire(idleMs)
   expect((await run()).threadId).toBeGreaterThan(threadId)
   expect(failures).toEqual([])
@@ -63,7 +63,7 @@ test('a wipe takes one step per pause while reports run, and closing ends them',
     'WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 50000) SELECT count(*) FROM n, meta'
   const running = [endless(slow), endless(slow)]
   await run()
-  connection.run('DELETE FROM preferences')
+  connection.run('DELETE FROM settings')
   let pauses = 0
   await stores.shop.wipe(async () => void (pauses += 1))
   expect(pauses).toBe(1)
@@ -72,18 +72,22 @@ test('a wipe takes one step per pause while reports run, and closing ends them',
   expect(readFileSync(connection.file).includes('a secret')).toBe(false)
 })
 
-test('a snapshot replaces the file under a report, which fails, and the next one reads the new rows', async () => {
-  const [from, to] = [setUp(), setUp()]
-  from.put('new')
-  const running = to.endless()
-  await to.run()
-  await copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
-  to.stores.shop.replaced.emit('catalog')
-  expect(await running).toMatchObject({ code: 'overloaded' })
-  expect((await to.run()).rows).toEqual([{ name: 'new' }])
-})
+test(
+  'a snapshot replaces the file under a report, which fails, and the next one reads the new rows',
+  { tags: 'scale' },
+  async () => {
+    const [from, to] = [setUp(), setUp()]
+    from.put('new')
+    const running = to.endless()
+    await to.run()
+    await copySnapshot(from.stores.shop, to.stores.shop, 'catalog')
+    to.stores.shop.replaced.emit('catalog')
+    expect(await running).toMatchObject({ code: 'overloaded' })
+    expect((await to.run()).rows).toEqual([{ name: 'new' }])
+  },
+)
 
-test('reports run while a snapshot waits for a long reader', async () => {
+test('reports run while a snapshot waits for a long reader', { tags: 'scale' }, async () => {
   const [from, to] = [setUp(), setUp()]
   const waiting = vi.spyOn(SnapshotThreads.prototype, 'waitForReaders')
   onTestFinished(() => waiting.mockRestore())
@@ -106,7 +110,7 @@ test('a deleted file is a storage failure', async () => {
 test('corruption that the thread finds is a storage failure', async () => {
   const { connection, run, failures } = setUp()
   connection.database.unsafeMode().exec(`PRAGMA writable_schema = ON;
-    UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'preferences'`)
+    UPDATE sqlite_schema SET sql = 'CREATE garbage' WHERE name = 'settings'`)
   await expect(run()).rejects.toThrow('SQLITE_CORRUPT')
   expect(failures.map(({ constructor }) => constructor.name)).toEqual(['CorruptShopError'])
 })

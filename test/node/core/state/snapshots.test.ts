@@ -57,7 +57,15 @@ async function readAllBytes(making: Promise<SnapshotSource>): Promise<Buffer> {
   return bytes
 }
 
-describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
+// Each job on a file starts a worker thread.
+describe.each(pairs.slice(0, 2))('a snapshot, %s', (_name, from, to) => {
+  defineTests(from, to)
+})
+describe.each(pairs.slice(2))('a snapshot, %s', { tags: 'scale' }, (_name, from, to) => {
+  defineTests(from, to)
+})
+
+function defineTests(makeFrom: () => StorageBackend, makeTo: () => StorageBackend): void {
   test('full: everything, and the log goes on from there', async () => {
     const from = busyShop(makeFrom())
     const toBackend = makeTo()
@@ -141,7 +149,7 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
       await sink.install()
     }
     const flipped = Buffer.concat([...decompressBlocks(createChunkReader([good]))])
-    flipped.write('X', flipped.indexOf('"handle":"lamp"') + 12)
+    for (let at; (at = flipped.indexOf('"handle":"lamp"')) >= 0;) flipped.write('X', at + 12)
     const rotten = Buffer.from(good)
     // Flip a bit of the last block's checksum. Some other bit flips decode to the same data.
     rotten[good.length - 5] = (rotten[good.length - 5] ?? 0) ^ 0x40
@@ -230,4 +238,4 @@ describe.each(pairs)('a snapshot, %s', (_name, makeFrom, makeTo) => {
       from.stores.shop.versions.current(),
     ])
   })
-})
+}

@@ -53,7 +53,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     ])
   })
 
-  test('retains a bounded number of versions for lagging members', () => {
+  test('retains a bounded number of versions for lagging members', { tags: 'scale' }, () => {
     const { shop } = createBackend().open()
     const digest = '0'.repeat(64) as Digest
     const record = (version: number, text = '') => ({
@@ -144,7 +144,6 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         tables.orders.insertSold(tag(`t${number}`), 10 + number)
       }
       tables.orders.update(order(2, otherUser, { status: 'shipped' }), 20)
-      tables.orders.setState({ count: 5, digest: '1'.repeat(64) as Digest })
     })
     const { shop } = backend.reopen(stores)
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user, private_))
@@ -178,7 +177,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
       { index: 20, order: orderId(2), status: 'shipped', user: otherUser },
     ])
     expect([shop.orders.newestIndex(), shop.orders.state().count]).toEqual([20, 5])
-    shop.transaction((tables) => tables.orders.eraseContacts(user))
+    shop.transaction((tables) => tables.orders.erasePersonalData(orderId(1)))
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user))
     expect(shop.orders.get(orderId(2))?.note).toBe('ring twice')
   })
@@ -195,6 +194,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
       currency: 'USD',
       lines: [
         {
+          variant: variantId(`v${number % 3}`),
           sku: `SKU-${number % 3}` as Sku,
           title: number % 2 === 0 ? 'Lamp' : 'Stuhl',
           quantity: 1,
@@ -279,7 +279,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         tables.members.put(member(id, index))
       tables.members.remove('m3' as MemberId)
       tables.members.setVersion(4)
-      tables.currency.set('EUR')
+      tables.currency.set({ code: 'EUR', digits: 2 })
       tables.results.put('c1' as CommandId, 1, { ok: true, value: 1 })
       tables.results.put('c2' as CommandId, 200_000, { ok: false, code: 'conflict', message: 'no', data: {} })
     })
@@ -344,8 +344,8 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         sequence: 1,
         isUnfinished: false,
       })
-      const record = { epoch: 1, home: 'm1' as MemberId }
-      local.records.put({ user: one, record, lastActiveAtMs: 1 })
+      const assignment = { epoch: 1, home: 'm1' as MemberId }
+      local.assignments.put({ user: one, assignment, lastActiveAtMs: 1 })
       const sent = intent({
         id: orderId(one === user ? 1 : 2),
         user: one,
@@ -358,14 +358,14 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     local.eraseUser(user)
     local.eraseUser(user)
     const again = backend.reopen(stores).local
-    expect([again.carts.head(user), again.records.get(user), again.isErased(user)]).toEqual([
+    expect([again.carts.head(user), again.assignments.get(user), again.isErased(user)]).toEqual([
       null,
       null,
       true,
     ])
     expect(again.outbox.get(orderId(1))?.intent.contact).toEqual({ name: 'Ada' })
     expect(again.carts.head(otherUser)?.hash).toBe('h')
-    expect([again.records.get(otherUser)?.user, again.isErased(otherUser)]).toEqual([otherUser, false])
+    expect([again.assignments.get(otherUser)?.user, again.isErased(otherUser)]).toEqual([otherUser, false])
     expect(again.outbox.get(orderId(2))?.intent.note).toBe('n')
     const isOver = (id: string, one: UserId, since: number): boolean =>
       again.revocations.has({ id, user: one, since })
@@ -383,7 +383,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
     const backend = createBackend()
     const stores = backend.open()
     stores.shop.transaction((tables) => {
-      tables.currency.set('EUR')
+      tables.currency.set({ code: 'EUR', digits: 2 })
       tables.members.setVersion(4)
       tables.members.remove('m3' as MemberId)
     })

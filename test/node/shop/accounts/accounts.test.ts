@@ -61,7 +61,7 @@ describe('guests', () => {
 
   test('expire after the limit; accounts never do', async () => {
     const { cluster, users } = await begin()
-    cluster.setLogTime(0)
+    cluster.setClusterTime(0)
     const bornDaysAgo = (days: number): UserId =>
       createGuestId(wallStartMs + cluster.nowMs - days * dayMs, cluster.random.bytes(12))
     expect([0, 30, 31, 400].map((days) => users.isExpired(bornDaysAgo(days)))).toEqual([
@@ -230,7 +230,7 @@ describe('account changes', () => {
 describe('a guest’s cart', () => {
   async function absorbing() {
     const cluster = await startCluster({ nodes: 1 })
-    cluster.setLogTime(0)
+    cluster.setClusterTime(0)
     const { api, parts } = cluster.host('n1')
     const absorbs = vi.spyOn(parts.carts, 'mergeGuest').mockResolvedValue()
     return { cluster, users: api.users, absorbs }
@@ -291,54 +291,65 @@ describe('logout', () => {
     await cluster.run(logout)
   })
 
-  test('spreads by gossip without a primary, and reaches the log once there is one, even after a crash', async () => {
-    const cluster = await stockedCluster(2, { hasOwnVoters: true })
-    const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
-    const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
-    for (const voter of voters) voter.kill()
-    await cluster.run(Promise.all(ids.map((id) => one.api.users.revoke(id, wallStartMs + dayMs))))
-    await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
-    for (const host of [one, two]) host.kill()
-    one.start()
-    const run = vi.spyOn(one.parts.log, 'propose')
-    for (const voter of voters) voter.start()
-    const isLogged = (): boolean => voters.every(({ api }) => ids.every((id) => isRevoked(api.users, id)))
-    expect(await cluster.until(isLogged)).toBe(true)
-    await cluster.runFor(10_000)
-    const publish = vi.spyOn(one.parts.transport, 'publish')
-    run.mockClear()
-    await cluster.runFor(10_000)
-    expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
-    expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
-  })
+  test(
+    'spreads by gossip without a primary, and reaches the log once there is one, even after a crash',
+    { tags: 'scale' },
+    async () => {
+      const cluster = await stockedCluster(2, { hasOwnVoters: true })
+      const [one, two, ...voters] = cluster.hosts as [Host, Host, ...Host[]]
+      const ids = Array.from({ length: 250 }, (_, number) => `token-${number}`)
+      for (const voter of voters) voter.kill()
+      await cluster.run(Promise.all(ids.map((id) => one.api.users.revoke(id, wallStartMs + dayMs))))
+      await cluster.waitFor('all are notified', () => ids.every((id) => isRevoked(two.api.users, id)))
+      for (const host of [one, two]) host.kill()
+      one.start()
+      const run = vi.spyOn(one.parts.log, 'propose')
+      for (const voter of voters) voter.start()
+      const isLogged = (): boolean => voters.every(({ api }) => ids.every((id) => isRevoked(api.users, id)))
+      expect(await cluster.until(isLogged)).toBe(true)
+      await cluster.runFor(10_000)
+      const publish = vi.spyOn(one.parts.transport, 'publish')
+      run.mockClear()
+      await cluster.runFor(10_000)
+      expect(publish.mock.calls.filter(([topic]) => topic === 'revocations')).toEqual([])
+      expect(run.mock.calls.filter(([{ kind }]) => kind === 'tokens.revoke')).toEqual([])
+    },
+  )
 
-  test('invalid revocations are neither stored nor relayed; valid ones are never dropped', async () => {
-    const cluster = await startCluster({ nodes: 1 })
-    const { api, parts } = cluster.host('n1')
-    const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
-      parts.rpc.validate('revocations', { tokens }, 'other' as MemberId)
-    const laterMs = wallStartMs + dayMs
-    expect(hear()).toBe('ignore')
-    expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
-    expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
-    expect(revocationsTopic.message.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(
-      false,
-    )
-    expect(isRevoked(api.users, 'b')).toBe(false)
-    for (let batch = 0; batch < 300; batch += 1)
-      hear(
-        ...Array.from({ length: 100 }, (_, number) => ({ id: `t-${batch}-${number}`, expiresAtMs: laterMs })),
+  test(
+    'invalid revocations are neither stored nor relayed; valid ones are never dropped',
+    { tags: 'scale' },
+    async () => {
+      const cluster = await startCluster({ nodes: 1 })
+      const { api, parts } = cluster.host('n1')
+      const hear = (...tokens: { id: string; expiresAtMs: number }[]) =>
+        parts.rpc.validate('revocations', { tokens }, 'other' as MemberId)
+      const laterMs = wallStartMs + dayMs
+      expect(hear()).toBe('ignore')
+      expect(hear({ id: 'a', expiresAtMs: wallStartMs - 10_000 })).toBe('ignore')
+      expect(hear({ id: 'b', expiresAtMs: 1e300 })).toBe('ignore')
+      expect(revocationsTopic.message.safeParse({ tokens: [{ id: '', expiresAtMs: laterMs }] }).success).toBe(
+        false,
       )
-    expect(['t-0-0', 't-299-99'].map((id) => isRevoked(api.users, id))).toEqual([true, true])
-  })
+      expect(isRevoked(api.users, 'b')).toBe(false)
+      for (let batch = 0; batch < 300; batch += 1)
+        hear(
+          ...Array.from({ length: 100 }, (_, number) => ({
+            id: `t-${batch}-${number}`,
+            expiresAtMs: laterMs,
+          })),
+        )
+      expect(['t-0-0', 't-299-99'].map((id) => isRevoked(api.users, id))).toEqual([true, true])
+    },
+  )
 
-  test('expired revocations are purged after the grace period', async () => {
+  test('expired revocations are purged after the grace period', { tags: 'scale' }, async () => {
     const { cluster, users } = await begin()
     await cluster.run(users.revoke('token', wallStartMs + 1_000))
-    cluster.setLogTime(6 * dayMs)
+    cluster.setClusterTime(6 * dayMs)
     await cluster.runFor(1_300_000)
     expect(isRevoked(users, 'token')).toBe(true)
-    cluster.setLogTime(8 * dayMs)
+    cluster.setClusterTime(8 * dayMs)
     expect(await cluster.until(() => !isRevoked(users, 'token'), 1_300_000)).toBe(true)
   })
 })

@@ -24,7 +24,7 @@ const address: Address = {
   city: 'Berlin',
   country: 'DE',
 }
-const erase = { kind: 'account.delete', user, previousHash: 'h1' } as const
+const erase = { kind: 'account.erase', user, previousHash: 'h1' } as const
 const guest = `g1-${'0'.repeat(24)}` as UserId
 
 describe('commands', () => {
@@ -68,18 +68,18 @@ describe('commands', () => {
     backend.place({ user: guest, contact })
     run({ kind: 'account.create', account })
     run({ kind: 'account.create', account: { ...account, id: otherUser, email: 'eve@example.test' } })
-    run({ kind: 'guest.adopt', guest, account: user })
-    run({ kind: 'guest.adopt', guest, account: otherUser })
+    run({ kind: 'guest.link', guest, account: user })
+    run({ kind: 'guest.link', guest, account: otherUser })
     backend.place({ id: orderId(2), tags: ['k:late' as never], user: guest, contact })
     const ordersOf = (owner: UserId): string[] =>
       shop.orders.page({ user: owner, limit: 9 }).items.map(({ id }) => id)
     expect([ordersOf(user), ordersOf(otherUser)]).toEqual([[orderId(2), orderId(1)], []])
-    const cancel = { kind: 'order.status', order: orderId(1), status: 'cancelled', by: 'user' } as const
+    const cancel = { kind: 'order.transition', order: orderId(1), to: 'cancelled' } as const
     expect(run({ ...cancel, user: otherUser }).result).toMatchObject({ code: 'not-found' })
     expect(run({ ...cancel, user }).result).toMatchObject({ ok: true })
     run(erase)
     // An order can ship after its customer was erased.
-    run({ kind: 'order.ship', order: orderId(2), seen: 'placed', shipment: { tracking: '0034' } })
+    run({ kind: 'order.transition', order: orderId(2), to: 'shipped', shipment: { tracking: '0034' } })
     const { items } = shop.orders.page({ limit: 9 })
     expect(items).toHaveLength(2)
     for (const order of items) expect([order.contact, order.shipment]).toEqual([undefined, undefined])

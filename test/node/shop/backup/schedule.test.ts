@@ -19,48 +19,56 @@ async function begin(): Promise<{ cluster: SimulatedCluster; disks: BackupDisk[]
 const countAttempts = (disks: readonly BackupDisk[]): number =>
   disks.reduce((sum, { attempts }) => sum + attempts, 0)
 
-test('one member takes all backups until it dies and another takes over; old backups are pruned', async () => {
-  const { cluster, disks } = await begin()
-  await cluster.runFor(5.5 * everyMs)
-  const [first, ...others] = disks.toSorted((one, other) => other.attempts - one.attempts) as [
-    BackupDisk,
-    BackupDisk,
-  ]
-  expect([first.attempts, countAttempts(others)]).toEqual([6, 0])
-  expect(first.files.length).toBe(keep)
-  const keeper = cluster.hosts[disks.indexOf(first)] as Host
-  expect(keeper).not.toBe(cluster.primary)
-  keeper.kill()
-  await cluster.runFor(2 * everyMs)
-  expect([first.attempts, countAttempts(others)]).toEqual([6, 2])
-  // The restarted member missed log entries, so its cluster time lags. That must not delay the others.
-  keeper.start()
-  await cluster.runFor(2.5 * everyMs)
-  expect([countAttempts(disks), BackupDisk.writingMost]).toEqual([10, 1])
-})
+test(
+  'one member takes all backups until it dies and another takes over; old backups are pruned',
+  { tags: 'scale' },
+  async () => {
+    const { cluster, disks } = await begin()
+    await cluster.runFor(5.5 * everyMs)
+    const [first, ...others] = disks.toSorted((one, other) => other.attempts - one.attempts) as [
+      BackupDisk,
+      BackupDisk,
+    ]
+    expect([first.attempts, countAttempts(others)]).toEqual([6, 0])
+    expect(first.files.length).toBe(keep)
+    const keeper = cluster.hosts[disks.indexOf(first)] as Host
+    expect(keeper).not.toBe(cluster.primary)
+    keeper.kill()
+    await cluster.runFor(2 * everyMs)
+    expect([first.attempts, countAttempts(others)]).toEqual([6, 2])
+    // The restarted member missed log entries, so its cluster time lags. That must not delay the others.
+    keeper.start()
+    await cluster.runFor(2.5 * everyMs)
+    expect([countAttempts(disks), BackupDisk.writingMost]).toEqual([10, 1])
+  },
+)
 
-test('on a full disk the next member takes over; if all are full, each retries every ten minutes and keeps its backups', async () => {
-  const { cluster, disks } = await begin()
-  cluster.mayLog = /a backup failed/
-  await cluster.runFor(everyMs / 2)
-  const first = disks.find(({ attempts }) => attempts === 1) as BackupDisk
-  first.isFull = true
-  await cluster.runFor(everyMs)
-  expect([first.attempts, countAttempts(disks)]).toEqual([2, 3])
-  const kinds = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
-  expect(kinds.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
-  for (const disk of disks) disk.isFull = true
-  const before = disks.map(({ files }) => [...files])
-  await cluster.runFor(12 * 60_000)
-  expect(disks.map(({ files }) => files)).toEqual(before)
-  // The third member had not tried before.
-  expect(countAttempts(disks)).toBeLessThanOrEqual(3 + 2 * 3)
-  for (const { parts } of cluster.hosts)
-    expect(parts.backupScheduler.age()?.ageMs).toBeGreaterThan(11 * 60_000)
-  for (const disk of disks) disk.isFull = false
-  await cluster.runFor(11 * 60_000)
-  expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)
-})
+test(
+  'on a full disk the next member takes over; if all are full, each retries every ten minutes and keeps its backups',
+  { tags: 'scale' },
+  async () => {
+    const { cluster, disks } = await begin()
+    cluster.mayLog = /a backup failed/
+    await cluster.runFor(everyMs / 2)
+    const first = disks.find(({ attempts }) => attempts === 1) as BackupDisk
+    first.isFull = true
+    await cluster.runFor(everyMs)
+    expect([first.attempts, countAttempts(disks)]).toEqual([2, 3])
+    const kinds = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
+    expect(kinds.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
+    for (const disk of disks) disk.isFull = true
+    const before = disks.map(({ files }) => [...files])
+    await cluster.runFor(12 * 60_000)
+    expect(disks.map(({ files }) => files)).toEqual(before)
+    // The third member had not tried before.
+    expect(countAttempts(disks)).toBeLessThanOrEqual(3 + 2 * 3)
+    for (const { parts } of cluster.hosts)
+      expect(parts.backupScheduler.age()?.ageMs).toBeGreaterThan(11 * 60_000)
+    for (const disk of disks) disk.isFull = false
+    await cluster.runFor(11 * 60_000)
+    expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)
+  },
+)
 
 test('every member records an erased account and its guest next to its backups', async () => {
   const { cluster, disks } = await begin()
@@ -74,16 +82,20 @@ test('every member records an erased account and its guest next to its backups',
   expect(await cluster.until(areNoted)).toBe(true)
 })
 
-test('without a quorum a backup is postponed, not counted as failed, and taken as soon as possible', async () => {
-  const { cluster, disks } = await begin()
-  cluster.mayLog = /Orders are waiting/
-  await cluster.runFor(everyMs / 2)
-  const before = disks.flatMap(({ files }) => files).length
-  const [left, ...others] = cluster.hosts as [Host, ...Host[]]
-  for (const host of others) host.kill()
-  await cluster.runFor(2 * everyMs)
-  expect(left.api.clusterEvents.after().filter(({ kind }) => kind === 'backup-failed')).toEqual([])
-  for (const host of others) host.start()
-  await cluster.runFor(everyMs / 2)
-  expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before)
-})
+test(
+  'without a quorum a backup is postponed, not counted as failed, and taken as soon as possible',
+  { tags: 'scale' },
+  async () => {
+    const { cluster, disks } = await begin()
+    cluster.mayLog = /Orders are waiting/
+    await cluster.runFor(everyMs / 2)
+    const before = disks.flatMap(({ files }) => files).length
+    const [left, ...others] = cluster.hosts as [Host, ...Host[]]
+    for (const host of others) host.kill()
+    await cluster.runFor(2 * everyMs)
+    expect(left.api.clusterEvents.after().filter(({ kind }) => kind === 'backup-failed')).toEqual([])
+    for (const host of others) host.start()
+    await cluster.runFor(everyMs / 2)
+    expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before)
+  },
+)

@@ -1,6 +1,7 @@
 /** Write and read quorums of carts for each value of `--cart-acks`. */
 
 import { describe, expect, test } from 'vitest'
+import { pause } from '../../../../node/util/timing.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { slowDown } from '../../../fixtures/slow-disk.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -22,6 +23,26 @@ describe('acknowledgement', () => {
     const hashes = cluster.hosts.map((one) => one.stores.local.carts.head(user)?.hash)
     expect(new Set(hashes).size).toBe(1)
     expect(node.parts.metrics.value('cart_changes_total')).toBe(1)
+  })
+
+  test.each(['the home server', 'a replica'])('the response waits for the fsync of %s', async (who) => {
+    cluster = await stockedCluster(3)
+    const user = cluster.guest()
+    const home = await cluster.findHome(user, cluster.host('n1'))
+    const readHash = (host: Host) => host.stores.local.carts.head(user)?.hash
+    const durableHashes = new Set<string | undefined>()
+    for (const host of cluster.hosts.filter((host) => (host === home) === (who === 'the home server')))
+      host.stores.connections.local.flushed = async () => {
+        const hash = readHash(host)
+        await pause(host.running.clock, 200)
+        durableHashes.add(hash)
+      }
+    // A replica merges the first change of a cart, and appends the second.
+    for (const change of ['first', 'second']) {
+      expect((await cluster.add(user, home)).acks).toBeGreaterThanOrEqual(2)
+      expect([change, durableHashes.has(readHash(home))]).toEqual([change, true])
+      await cluster.runFor(1_000)
+    }
   })
 
   test('reports one ack when no other member is up, and catches up when one returns', async () => {
@@ -67,7 +88,7 @@ describe('acknowledgement', () => {
     expect(cluster.nowMs - againAtMs).toBeLessThan(1_100)
   })
 
-  test('each of many concurrent changes soon has two replicas', async () => {
+  test('each of many concurrent changes soon has two replicas', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(2)
     const node = cluster.host('n1')
     const users = Array.from({ length: 250 }, () => cluster.findGuestWithServerSet('n1', 'n2'))
@@ -90,8 +111,8 @@ describe('acknowledgement', () => {
     await cluster.waitFor('all are delivered', settled)
     const served = users.filter((user) => home.parts.homes.isHome(user))
     expect(served.length).toBeGreaterThan(15)
-    const record = { epoch: 9, home: via.id }
-    await cluster.run(Promise.all(served.map((user) => via.parts.homes.adopt(user, record))))
+    const assignment = { epoch: 9, home: via.id }
+    await cluster.run(Promise.all(served.map((user) => via.parts.homes.adopt(user, assignment))))
     slowDown(cluster, home, 60)
     const beganAtMs = cluster.nowMs
     await cluster.run(Promise.all(served.map((user) => cluster.add(user, home))))

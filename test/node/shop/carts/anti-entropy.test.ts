@@ -35,20 +35,24 @@ async function shoppers(count: number): Promise<UserId[]> {
 }
 
 describe('sync', () => {
-  test('the primary relays a change to a member that the home server can’t reach', async () => {
-    cluster = await stockedCluster(3, { hasOwnVoters: true })
-    const user = cluster.guest()
-    const { home: node } = await cluster.add(user, cluster.host('n1'))
-    await cluster.waitFor('all is delivered', settled)
-    const other = cluster.serverSet(user).find((one) => one !== node) as Host
-    cluster.cut(node, other)
-    await cluster.add(user, node)
-    expect(node.parts.carts.counts().undelivered).toBe(1)
-    expect(await cluster.until(() => other.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
-    expect(await cluster.until(settled, 10_000)).toBe(true)
-  })
+  test(
+    'the primary relays a change to a member that the home server can’t reach',
+    { tags: 'scale' },
+    async () => {
+      cluster = await stockedCluster(3, { hasOwnVoters: true })
+      const user = cluster.guest()
+      const { home: node } = await cluster.add(user, cluster.host('n1'))
+      await cluster.waitFor('all is delivered', settled)
+      const other = cluster.serverSet(user).find((one) => one !== node) as Host
+      cluster.cut(node, other)
+      await cluster.add(user, node)
+      expect(node.parts.carts.counts().undelivered).toBe(1)
+      expect(await cluster.until(() => other.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
+      expect(await cluster.until(settled, 10_000)).toBe(true)
+    },
+  )
 
-  test('batches the changes of many carts into one message per destination', async () => {
+  test('batches the changes of many carts into one message per destination', { tags: 'scale' }, async () => {
     // Its capacity makes it the home server of nearly all these users.
     cluster = await stockedCluster(4, { hasOwnVoters: true, capacities: [100] })
     const cartsCount = cartsPerMessageMax
@@ -88,24 +92,28 @@ describe('sync', () => {
   test('the primary opens no envelope, and the receiver rejects a damaged one', async () => {
     cluster = await stockedCluster(2, { hasOwnVoters: true })
     const [from, to] = cluster.hosts as [Host, Host]
-    const envelope = { ...seal({ items: [], membersVersion: 1 }), digest: '0' }
+    const envelope = { ...seal({ items: [], membersVersion: 1, incarnation: '' }), digest: '0' }
     const request = { to: to.id, membersVersion: 1, envelope }
     const relayed = cluster.run(cluster.request(from, cluster.primary as Host, cartRelayRpc, request))
     await expect(relayed).rejects.toMatchObject({ code: 'invalid-request' })
     expect(cluster.sent.findLast(({ request }) => request.kind === 'cart-relay')?.to).toBe(to.id)
   })
 
-  test('the primary is not asked about carts that have arrived, or about guests without carts', async () => {
-    cluster = await stockedCluster(3, { hasOwnVoters: true })
-    const node = cluster.host('n1')
-    await cluster.run(node.api.users.createGuest())
-    await shoppers(5)
-    // It has not stored its cursors yet, so it must ask.
-    node.kill()
-    node.start()
-    await cluster.runFor(15_000)
-    expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
-  })
+  test(
+    'the primary is not asked about carts that have arrived, or about guests without carts',
+    { tags: 'scale' },
+    async () => {
+      cluster = await stockedCluster(3, { hasOwnVoters: true })
+      const node = cluster.host('n1')
+      await cluster.run(node.api.users.createGuest())
+      await shoppers(5)
+      // It has not stored its cursors yet, so it must ask.
+      node.kill()
+      node.start()
+      await cluster.runFor(15_000)
+      expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
+    },
+  )
 
   test('a primary outside the server set keeps no replica', async () => {
     cluster = await stockedCluster(3, { hasOwnVoters: true })
@@ -133,7 +141,7 @@ describe('sync', () => {
     expect(await cluster.until(() => lagging.parts.carts.localView(user)?.total === 2_000, 10_000)).toBe(true)
   })
 
-  test('sends nothing while nothing changes, even if a member is down', async () => {
+  test('sends nothing while nothing changes, even if a member is down', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
@@ -163,41 +171,49 @@ describe('sync', () => {
 })
 
 describe('members', () => {
-  test('a new member gets the carts of a removed home server, even those of idle users', async () => {
-    cluster = await stockedCluster(3, { hasOwnVoters: true })
-    const gone = cluster.host('n2')
-    const users = await shoppers(60)
-    const served = users.filter((user) => gone.parts.homes.record(user)?.home === gone.id)
-    const newcomer = await cluster.replace(gone)
-    // The new member is first in these sets, so it is responsible for carts that it does not have yet.
-    const kept = served.filter((user) => newcomer.parts.homes.serverSet(user)[0] === newcomer.id)
-    expect(kept.length).toBeGreaterThan(0)
-    const isThere = (user: UserId): boolean => newcomer.stores.local.carts.head(user) !== null
-    expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
-  })
+  test(
+    'a new member gets the carts of a removed home server, even those of idle users',
+    { tags: 'scale' },
+    async () => {
+      cluster = await stockedCluster(3, { hasOwnVoters: true })
+      const gone = cluster.host('n2')
+      const users = await shoppers(60)
+      const served = users.filter((user) => gone.parts.homes.assignment(user)?.home === gone.id)
+      const newcomer = await cluster.replace(gone)
+      // The new member is first in these sets, so it is responsible for carts that it does not have yet.
+      const kept = served.filter((user) => newcomer.parts.homes.serverSet(user)[0] === newcomer.id)
+      expect(kept.length).toBeGreaterThan(0)
+      const isThere = (user: UserId): boolean => newcomer.stores.local.carts.head(user) !== null
+      expect(await cluster.until(() => kept.every(isThere), 60_000)).toBe(true)
+    },
+  )
 
-  test('a new member gets a cart from members that disagree about its home server', async () => {
-    cluster = await stockedCluster(3, { hasOwnVoters: true })
-    const user = cluster.findGuestWithServerSet('n1')
-    cluster.host('n1').loadPercent = 90
-    await cluster.runFor(3_000)
-    const { home } = await cluster.add(user, cluster.host('n2'))
-    const [away, other] = [cluster.host('n1'), cluster.host(home.name === 'n2' ? 'n3' : 'n2')]
-    await cluster.waitFor('all is delivered', settled)
-    home.kill()
-    expect(await cluster.findHome(user, other)).toBe(other)
-    home.start()
-    expect(await cluster.until(settled)).toBe(true)
-    away.kill()
-    // It becomes the home server again; all replicas are current, so nothing is sent.
-    const record = { epoch: 3, home: home.id }
-    for (const { parts } of [home, other]) await cluster.run(parts.homes.adopt(user, record))
-    await cluster.bringBack(away)
-    // This member still believes that the other, live one is the home server.
-    expect(away.parts.homes.record(user)?.home).toBe(other.id)
-    const newcomer = await cluster.replace(home)
-    expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
-  })
+  test(
+    'a new member gets a cart from members that disagree about its home server',
+    { tags: 'scale' },
+    async () => {
+      cluster = await stockedCluster(3, { hasOwnVoters: true })
+      const user = cluster.findGuestWithServerSet('n1')
+      cluster.host('n1').loadPercent = 90
+      await cluster.runFor(3_000)
+      const { home } = await cluster.add(user, cluster.host('n2'))
+      const [away, other] = [cluster.host('n1'), cluster.host(home.name === 'n2' ? 'n3' : 'n2')]
+      await cluster.waitFor('all is delivered', settled)
+      home.kill()
+      expect(await cluster.findHome(user, other)).toBe(other)
+      home.start()
+      expect(await cluster.until(settled)).toBe(true)
+      away.kill()
+      // It becomes the home server again; all replicas are current, so nothing is sent.
+      const assignment = { epoch: 3, home: home.id }
+      for (const { parts } of [home, other]) await cluster.run(parts.homes.adopt(user, assignment))
+      await cluster.bringBack(away)
+      // This member still believes that the other, live one is the home server.
+      expect(away.parts.homes.assignment(user)?.home).toBe(other.id)
+      const newcomer = await cluster.replace(home)
+      expect(await cluster.until(() => newcomer.parts.carts.localView(user) !== null)).toBe(true)
+    },
+  )
 
   test('former members drop their replicas only after the new members have them', async () => {
     cluster = await stockedCluster(3)
@@ -217,7 +233,7 @@ describe('members', () => {
     }
   })
 
-  test('a slow disk does not stall a node that drops many replicas', async () => {
+  test('a slow disk does not stall a node that drops many replicas', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(40)
     for (const host of cluster.hosts) slowDown(cluster, host, 500)
@@ -229,7 +245,7 @@ describe('members', () => {
     expect(cluster.nowMs - beganAtMs).toBeLessThan(10_000)
   })
 
-  test('hands off the carts of shoppers who order continuously', async () => {
+  test('hands off the carts of shoppers who order continuously', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(6)
     const at = cluster.host('n1')
@@ -253,14 +269,15 @@ describe('members', () => {
     const { home: node } = await cluster.add(user, cluster.host('n1'))
     const cart = storedCart(node.stores.local, user) as CartDocument
     const bytes = Buffer.from(cart.encode()).toString('base64')
-    const item = { user, record: null, hash: cart.contentHash(), bytes, before: null, holders: [node.id] }
+    const item = { user, assignment: null, hash: cart.contentHash(), bytes, before: null, holders: [node.id] }
     const membersVersion = node.parts.members.version()
     const push = cluster.request(node, cluster.host('n4'), cartPushRpc, {
       items: [item],
       membersVersion,
+      incarnation: '',
     })
     const response = await cluster.run(push)
-    expect(response).toEqual({ acks: [], records: [], membersVersion })
+    expect(response).toEqual({ acks: [], assignments: [], membersVersion })
     expect(holders(user)).not.toContain('n4')
     const pull = cluster.request(cluster.host('n5'), node, cartPullRpc, { user, membersVersion })
     await expect(cluster.run(pull)).rejects.toMatchObject({ code: 'conflict' })
@@ -273,8 +290,12 @@ describe('members', () => {
     const other = cluster.hosts.find((one) => one !== node) as Host
     const before = node.stores.local.carts.head(user)?.hash
     for (const bytes of ['', 'AAAA', Buffer.from('hello world, this is no cart').toString('base64')]) {
-      const item = { user, record: null, bytes, hash: 'x', before: null, holders: [other.id] }
-      const push = cluster.request(other, node, cartPushRpc, { items: [item], membersVersion: 1 })
+      const item = { user, assignment: null, bytes, hash: 'x', before: null, holders: [other.id] }
+      const push = cluster.request(other, node, cartPushRpc, {
+        items: [item],
+        membersVersion: 1,
+        incarnation: '',
+      })
       expect((await cluster.run(push)).acks).toEqual([])
     }
     expect(node.parts.metrics.value('cart_updates_refused_total')).toBe(3)
@@ -286,7 +307,7 @@ describe('members', () => {
     cluster = await stockedCluster(3)
     const users = await shoppers(10)
     const leaving = cluster.host('n2')
-    expect(leaving.stores.local.records.count(leaving.id)).toBeGreaterThan(0)
+    expect(leaving.stores.local.assignments.count(leaving.id)).toBeGreaterThan(0)
     await cluster.setDraining(leaving, true)
     expect(await cluster.until(() => leaving.parts.homes.drained(), 20_000)).toBe(true)
     leaving.kill()
@@ -296,25 +317,29 @@ describe('members', () => {
     }
   })
 
-  test('active users are rebalanced away from an overloaded node, and don’t move back', async () => {
-    cluster = await stockedCluster(2)
-    const [busy, idle] = cluster.hosts as [Host, Host]
-    idle.kill()
-    const users = Array.from({ length: 60 }, () => cluster.guest())
-    for (const user of users) await cluster.add(user, busy)
-    const shopForAMinute = async (): Promise<void> => {
-      for (let round = 0; round < 12; round += 1) {
-        await cluster.run(Promise.all(users.map((user) => busy.api.carts.view(user))))
-        await cluster.runFor(5_000)
+  test(
+    'active users are rebalanced away from an overloaded node, and don’t move back',
+    { tags: 'scale' },
+    async () => {
+      cluster = await stockedCluster(2)
+      const [busy, idle] = cluster.hosts as [Host, Host]
+      idle.kill()
+      const users = Array.from({ length: 60 }, () => cluster.guest())
+      for (const user of users) await cluster.add(user, busy)
+      const shopForAMinute = async (): Promise<void> => {
+        for (let round = 0; round < 12; round += 1) {
+          await cluster.run(Promise.all(users.map((user) => busy.api.carts.view(user))))
+          await cluster.runFor(5_000)
+        }
       }
-    }
-    idle.start()
-    await shopForAMinute()
-    const moved = idle.stores.local.records.count(idle.id)
-    expect(moved).toBeGreaterThan(10)
-    expect(moved).toBeLessThan(31)
-    expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
-    await shopForAMinute()
-    expect(idle.stores.local.records.count(idle.id)).toBe(moved)
-  })
+      idle.start()
+      await shopForAMinute()
+      const moved = idle.stores.local.assignments.count(idle.id)
+      expect(moved).toBeGreaterThan(10)
+      expect(moved).toBeLessThan(31)
+      expect(busy.parts.metrics.value('migrations_total')).toBe(moved)
+      await shopForAMinute()
+      expect(idle.stores.local.assignments.count(idle.id)).toBe(moved)
+    },
+  )
 })

@@ -59,30 +59,35 @@ function watchBacklogs(users: readonly UserId[]): () => number {
   return () => Math.max(...backlogs().map((backlog) => users.filter((user) => backlog.get(user)).length))
 }
 
-test('a new member gets each cart once, and no node loads, caches or relays it', async () => {
-  const cluster = await stockedCluster(3)
-  const users = await fill(cluster, 2_000)
-  const record = { epoch: 4, home: cluster.host('n1').id }
-  for (const { stores } of cluster.hosts)
-    for (const user of users) stores.local.records.put({ user, record, lastActiveAtMs: cluster.nowMs + 1e13 })
-  for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
-  const [load, get] = [vi.spyOn(CartDocument, 'load'), vi.spyOn(CartStore.prototype, 'get')]
-  onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
-  const joined = await cluster.join()
-  await cluster.waitFor('the status shows the progress', () =>
-    /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
-  )
-  await expectPlaced(cluster, users)
-  expect([load.mock.calls.length, get.mock.calls.length]).toEqual([0, 0])
-  const moved = users.filter((user) => has(joined, user))
-  const rows = getItems(cluster).filter(({ row, bytes }) => row !== undefined || bytes !== null)
-  expect(rows.length).toBe(joined.stores.local.carts.count())
-  expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
-  expect(joined.parts.homes.record(moved[0] as UserId)).toEqual(record)
-  expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
-})
+test(
+  'a new member gets each cart once, and no node loads, caches or relays it',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(3)
+    const users = await fill(cluster, 2_000)
+    const assignment = { epoch: 4, home: cluster.host('n1').id }
+    for (const { stores } of cluster.hosts)
+      for (const user of users)
+        stores.local.assignments.put({ user, assignment, lastActiveAtMs: cluster.nowMs + 1e13 })
+    for (const { parts } of cluster.hosts) parts.homes.data.transfer = async () => false
+    const [load, get] = [vi.spyOn(CartDocument, 'load'), vi.spyOn(CartStore.prototype, 'get')]
+    onTestFinished(() => [load, get].forEach((spy) => spy.mockRestore()))
+    const joined = await cluster.join()
+    await cluster.waitFor('the status shows the progress', () =>
+      /carts: \d+ of 2001 left/.test(JSON.stringify(joined.api.cluster.view().condition)),
+    )
+    await expectPlaced(cluster, users)
+    expect([load.mock.calls.length, get.mock.calls.length]).toEqual([0, 0])
+    const moved = users.filter((user) => has(joined, user))
+    const rows = getItems(cluster).filter(({ row, bytes }) => row !== undefined || bytes !== null)
+    expect(rows.length).toBe(joined.stores.local.carts.count())
+    expect(cluster.sent.filter(({ request }) => request.kind === 'cart-relay')).toEqual([])
+    expect(joined.parts.homes.assignment(moved[0] as UserId)).toEqual(assignment)
+    expect(joined.parts.carts.localView(moved[0] as UserId)?.total).toBe(2_000)
+  },
+)
 
-test('a hand-off reads only the carts that move, each once', async () => {
+test('a hand-off reads only the carts that move, each once', { tags: 'scale' }, async () => {
   const head = vi.spyOn(CartTable.prototype, 'head')
   onTestFinished(() => head.mockRestore())
   const cluster = await stockedCluster(3)
@@ -97,50 +102,58 @@ test('a hand-off reads only the carts that move, each once', async () => {
   await expectPlaced(cluster, users)
 })
 
-test('a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took', async () => {
-  const cluster = await stockedCluster(4, { hasOwnVoters: true })
-  const leaving = cluster.host('n4')
-  await fill(cluster, 400)
-  const { homes, clock } = leaving.parts
-  const { carts } = leaving.stores.local
-  const write = homes.commit.write.bind(homes.commit)
-  vi.spyOn(homes.commit, 'write').mockImplementation((work) => pause(clock, 100).then(() => write(work)))
-  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
-  const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
-  await cluster.waitFor('it has deleted its carts', () => {
-    if (carts.count() !== steps.at(-1)?.count) steps.push({ count: carts.count(), atMs: cluster.nowMs })
-    return carts.count() === 0
-  })
-  const gaps = steps.slice(1).map(({ count, atMs }, at) => ({
-    deleted: (steps[at]?.count ?? 0) - count,
-    waitedMs: atMs - (steps[at]?.atMs ?? 0),
-  }))
-  expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
-  // The last full page has two slow commits, so the next deletion follows after 50 ms and a commit of its own.
-  expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(150)
-})
+test(
+  'a hand-off deletes 50 carts per transaction, and pauses for a quarter of the time that a page took',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(4, { hasOwnVoters: true })
+    const leaving = cluster.host('n4')
+    await fill(cluster, 400)
+    const { homes, clock } = leaving.parts
+    const { carts } = leaving.stores.local
+    const write = homes.commit.write.bind(homes.commit)
+    vi.spyOn(homes.commit, 'write').mockImplementation((work) => pause(clock, 100).then(() => write(work)))
+    await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+    const steps = [{ count: carts.count(), atMs: cluster.nowMs }]
+    await cluster.waitFor('it has deleted its carts', () => {
+      if (carts.count() !== steps.at(-1)?.count) steps.push({ count: carts.count(), atMs: cluster.nowMs })
+      return carts.count() === 0
+    })
+    const gaps = steps.slice(1).map(({ count, atMs }, at) => ({
+      deleted: (steps[at]?.count ?? 0) - count,
+      waitedMs: atMs - (steps[at]?.atMs ?? 0),
+    }))
+    expect(Math.max(...gaps.map(({ deleted }) => deleted))).toBe(50)
+    // The last full page has two slow commits, so the next deletion follows after 50 ms and a commit of its own.
+    expect(Math.max(...gaps.slice(-3).map(({ waitedMs }) => waitedMs))).toBeGreaterThanOrEqual(150)
+  },
+)
 
-test('a hand-off survives a full receiver, a restart and more changes of the members', async () => {
-  const cluster = await stockedCluster(1)
-  const users = await fill(cluster, 1_000)
-  const first = cluster.host('n1')
-  const second = await cluster.join()
-  await cluster.waitFor('it has begun', () => second.stores.local.carts.count() > 100)
-  // The restored carts are only on the first node, so its server sets must not be forgotten.
-  expect(first.parts.members.placements().length).toBeGreaterThan(1)
-  second.running.disk.fill(['local'])
-  await cluster.runFor(quietMs)
-  const arrived = new Set(users.filter((user) => has(second, user)))
-  second.running.disk.fill([])
-  first.kill()
-  first.start()
-  await cluster.waitFor('it has more', () => second.stores.local.carts.count() > arrived.size)
-  await cluster.join()
-  await cluster.join()
-  await expectPlaced(cluster, users)
-})
+test(
+  'a hand-off survives a full receiver, a restart and more changes of the members',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(1)
+    const users = await fill(cluster, 1_000)
+    const first = cluster.host('n1')
+    const second = await cluster.join()
+    await cluster.waitFor('it has begun', () => second.stores.local.carts.count() > 100)
+    // The restored carts are only on the first node, so its server sets must not be forgotten.
+    expect(first.parts.members.placements().length).toBeGreaterThan(1)
+    second.running.disk.fill(['local'])
+    await cluster.runFor(quietMs)
+    const arrived = new Set(users.filter((user) => has(second, user)))
+    second.running.disk.fill([])
+    first.kill()
+    first.start()
+    await cluster.waitFor('it has more', () => second.stores.local.carts.count() > arrived.size)
+    await cluster.join()
+    await cluster.join()
+    await expectPlaced(cluster, users)
+  },
+)
 
-test('a restart does not repeat the finished part of a hand-off', async () => {
+test('a restart does not repeat the finished part of a hand-off', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(1, { nodeConfig: { cartSyncIntervalMs: 10 } })
   const users = await fill(cluster, 4_000)
   const [first, second] = [cluster.host('n1'), cluster.addHost()]
@@ -153,50 +166,67 @@ test('a restart does not repeat the finished part of a hand-off', async () => {
   expect(getItems(cluster).length).toBeLessThan(4_000)
 })
 
-test('a dead receiver fills only its share of the backlog, and gets the rest when it returns', async () => {
-  const cluster = await stockedCluster(1)
-  const users = await fill(cluster, 1.6 * entriesPerMemberMax)
-  const countEntries = watchBacklogs(users)
-  const second = await cluster.join()
-  second.kill()
-  await cluster.runFor(quietMs)
-  expect(countEntries()).toBeLessThan(1.5 * entriesPerMemberMax)
-  expect(cluster.host('n1').parts.carts.counts().undelivered).toBeGreaterThanOrEqual(users.length)
-  second.start()
-  await expectPlaced(cluster, users)
-})
+test(
+  'a dead receiver fills only its share of the backlog, and gets the rest when it returns',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(1)
+    const users = await fill(cluster, 1.6 * entriesPerMemberMax)
+    const countEntries = watchBacklogs(users)
+    const second = await cluster.join()
+    second.kill()
+    await cluster.runFor(quietMs)
+    expect(countEntries()).toBeLessThan(1.5 * entriesPerMemberMax)
+    expect(cluster.host('n1').parts.carts.counts().undelivered).toBeGreaterThanOrEqual(users.length)
+    second.start()
+    await expectPlaced(cluster, users)
+  },
+)
 
-test('changes for a member that is down leave the backlog, and survive a restart', async () => {
-  const cluster = await stockedCluster(3)
-  const { state, edits, hash } = await createContent(cluster)
-  const [node, peer, away] = cluster.hosts as [Host, Host, Host]
-  away.kill()
-  const users = Array.from({ length: entriesPerMemberMax + 1_000 }, () => cluster.guest())
-  const countEntries = watchBacklogs(users)
-  const bytes = CartDocument.load(state, { clientId: 1, edits }).encode().toBase64()
-  for (let at = 0; at < users.length; at += 100) {
-    const item = { record: null, hash, bytes, before: null, holders: [peer.id] }
-    const items = users.slice(at, at + 100).map((user) => ({ ...item, user }))
-    await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
-  }
-  expect(countEntries()).toBeLessThan(entriesPerMemberMax + 200)
-  await cluster.runFor(3_000)
-  node.kill()
-  node.start()
-  away.start()
-  await cluster.waitFor('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
-})
+test(
+  'changes for a member that is down leave the backlog, and survive a restart',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(3)
+    const { state, edits, hash } = await createContent(cluster)
+    const [node, peer, away] = cluster.hosts as [Host, Host, Host]
+    away.kill()
+    const users = Array.from({ length: entriesPerMemberMax + 1_000 }, () => cluster.guest())
+    const countEntries = watchBacklogs(users)
+    const bytes = CartDocument.load(state, { clientId: 1, edits }).encode().toBase64()
+    for (let at = 0; at < users.length; at += 100) {
+      const item = { assignment: null, hash, bytes, before: null, holders: [peer.id] }
+      const items = users.slice(at, at + 100).map((user) => ({ ...item, user }))
+      await cluster.run(
+        cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
+      )
+    }
+    expect(countEntries()).toBeLessThan(entriesPerMemberMax + 200)
+    await cluster.runFor(3_000)
+    node.kill()
+    node.start()
+    away.start()
+    await cluster.waitFor('it has all carts', () => away.stores.local.carts.count() === users.length + 1)
+  },
+)
 
 test('a row is not stored if it is damaged, or its user erased, and replaces no cart', async () => {
   const cluster = await stockedCluster(2)
   const { state, edits, hash } = await createContent(cluster)
   const [node, peer] = cluster.hosts as [Host, Host]
-  const row = { state: state.toBase64(), edits: edits.map((edit) => edit.toBase64()), isUnfinished: false }
+  const row = {
+    state: state.toBase64(),
+    edits: edits.map((edit) => edit.toBase64()),
+    isUnfinished: false,
+    isMerged: false,
+  }
   const [good, damaged, erased] = [cluster.guest(), cluster.guest(), cluster.account()]
   await cluster.run(node.parts.carts.erase(erased))
-  const item = { record: null, hash, bytes: null, before: null, holders: [peer.id], row }
+  const item = { assignment: null, hash, bytes: null, before: null, holders: [peer.id], row }
   const push = async (...items: CartTransfer[]): Promise<[UserId, boolean][]> => {
-    const { acks } = await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
+    const { acks } = await cluster.run(
+      cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
+    )
     return acks.map(({ user, needFull }) => [user, needFull])
   }
   const broken = { ...item, user: damaged, row: { ...row, edits: ['AAAA'] } }
@@ -209,40 +239,44 @@ test('a row is not stored if it is damaged, or its user erased, and replaces no 
   expect(node.stores.local.carts.head(good)?.hash).toBe(hash)
 })
 
-test('a former member keeps its replica until all live members, and enough of them, have the cart', async () => {
-  const cluster = await stockedCluster(4, { hasOwnVoters: true })
-  const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
-  const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
-  await cluster.add(user, leaving)
-  await cluster.runFor(quietMs)
-  for (const host of [second, third, next]) host.kill()
-  await cluster.add(user, leaving)
-  await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
-  const isKeptAfter = async (change: () => unknown): Promise<boolean> => {
-    change()
-    return !(await cluster.until(() => !has(leaving, user), 2 * quietMs))
-  }
-  // One replica is too few, although no other member is alive.
-  expect(await isKeptAfter(() => second.start())).toBe(true)
-  // Two are enough, but a live member rejects the cart.
-  startRejectingCarts(next)
-  await cluster.waitFor('it is alive', () => leaving.parts.failureDetector.alive(next.id))
-  expect(await isKeptAfter(() => third.start())).toBe(true)
-  expect(await isKeptAfter(() => next.kill())).toBe(false)
-})
+test(
+  'a former member keeps its replica until all live members, and enough of them, have the cart',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(4, { hasOwnVoters: true })
+    const user = cluster.findGuestWithServerSet('n1', 'n2', 'n3')
+    const [leaving, second, third, next] = cluster.hosts as [Host, Host, Host, Host]
+    await cluster.add(user, leaving)
+    await cluster.runFor(quietMs)
+    for (const host of [second, third, next]) host.kill()
+    await cluster.add(user, leaving)
+    await cluster.run(leaving.api.cluster.patchMember(leaving.name, { capacity: 0 }, true))
+    const isKeptAfter = async (change: () => unknown): Promise<boolean> => {
+      change()
+      return !(await cluster.until(() => !has(leaving, user), 2 * quietMs))
+    }
+    // One replica is too few, although no other member is alive.
+    expect(await isKeptAfter(() => second.start())).toBe(true)
+    // Two are enough, but a live member rejects the cart.
+    startRejectingCarts(next)
+    await cluster.waitFor('it is alive', () => leaving.parts.failureDetector.alive(next.id))
+    expect(await isKeptAfter(() => third.start())).toBe(true)
+    expect(await isKeptAfter(() => next.kill())).toBe(false)
+  },
+)
 
 test('a home server that gets a handed-off cart back at the same epoch reads it from a quorum', async () => {
   const cluster = await stockedCluster(4, { hasOwnVoters: true })
   const user = cluster.guest()
   const { home } = await cluster.add(user, cluster.host('n1'))
-  const record = home.parts.homes.record(user)
+  const assignment = home.parts.homes.assignment(user)
   // Keep the rebalancer from appointing another home server.
   home.parts.homes.data.transfer = async () => false
   await cluster.run(home.api.cluster.patchMember(home.name, { capacity: 0 }, true))
-  await cluster.waitFor('it has dropped the cart', () => home.parts.homes.record(user) === null)
+  await cluster.waitFor('it has dropped the cart', () => home.parts.homes.assignment(user) === null)
   await cluster.run(home.api.cluster.patchMember(home.name, { capacity: 1 }, true))
   await cluster.waitFor('it is in the server set', () => home.parts.homes.isInSet(user))
-  await cluster.run(home.parts.homes.adopt(user, record))
+  await cluster.run(home.parts.homes.adopt(user, assignment))
   expect(has(home, user)).toBe(false)
   expect(await cluster.run(home.parts.carts.viewAtHome(user))).toMatchObject({ total: 1_000, complete: true })
 })

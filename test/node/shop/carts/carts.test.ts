@@ -45,7 +45,7 @@ describe('changes', () => {
     })
     expect(node.stores.local.carts.head(user)?.hash).toBe(before)
     const set = (quantity: number): Promise<unknown> =>
-      cluster.run(node.parts.carts.changeAtHome(user, { kind: 'set', sku: 'LAMP' as Sku, quantity }))
+      cluster.run(node.parts.carts.changeAtHome(user, { kind: 'set', item: 'LAMP', quantity }))
     await expect(set(5)).rejects.toMatchObject({ code: 'not-for-sale' })
     await set(0)
     expect(node.parts.carts.localView(user)?.items).toEqual([])
@@ -85,7 +85,7 @@ describe('changes', () => {
     ).toBe(2)
   })
 
-  test('the home server compacts a grown cart, and the replicas adopt it', async () => {
+  test('the home server compacts a grown cart, and the replicas adopt it', { tags: 'scale' }, async () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     let home = cluster.host('n1')
@@ -219,12 +219,12 @@ describe('takeover', () => {
     cluster = await stockedCluster(3)
     const user = cluster.guest()
     const { home: node } = await cluster.add(user, cluster.host('n1'))
-    const record = node.parts.homes.record(user)
+    const assignment = node.parts.homes.assignment(user)
     node.kill()
     node.start()
     const again = await cluster.findHome(user, node)
     expect(again).toBe(node)
-    expect(node.parts.homes.record(user)).toEqual(record)
+    expect(node.parts.homes.assignment(user)).toEqual(assignment)
     expect((await cluster.run(node.parts.carts.viewAtHome(user))).total).toBe(1_000)
   })
 })
@@ -239,9 +239,19 @@ describe('a changed price', () => {
         home.parts.carts.mutate(user, (document) => {
           const { lines, tags, dots } = document.checkout()
           const id = toOrderId(digit)
-          const priced = lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice }))
+          const priced = lines.map((line) => ({ ...line, sku: null, title: '', unitPrice }))
           const rest = { bodyHash: 'b', cartHash: 'c', currency: 'USD', catalogVersion: 1 } as const
-          document.addIntent({ id, user, ...rest, lines: priced, tags, dots, verdict: 'agreed', createdAtMs })
+          document.addIntent({
+            id,
+            user,
+            ...rest,
+            lines: priced,
+            tags,
+            dots,
+            verdict: 'agreed',
+            terms: { availabilityIndex: 0 },
+            createdAtMs,
+          })
         }),
       )
     const refuse = async (home: Host, digit: string, reason: string): Promise<void> =>
@@ -317,7 +327,7 @@ describe('order outcomes and erasures', () => {
     await cluster.run(erasures.deleteAccount({ user, password }))
     const isGone = (): boolean =>
       cluster.up.every(
-        ({ stores: { local } }) => local.carts.head(user) === null && local.records.get(user) === null,
+        ({ stores: { local } }) => local.carts.head(user) === null && local.assignments.get(user) === null,
       )
     expect(await cluster.until(() => isGone() && settled(), 10_000)).toBe(true)
     // It restarts with the cart still on its disk.
@@ -338,11 +348,17 @@ describe('order outcomes and erasures', () => {
     const isErased = other.parts.carts.erase(user)
     await cluster.runFor(50)
     const { state, hash } = home.stores.local.carts.content(user) as CartContent
-    const record = home.parts.homes.record(user)
-    const copy = { user, record, hash, bytes: Buffer.from(state).toString('base64'), before: null }
+    const assignment = home.parts.homes.assignment(user)
+    const copy = {
+      user,
+      assignment,
+      hash,
+      bytes: Buffer.from(state).toString('base64'),
+      before: null,
+    }
     const items = [{ ...copy, holders: [home.id] }]
     const { acks } = await cluster.run(
-      cluster.request(home, other, cartPushRpc, { items, membersVersion: 0 }),
+      cluster.request(home, other, cartPushRpc, { items, membersVersion: 0, incarnation: '' }),
     )
     expect(acks).toEqual([])
     await cluster.run(isErased)

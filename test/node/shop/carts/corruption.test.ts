@@ -20,12 +20,9 @@ test('corrupt carts are restored from other replicas', async () => {
   await cluster.waitFor('all is delivered', () => cluster.areCartsSettled())
   const node = cluster.host('n1')
   node.kill()
-  const { connections, local } = node.start().stores
-  const { carts } = local
-  connections.local.run(`UPDATE carts SET delivered = 'damaged' WHERE user = ?`, users[3] as string)
+  const { carts } = node.start().stores.local
   for (const [number, user] of users.entries()) {
     const { state, edits } = carts.content(user) as CartContent
-    if (number === 3) continue
     const damages = [{ state: broken }, { state: broken, edits }, { state, edits: [broken] }]
     carts.put({ ...(carts.head(user) as CartHead), state, edits, ...damages[number % 4] })
   }

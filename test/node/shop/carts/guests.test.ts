@@ -17,13 +17,13 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
   cluster = await stockedCluster(1)
   const node = cluster.host('n1')
   const { local } = node.stores
-  const record = { epoch: 1, home: node.id }
+  const assignment = { epoch: 1, home: node.id }
   for (let count = 0; count < 1_200; count += 1)
-    local.records.put({ user: cluster.guest(), record, lastActiveAtMs: 0 })
-  cluster.setLogTime(20 * dayMs)
+    local.assignments.put({ user: cluster.guest(), assignment, lastActiveAtMs: 0 })
+  cluster.setClusterTime(20 * dayMs)
   const young = cluster.guest()
-  local.records.put({ user: young, record, lastActiveAtMs: 0 })
-  cluster.setLogTime(38 * dayMs)
+  local.assignments.put({ user: young, assignment, lastActiveAtMs: 0 })
+  cluster.setClusterTime(38 * dayMs)
   const sizes = new Set<number>()
   await cluster.until(() => deleted(node) > 0)
   const beganAtMs = cluster.nowMs
@@ -33,7 +33,7 @@ test('expired guests without a cart are deleted in batches, thousands a second, 
   })
   expect([...sizes]).toEqual(Array.from({ length: 24 }, (_, batch) => 50 * (batch + 1)))
   expect(cluster.nowMs - beganAtMs).toBeLessThan(200)
-  expect(local.records.page(null, 10).map(({ user }) => user)).toEqual([young])
+  expect(local.assignments.page(null, 10).map(({ user }) => user)).toEqual([young])
 })
 
 test('a late change is merged from this member’s replica, not from the guest’s home server', async () => {
@@ -127,9 +127,18 @@ test('a guest’s cart gets no mark while the merge is under-replicated or it ho
   const id = `o${'1'.repeat(32)}` as OrderId
   const addIntent = home.parts.carts.mutate(guest, (document) => {
     const { lines, tags, dots } = document.checkout()
-    const priced = lines.map((line) => ({ sku: line.variant, quantity: line.quantity, unitPrice: 1_000 }))
+    const priced = lines.map((line) => ({ ...line, sku: null, title: '', unitPrice: 1_000 }))
     const rest = { bodyHash: 'b', cartHash: 'c', currency: 'USD', catalogVersion: 1, createdAtMs: 1 } as const
-    document.addIntent({ id, user: guest, ...rest, lines: priced, tags, dots, verdict: 'agreed' })
+    document.addIntent({
+      id,
+      user: guest,
+      ...rest,
+      lines: priced,
+      tags,
+      dots,
+      verdict: 'agreed',
+      terms: { availabilityIndex: 0 },
+    })
   })
   await cluster.run(addIntent)
   await cluster.runFor(5_000)

@@ -21,7 +21,7 @@ function createItem(
   hash: string,
   before: string | null = null,
 ): CartTransfer {
-  return { user, record: null, bytes: Buffer.from(bytes).toString('base64'), hash, before, holders: [] }
+  return { user, assignment: null, bytes: Buffer.from(bytes).toString('base64'), hash, before, holders: [] }
 }
 
 /** Returns the cart as stored on disk. */
@@ -36,7 +36,9 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
   const [node, peer] = cluster.hosts as [Host, Host]
   const { doc, next } = sampleCart(user)
   const whole = createItem(user, doc.encode(), doc.contentHash())
-  await cluster.run(cluster.request(peer, node, cartPushRpc, { items: [whole], membersVersion: 1 }))
+  await cluster.run(
+    cluster.request(peer, node, cartPushRpc, { items: [whole], membersVersion: 1, incarnation: '' }),
+  )
   // Let the sample cart's pending order commit.
   await cluster.runFor(10_000)
   const frames = decodeFrames(next)
@@ -51,7 +53,9 @@ test(`${updates} malformed carts from members`, { timeout: 120_000 }, async () =
     const present = node.stores.local.carts.head(user)?.hash ?? null
     const items = [createItem(user, bytes, hash, draw(2) === 0 ? present : null)]
     await cluster.run(
-      cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }).catch(() => null),
+      cluster
+        .request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' })
+        .catch(() => null),
     )
     const isRefused = node.parts.metrics.value('cart_updates_refused_total') > refusals
     const after = stored(node, user)
@@ -79,7 +83,9 @@ test('a rejected item does not affect the rest of its batch', async () => {
     return createItem(user, doc.encode(), doc.contentHash())
   })
   items[1] = createItem(users[1], Buffer.from('no cart'), 'no hash')
-  const { acks } = await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
+  const { acks } = await cluster.run(
+    cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
+  )
   const own = acks.filter(({ member }) => member === node.id).map(({ user }) => user)
   assert.deepEqual(own, [users[0], users[2]])
   expect(users.map((user) => node.stores.local.carts.head(user) !== null)).toEqual([true, false, true])
@@ -94,7 +100,7 @@ test('a redelivered batch, in any order, changes nothing and is acknowledged aga
     return createItem(user, doc.encode(), doc.contentHash())
   })
   const send = async (batch: CartTransfer[]): Promise<CartAck[]> => {
-    const request = { items: batch, membersVersion: 1 }
+    const request = { items: batch, membersVersion: 1, incarnation: '' }
     return (await cluster.run(cluster.request(peer, node, cartPushRpc, request))).acks
   }
   const first = await send(items)
@@ -115,7 +121,9 @@ test('a delta with a wrong claimed hash is not appended unchecked', async () => 
   const { update } = copy.edit({ kind: 'add', variant: 'LAMP' as VariantId, quantity: 3 }, 'abcdefghijkl')
   const send = async (hash: string) => {
     const items = [createItem(user, update as Uint8Array, hash, before)]
-    return await cluster.run(cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1 }))
+    return await cluster.run(
+      cluster.request(peer, node, cartPushRpc, { items, membersVersion: 1, incarnation: '' }),
+    )
   }
   // It is merged like any other update, so the claimed hash does not matter.
   expect((await send('0'.repeat(64))).acks).toMatchObject([{ needFull: false }])

@@ -2,18 +2,17 @@
 
 import { expect, test } from 'vitest'
 import type { CartChange, CartView } from '../../../../node/shop/carts/cart.ts'
-import type { Sku } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 let cluster: SimulatedCluster
 
-const sku = 'LAMP' as Sku
+const item = 'LAMP'
 
 test.each<[string, CartChange]>([
   ['clear', { kind: 'clear' }],
-  ['remove', { kind: 'remove', sku }],
-  ['set', { kind: 'set', sku, quantity: 5 }],
+  ['remove', { kind: 'remove', item }],
+  ['set', { kind: 'set', item, quantity: 5 }],
 ])('%s: the retry reports the cart as incomplete', async (_kind, change) => {
   cluster = await stockedCluster(3)
   const user = cluster.guest()

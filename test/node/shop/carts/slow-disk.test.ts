@@ -95,7 +95,7 @@ test('the check of the changes that were unconfirmed before a restart', async ()
 test('guest expiry', async () => {
   const cluster = await createCluster()
   const expectShortTicks = slowDown(cluster, cluster.hosts)
-  cluster.setLogTime(38 * dayMs)
+  cluster.setClusterTime(38 * dayMs)
   await cluster.waitFor('all are deleted', () =>
     cluster.up.every(({ stores }) => stores.local.carts.count() === 0),
   )

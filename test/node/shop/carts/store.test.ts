@@ -11,8 +11,8 @@ function createSlowStore(isHome = (of: UserId) => of === user) {
   const homes = { commit, isHome, assignments: { delete: () => undefined } }
   const context = { stores: { local }, homes, random: seededRandom(1), life } as unknown as CartContext
   const store = new CartStore(context)
-  const add = (sku: string, users = [user]): Promise<unknown> => {
-    const edit = { kind: 'add', variant: sku as VariantId, quantity: 1 } as const
+  const add = (id: string, users = [user]): Promise<unknown> => {
+    const edit = { kind: 'add', variant: id as VariantId, quantity: 1 } as const
     const added = users.map((each) =>
       store.update(each, ({ document, writer }) => document.edit(edit, writer)),
     )
@@ -47,19 +47,27 @@ test('a cart reads as absent while its deletion is in flight', async () => {
 /** More users than the document cache holds. */
 const manyUsers = Array.from({ length: 2_100 }, (_, number) => `u${number}` as UserId)
 
-test('replicas for other home servers evict no document that this node serves', async () => {
-  const { store, add } = createSlowStore()
-  await add('A')
-  for (const other of manyUsers) await add('A', [other])
-  expect([user, ...manyUsers].filter((each) => store.get(each)?.isLoaded)).toEqual([user])
-})
+test(
+  'replicas for other home servers evict no document that this node serves',
+  { tags: 'scale' },
+  async () => {
+    const { store, add } = createSlowStore()
+    await add('A')
+    for (const other of manyUsers) await add('A', [other])
+    expect([user, ...manyUsers].filter((each) => store.get(each)?.isLoaded)).toEqual([user])
+  },
+)
 
-test('a home server evicts the least recently used documents without data loss', async () => {
-  const { store, add } = createSlowStore(() => true)
-  await add('A', manyUsers)
-  await add('A')
-  expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
-  await add('A', manyUsers)
-  for (const each of manyUsers)
-    expect(store.get(each)?.document.contents().lines).toEqual([{ variant: 'A', quantity: 2 }])
-})
+test(
+  'a home server evicts the least recently used documents without data loss',
+  { tags: 'scale' },
+  async () => {
+    const { store, add } = createSlowStore(() => true)
+    await add('A', manyUsers)
+    await add('A')
+    expect(manyUsers.filter((each) => store.get(each)?.isLoaded).length).toBeLessThan(2_000)
+    await add('A', manyUsers)
+    for (const each of manyUsers)
+      expect(store.get(each)?.document.contents().lines).toEqual([{ variant: 'A', quantity: 2 }])
+  },
+)

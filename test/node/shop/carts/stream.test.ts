@@ -61,7 +61,7 @@ test('the member whose ack no response needs gets many edits in one message', as
   expect(fewer).toBeLessThan(served.length)
 })
 
-test('a cart that changes without pause does not count as overdue', async () => {
+test('a cart that changes without pause does not count as overdue', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -104,11 +104,11 @@ test('a restarted node asks only about the carts above its stored watermark', as
   expect(new Set(takeItems(cluster).map((item) => item.user))).toEqual(new Set([user]))
 })
 
-test('a node asks about all carts if its last run did not renew the watermark', async () => {
+test('a node asks about all carts if its last run had another size of server sets', async () => {
   const cluster = await stockedCluster(3)
   const users = await createCarts(cluster, 2)
   const node = cluster.host('n2')
-  const sql = `UPDATE meta SET value = json_set(value, '$.starts', 0) WHERE key = 'cart_watermark'`
+  const sql = `UPDATE meta SET value = json_set(value, '$.serverSetSize', 2) WHERE key = 'cart_cursors'`
   node.stores.connections.local.run(sql)
   node.kill()
   node.start()
@@ -159,7 +159,7 @@ test('many large concurrent edits are split into messages that fit a frame', asy
   for (const items of messages) expect(JSON.stringify(items).length).toBeLessThan(frameSizeBytesMax)
 })
 
-test('members back off from a cart that one of them cannot store', async () => {
+test('members back off from a cart that one of them cannot store', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(3)
   const [user] = (await createCarts(cluster, 1)) as [UserId]
   const home = await cluster.findHome(user, cluster.host('n1'))
@@ -175,15 +175,19 @@ test('members back off from a cart that one of them cannot store', async () => {
   expect(cluster.quantities(user)).toEqual([2, 2, 2])
 })
 
-test('a cart that changes without pause does not block a hand-off with three acks', async () => {
-  const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
-  await cluster.runFor(quietMs)
-  const user = cluster.findGuestWithServerSet('n1')
-  const { home } = await cluster.add(user, cluster.host('n1'))
-  const startsMs = cluster.hosts.map(({ running }) => running.clock.monotonicMs())
-  for (const endMs = cluster.nowMs + 20_000; cluster.nowMs < endMs; await cluster.runFor(200))
-    await cluster.add(user, home)
-  const isBlocking = ({ parts }: Host, index: number): boolean =>
-    parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
-  expect(cluster.hosts.map(isBlocking)).toEqual([false, false, false])
-})
+test(
+  'a cart that changes without pause does not block a hand-off with three acks',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(3, { nodeConfig: { cartAcks: 3 } })
+    await cluster.runFor(quietMs)
+    const user = cluster.findGuestWithServerSet('n1')
+    const { home } = await cluster.add(user, cluster.host('n1'))
+    const startsMs = cluster.hosts.map(({ running }) => running.clock.monotonicMs())
+    for (const endMs = cluster.nowMs + 20_000; cluster.nowMs < endMs; await cluster.runFor(200))
+      await cluster.add(user, home)
+    const isBlocking = ({ parts }: Host, index: number): boolean =>
+      parts.homes.data.hasWaitedSince((startsMs[index] as number) + 3_000)
+    expect(cluster.hosts.map(isBlocking)).toEqual([false, false, false])
+  },
+)

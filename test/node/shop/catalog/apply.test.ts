@@ -1,4 +1,4 @@
-/** Applying `catalog.update`: merges, preconditions, conflicts, digests and version records. */
+/** Applying `catalog.write`: merges, preconditions, conflicts, digests and version records. */
 
 import { describe, expect, test } from 'vitest'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
@@ -188,12 +188,12 @@ describe('merge', () => {
     [
       'an id twice',
       merge('lamp', { variants: [variant('z'), variant('z')] }),
-      'invalid-request: SKU z occurs twice in the product',
+      'invalid-request: variant id z occurs twice in the product',
     ],
     [
       'an id of another product',
       replace('new', { variants: [variant('chair-sku')] }),
-      'conflict: SKU chair-sku belongs to product chair',
+      'conflict: variant id chair-sku belongs to product chair',
     ],
     [
       'another currency',
@@ -292,7 +292,7 @@ test('a version stays small enough for the broadcast', () => {
 test('a duplicate command returns the original result and changes nothing', () => {
   const shop = createStateMachine()
   const body = {
-    kind: 'catalog.update',
+    kind: 'catalog.write',
     changes: [merge('lamp', { title: 'a', variants: [variant('s')] })],
     by: 'x',
   } as const

@@ -31,7 +31,7 @@ describe('applying', () => {
   test('records the author, node, time and changed fields', () => {
     const shop = createStateMachine()
     const run = (changes: ProductChange[], by: string) =>
-      shop.run({ kind: 'catalog.update', changes, by, node: 'n2' as never })
+      shop.run({ kind: 'catalog.write', changes, by, node: 'n2' as never })
     run([merge('lamp', lampFields)], 'Ada')
     run([merge('lamp', { vendor: 'Lee', variants: [variant('LAMP', 120), variant('LAMP-2', 5)] })], 'Zoë')
     run([merge('lamp', { vendor: 'Lee' })], 'nobody: nothing changes')
@@ -90,7 +90,10 @@ describe('applying', () => {
 
   test('drops the oldest entries at the size limit', () => {
     const statements: unknown[][] = []
-    const table = new HistoryTable({ run: (...all: unknown[]) => statements.push(all) } as never)
+    const table = new HistoryTable(
+      { run: (...all: unknown[]) => statements.push(all) } as never,
+      () => undefined,
+    )
     table.append([{ handle: 'a' } as CatalogHistoryEntry])
     expect(statements.at(-1)).toEqual([
       expect.stringContaining('DELETE FROM catalog_history'),

@@ -95,21 +95,25 @@ describe('a corrupt catalog', () => {
     expect([count(victim, 'catalog_repairs_total'), count(victim, 'catalog_alarms_total')]).toEqual([1, 0])
   })
 
-  test('a second corruption after a repair raises an alarm instead of another repair', async () => {
-    const cluster = await startCluster({ nodes: 4, eligible: 3 })
-    cluster.mayLog = /do not match its digest/
-    const { others } = await settle(cluster, 3)
-    const [victim] = others as [Host]
-    await restart(cluster, victim, () => corruptRow(victim))
-    await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
-    await cluster.waitFor('it is well', () => problem(victim) === null)
-    corruptRow(victim)
-    victim.parts.catalogReplicator.scrubber.suspect()
-    await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
-    await cluster.runFor(120_000)
-    expect([count(victim, 'catalog_repairs_total'), rowsMatchDigest(victim)]).toEqual([1, false])
-    expect(problem(victim)).toContain('restart the node to retry')
-  })
+  test(
+    'a second corruption after a repair raises an alarm instead of another repair',
+    { tags: 'scale' },
+    async () => {
+      const cluster = await startCluster({ nodes: 4, eligible: 3 })
+      cluster.mayLog = /do not match its digest/
+      const { others } = await settle(cluster, 3)
+      const [victim] = others as [Host]
+      await restart(cluster, victim, () => corruptRow(victim))
+      await cluster.waitFor('it is repaired', () => count(victim, 'catalog_repairs_total') === 1)
+      await cluster.waitFor('it is well', () => problem(victim) === null)
+      corruptRow(victim)
+      victim.parts.catalogReplicator.scrubber.suspect()
+      await cluster.waitFor('an alarm', () => count(victim, 'catalog_alarms_total') === 1)
+      await cluster.runFor(120_000)
+      expect([count(victim, 'catalog_repairs_total'), rowsMatchDigest(victim)]).toEqual([1, false])
+      expect(problem(victim)).toContain('restart the node to retry')
+    },
+  )
 
   test('no node discards its catalog if all are corrupt at once', async () => {
     const cluster = await startCluster({ nodes: 4, eligible: 3 })

@@ -175,7 +175,7 @@ test('every list equals the sorted and filtered stored products after any sequen
   )
 })
 
-test('a large catalog is loaded in steps, including changes made between steps', () => {
+test('a large catalog is loaded in steps, including changes made between steps', { tags: 'scale' }, () => {
   const stores = memoryStores()
   const { shop } = stores
   const count = 11_000
@@ -197,21 +197,4 @@ test('a large catalog is loaded in steps, including changes made between steps',
   })
   expect([1, 2, 3].map(() => shop.lists.prepare())).toEqual([true, true, false])
   expect(readAllPages(shop, query).items).toEqual(queryModel(stores, query))
-})
-
-test('products stored by an older release are found by all their fields', () => {
-  const migrations = application.layout.schemas.shop.migrations.slice(0, 7)
-  const earlier = openMemory('shop.db', { ...application.layout.schemas.shop, migrations }, undefined)
-  const lamp = product('lamp', 1, { tags: ['new', 'a "b"'], category: 'lights' })
-  earlier
-    .prepare(
-      `INSERT INTO products (handle, title_key, category, vendor, status, price, created_version, json)
-       VALUES ('lamp', 'lamp', 'lights', '', 'active', 1000, 1, ?)`,
-    )
-    .run(JSON.stringify(lamp))
-  const stores = memoryStores()
-  stores.connections.shop.replace(openMemory('shop.db', application.layout.schemas.shop, earlier.serialize()))
-  const query = { sort: 'title', limit: 2, category: 'lights' } as const
-  for (const tag of lamp.tags) expect(stores.shop.lists.page({ ...query, tag }).total).toBe(1)
-  expect(stores.shop.lists.page({ ...query, tag: 'old' }).total).toBe(0)
 })

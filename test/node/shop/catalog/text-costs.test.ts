@@ -23,7 +23,7 @@ import {
 function applies(bodyOf: (text: string) => CommandBody): (text: string) => void {
   const shop = createStateMachine()
   return (text) => {
-    const data = JSON.stringify({ v: 1, id: 'x', atMs: 1, body: bodyOf(text) })
+    const data = JSON.stringify({ v: 1, id: 'x', atMs: 1, clusterTimeMs: 1, body: bodyOf(text) })
     const parsed = application.commands.parse(JSON.parse(data))
     if (!('command' in parsed)) throw new Error(parsed.reason)
     const { result } = shop.run(parsed.command.body as CommandBody)
@@ -40,7 +40,7 @@ function changing(patch: (text: string) => ProductPatch | ProductFields): (text:
     const change = merge(`lamp-${made}`, { ...base, ...patch(text) })
     // Changes the title afterwards, so that the diff is computed too.
     const again = merge(`lamp-${made}`, { title: 'Another lamp' })
-    return { kind: 'catalog.update', changes: [change, again], by: 'test' }
+    return { kind: 'catalog.write', changes: [change, again], by: 'test' }
   })
 }
 

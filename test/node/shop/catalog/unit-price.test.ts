@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest'
-import { updateMember } from '../../../../node/core/cluster/commands.ts'
 import {
   computeUnitPrice,
   measurementSchema,
@@ -55,25 +54,12 @@ test.each([
   expect(measurementSchema.safeParse(measure(text)).error?.issues).toMatchObject([{ path: [field] }])
 })
 
-test('a measurement is refused until the last member has the new release, and then reaches a non-voter', async () => {
-  const tea = (unitPriceMeasurement: Measurement | null) => [
-    merge('tea', { title: 'Tea', variants: [{ ...variant('TEA', 490), unitPriceMeasurement }] }),
-  ]
-  const measurement = measure('62.5 g per 1 kg')
+test('a measurement reaches a non-voter', async () => {
+  const unitPriceMeasurement = measure('62.5 g per 1 kg')
   const cluster = await stockedCluster(4)
-  const { parts, api } = cluster.primary as Host
-  const older = cluster.hosts.find((host) => host.parts.stores.shop.replicationMode() !== 'log') as Host
-  older.kill()
-  await cluster.run(parts.log.propose(updateMember, parts.log.freshCommandId(), { id: older.id, level: 10 }))
-  await cluster.run(api.catalog.change(tea(null), 'test'))
-  expect(parts.stores.shop.products.text(handle('tea'))).not.toContain('unitPrice')
-  await expect(cluster.run(api.catalog.change(tea(measurement), 'test'))).rejects.toMatchObject({
-    code: 'conflict',
-  })
-  older.start()
-  await cluster.waitFor('the upgrade', () => parts.log.supports({ level: 11 }))
-  await cluster.run(api.catalog.change(tea(measurement), 'test'))
-  const read = () => older.api.catalog.product(handle('tea'))?.variants[0]?.unitPriceMeasurement
-  await cluster.waitFor('the measurement', () => Boolean(read()))
-  expect(read()).toEqual(measurement)
+  const { api } = cluster.hosts.find(({ parts }) => parts.stores.shop.replicationMode() !== 'log') as Host
+  await cluster.changeCatalog(
+    merge('tea', { title: 'Tea', variants: [{ ...variant('TEA'), unitPriceMeasurement }] }),
+  )
+  expect(api.catalog.product(handle('tea'))?.variants[0]).toMatchObject({ unitPriceMeasurement })
 })

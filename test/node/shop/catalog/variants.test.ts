@@ -12,13 +12,13 @@ import {
 import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
 import { variantsMax, type Variant, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
 import { findReferences } from '../../../../node/shop/images/references.ts'
-import { orderText } from '../../../../node/shop/orders/digest.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { VariantId } from '../../../../node/util/ids.ts'
 import {
   copySnapshot,
   createStateMachine,
   handle,
+  intentLine,
   memoryStores,
   merge,
   remove,
@@ -30,6 +30,7 @@ import {
   type TestStateMachine,
 } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
+import { computeOrdersDigest } from '../orders/digest.ts'
 
 const usd = (amount: number) => ({ amount, currency: 'USD' })
 
@@ -202,11 +203,11 @@ describe('storage', () => {
     } as const,
   }
 
-  test('omits defaults, as earlier releases did', () => {
+  test('omits defaults', () => {
     const shop = createStateMachine()
     shop.change(replace('clog', { variants: [variant('A', 5)] }))
     expect(shop.shop.products.text(handle('clog'))).toContain(
-      '"variants":[{"sku":"A","title":"","options":{},"price":{"amount":5,"currency":"USD"}}],"catalogVersion"',
+      '"variants":[{"id":"A","sku":"A","title":"","options":{},"price":{"amount":5,"currency":"USD"}}],"catalogVersion"',
     )
   })
 
@@ -241,17 +242,17 @@ describe('storage', () => {
     expect(references).toMatchObject([{ name }])
   })
 
-  test('an order line stores the id only if it is not the SKU, and the digest covers it', () => {
+  test('an order line has the id and the SKU, and the digest covers both', () => {
     const shop = createStateMachine()
     shop.change(clog({ ...variant('A'), sku: null }, variant('B')))
-    const lines = readIds(shop).map((id) => ({ sku: id, quantity: 1, unitPrice: 1_000 }))
+    const lines = readIds(shop).map((id) => intentLine(id, 1, 1_000))
     const order = shop.place({ lines }).order as OrderRecord
     const line = { title: 'Clog', quantity: 1, unitPrice: 1_000 }
     expect(order.lines).toStrictEqual([
-      { sku: null, variant: 'A', ...line },
-      { sku: 'B', ...line },
+      { variant: 'A', sku: null, ...line },
+      { variant: 'B', sku: 'B', ...line },
     ])
-    expect(orderText(order)).toContain('[[null,"Clog",1,1000,"A"],["B","Clog",1,1000]]')
+    expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([order]))
   })
 
   test('a deleted variant keeps its label, whether a node has it from the log, a broadcast or a snapshot', async () => {
@@ -270,6 +271,5 @@ describe('storage', () => {
       ])
     const { variants } = memoryStores().shop
     expect(variants.getLabel(ids[0] as VariantId)).toEqual({ sku: null, title: '' })
-    expect(variants.getLabel(variantId('OLD-1'))).toEqual({ sku: 'OLD-1', title: 'OLD-1' })
   })
 })

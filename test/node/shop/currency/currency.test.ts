@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
-import { checkCurrencyFlag, findIsoCurrency, legacyCurrency } from '../../../../node/util/currencies.ts'
+import { checkCurrencyFlag, findIsoCurrency } from '../../../../node/util/currencies.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { newCluster, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -12,18 +12,18 @@ const forints = (digits: number, nodes: number) =>
   Array.from({ length: nodes }, () => ({ code: 'HUF', digits }))
 
 test.each([
-  ['HUF', 2, 0],
-  ['PKR', 2, 0],
-  ['IQD', 3, 0],
-  ['RSD', 2, 2],
-  ['JPY', 0, 0],
-  ['XCG', 2, 2],
-  ['ZWG', 2, 2],
-  ['BGN', undefined, 2],
-  ['XAU', undefined, 2],
-  ['EUO', undefined, 2],
-])('%s has %s digits in a new shop, and %i in a shop of release 0.5.0', (code, iso, legacy) => {
-  expect([findIsoCurrency(code)?.digits, legacyCurrency(code).digits]).toEqual([iso, legacy])
+  ['HUF', 2],
+  ['PKR', 2],
+  ['IQD', 3],
+  ['RSD', 2],
+  ['JPY', 0],
+  ['XCG', 2],
+  ['ZWG', 2],
+  ['BGN', undefined],
+  ['XAU', undefined],
+  ['EUO', undefined],
+])('%s has %s digits in a new shop', (code, digits) => {
+  expect(findIsoCurrency(code)?.digits).toBe(digits)
 })
 
 test('--currency must name the shop’s currency, or a current one if there is no shop yet', () => {
@@ -46,16 +46,13 @@ test('voters, non-voters and a restored cluster use the digits that the shop was
   expect(listCurrencies(restored)).toEqual(forints(2, 3))
 })
 
-test('a shop without stored digits keeps those of release 0.5.0, also when restored with the same flag', async () => {
+test('a shop keeps its stored digits after ISO changes them, also when restored with the same flag', async () => {
   const nodeConfig = { currency: 'HUF' }
   const cluster = await startCluster({ nodes: 1, nodeConfig })
   const [host] = cluster.hosts as [Host]
   const { shop } = host.running.stores
   const digestWithIsoDigits = computeStateDigest(shop)
-  shop.transaction((tables) => tables.currency.set('HUF', 0))
-  const digestWithLegacyDigits = computeStateDigest(shop)
-  shop.transaction((tables) => tables['meta'].delete('currency_digits'))
-  expect(computeStateDigest(shop)).toBe(digestWithLegacyDigits)
+  shop.transaction((tables) => tables.currency.set({ code: 'HUF', digits: 0 }))
   expect(computeStateDigest(shop)).not.toBe(digestWithIsoDigits)
   const restored = await restoredCluster(await cluster.run(takeBackup(host)), { eligible: 2, nodeConfig })
   expect(listCurrencies(restored)).toEqual(forints(0, 3))

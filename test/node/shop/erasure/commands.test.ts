@@ -38,7 +38,7 @@ function openShop() {
 
 const pending = [contact, 'Ring', 'pending']
 const change = (to: OrderStep, reference: string = to): CommandBody => ({
-  kind: 'order.change',
+  kind: 'order.transition',
   order,
   to,
   reference,
@@ -51,8 +51,6 @@ const closings: [string, CommandBody[]][] = [
   ['refunded', [change('paid'), change('refunded')]],
   ['cancelled, then refunded', [change('paid'), change('cancelled'), change('refunded')]],
   ['paid twice', [change('paid'), change('paid', 'again'), change('shipped'), change('refunded')]],
-  ['by order.status', [{ kind: 'order.status', order, status: 'cancelled', by: 'admin' }]],
-  ['by order.ship', [{ kind: 'order.ship', order, seen: 'placed', shipment: { tracking: '0034' } }]],
 ]
 const erasures: CommandBody[] = [
   { kind: 'account.erase', user, previousHash: 'h1' },
@@ -93,7 +91,7 @@ test('erases many orders and guests in bounded batches, and misses none', () => 
   const { voter, place } = openShop()
   const { shop } = voter
   const guests = Array.from({ length: 300 }, (_, number) => guest(number))
-  for (const one of guests) voter.run({ kind: 'guest.adopt', guest: one, account: user })
+  for (const one of guests) voter.run({ kind: 'guest.link', guest: one, account: user })
   const users = [...Array<UserId>(450).fill(user), ...Array<UserId>(250).fill(guest(7)), guest(299)]
   users.forEach((one, number) => place(number, { user: one, verdict: 'cart-changed' }))
   place(999, { user: guest(999), verdict: 'cart-changed' })

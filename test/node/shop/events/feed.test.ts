@@ -1,23 +1,16 @@
 /** The feed delivers each event once, in one order, on every node and across failovers. */
 
 import { expect, test } from 'vitest'
+import type { ShopEvent } from '../../../../node/api.ts'
 import { forkTimeline } from '../../../../node/shop/backup/fork.ts'
-import type { FeedPage, ShopEvent } from '../../../../node/shop/events/event.ts'
+import type { FeedPage } from '../../../../node/shop/events/event.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { ClusterId, OrderId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { createStateMachine, handle, replace, variant } from '../../../fixtures/stores.ts'
+import { createStateMachine, replace, variant } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 const password = 'correct horse'
-
-async function waitForFeed(cluster: SimulatedCluster): Promise<void> {
-  await cluster.waitFor('the feed has begun', () =>
-    cluster.up.every(
-      ({ stores }) => stores.shop.replicationMode() !== 'log' || stores.shop.events.isStarted(),
-    ),
-  )
-}
 
 /** Reads all events after a cursor, each page from a different node. */
 async function readAll(cluster: SimulatedCluster, after: number | null, limit = 3): Promise<ShopEvent[]> {
@@ -40,7 +33,6 @@ async function order(cluster: SimulatedCluster, user: UserId, key: string): Prom
 
 test('an order event names the transition, and a new tracking number is not a second shipment', async () => {
   const cluster = await stockedCluster(3)
-  await waitForFeed(cluster)
   const { api } = cluster.hosts[0] as Host
   const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
   const id = await order(cluster, cluster.guest(), 'one')
@@ -63,7 +55,6 @@ test('an order event names the transition, and a new tracking number is not a se
 
 test('any node serves order, account and product events, with orders as of the event', async () => {
   const cluster = await stockedCluster(5, { eligible: 3 })
-  await waitForFeed(cluster)
   const { api } = cluster.hosts[4] as Host
   const start = await cluster.run(api.feed.read({ after: 'latest', types: [], limit: 1 }))
   expect(start.events).toEqual([])
@@ -104,7 +95,6 @@ test('any node serves order, account and product events, with orders as of the e
 
 test('a reader that switches nodes sees one event order across failovers', async () => {
   const cluster = await stockedCluster(3)
-  await waitForFeed(cluster)
   const guests = [cluster.guest(), cluster.guest()] as const
   const placed: string[] = []
   const read: ShopEvent[] = await readAll(cluster, null)
@@ -129,7 +119,6 @@ test('a reader that switches nodes sees one event order across failovers', async
 
 test('rejects a cursor that has expired or is from another shop', async () => {
   const cluster = await stockedCluster(1)
-  await waitForFeed(cluster)
   const { stores, api } = cluster.hosts[0] as Host
   // The feed retains two million events, so this expires the first.
   stores.shop.events.skipTo(2_000_001)
@@ -145,7 +134,6 @@ test('numbers skipped by a restore do not count toward the retention limit', () 
   const { shop } = createStateMachine()
   shop.transaction((tables) => {
     const { events } = tables
-    events.start()
     for (const id of ['7', 'a'].map((digit) => digit.repeat(32) as ClusterId))
       forkTimeline(tables, { id, parent: id, members: [] })
     const [, second] = events.after(0, 3)
@@ -157,27 +145,8 @@ test('numbers skipped by a restore do not count toward the retention limit', () 
   })
 })
 
-test('voters upgraded at different times assign the same event numbers', () => {
-  const [one, other] = [createStateMachine(), createStateMachine()]
-  for (const voter of [one, other]) voter.change(replace('lamp'))
-  const entry = { handle: handle('lamp'), version: 1, at: '', by: '', node: null, fields: [] }
-  other.shop.transaction(({ history }) => history.append([{ ...entry, change: 'updated' }]))
-  for (const voter of [one, other]) {
-    voter.run({ kind: 'feed.begin' }, 'feed.begin')
-    voter.place()
-    voter.run({ kind: 'feed.begin' }, 'once more')
-  }
-  const rows = [one, other].map(({ shop }) => shop.events.after(0, 10))
-  expect(rows[0]?.map(({ number, type }) => [number, type])).toEqual([
-    [1, 'shop.opened'],
-    [2, 'order.placed'],
-  ])
-  expect(rows[1]).toEqual(rows[0])
-})
-
 test('a page ends near a megabyte, however long the histories of its orders are', async () => {
   const cluster = await stockedCluster(1)
-  await waitForFeed(cluster)
   const { api } = cluster.hosts[0] as Host
   const id = await order(cluster, cluster.guest(), 'key')
   for (let count = 0; count < 98; count += 1)

@@ -15,17 +15,17 @@ const { connectionsMax } = webhookPolicy
 const initialProgress: Progress = {
   name: 'books',
   run: '1',
-  place: 0,
-  open: [],
+  cursor: 0,
+  pending: [],
   failingSinceMs: 0,
-  givenUp: [],
+  dropped: [],
 }
 
 /** Creates a queue of events 1, 2, …, with one letter of `subjects` as the subject of each. */
 function createQueue(subjects: string, progress = initialProgress, policy = webhookPolicy): DeliveryQueue {
   const queue = new DeliveryQueue(policy, progress, (number) => subjects[number - 1] ?? null)
   const events = subjects.split('').map((subject, index) => ({ number: index + 1, subject }))
-  queue.enqueue(events.slice(progress.place), subjects.length)
+  queue.enqueue(events.slice(progress.cursor), subjects.length)
   return queue
 }
 
@@ -89,7 +89,7 @@ test('a new primary resumes the pending events without extending their retry win
   expect(due(next, 3)).toEqual([1, 3])
   next.recordOutcome(3, 'accepted', 3, 0)
   expect(next.recordOutcome(1, 'rejected', retryWindowMs + 1, 0)).toBe('drop')
-  expect(next.progress()).toMatchObject({ place: 4, open: [], givenUp: [{ event: 1 }] })
+  expect(next.progress()).toMatchObject({ cursor: 4, pending: [], dropped: [{ event: 1 }] })
 })
 
 test.each(['unavailable', 'rejected'] as const)('no e-mail is dropped while all are %s', (outcome) => {
@@ -108,7 +108,7 @@ test('an e-mail is dropped after three days of rejections of its own, not of an 
   queue.enqueue([{ number: 3, subject: 'c' }], 3)
   queue.recordOutcome(3, 'accepted', 2 * retryWindowMs + 1, 0)
   expect(queue.recordOutcome(1, 'rejected', 3 * retryWindowMs, 0)).toBe('drop')
-  expect(queue.progress()).toMatchObject({ open: [], failingSinceMs: 0, givenUp: [{ event: 1 }] })
+  expect(queue.progress()).toMatchObject({ pending: [], failingSinceMs: 0, dropped: [{ event: 1 }] })
 })
 
 test('an event without an e-mail does not end an outage', () => {
@@ -116,7 +116,7 @@ test('an event without an e-mail does not end an outage', () => {
   due(queue, 1)
   queue.recordOutcome(1, 'unavailable', 1, 0)
   queue.recordOutcome(2, 'skipped', 2, 0)
-  expect(queue.progress()).toMatchObject({ open: [[1, 0]], failingSinceMs: 1 })
+  expect(queue.progress()).toMatchObject({ pending: [[1, 0]], failingSinceMs: 1 })
   expect(due(queue, 2)).toEqual([])
 })
 

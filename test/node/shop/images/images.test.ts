@@ -7,6 +7,7 @@ import { dayMs } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
+import { slowDownImages } from '../../../sim/faults/losses.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 const createSizes = (seed: number): ImageSize[] =>
@@ -34,6 +35,15 @@ test('an image survives the crash of the node that acknowledged it', async () =>
   expect([acks, wanted]).toEqual([2, 2])
   for (const host of others)
     expect([host.name, await isServed(cluster, host, name)]).toEqual([host.name, true])
+})
+
+test.each(['the receiving node', 'a replica'])('an upload waits for the write of %s', async (who) => {
+  const cluster = await stockedCluster(3)
+  const [first, ...others] = cluster.hosts as [Host, ...Host[]]
+  const slow = who === 'a replica' ? others : [first]
+  for (const host of slow) slowDownImages(host, 200)
+  const { name, acks } = await cluster.run(first.api.images.add(createSizes(1)))
+  expect([acks, slow.some(({ images }) => images.files.has(name))]).toEqual([2, true])
 })
 
 test('the upload result reports when there is only one replica', async () => {
@@ -84,7 +94,7 @@ test('concurrent requests for a missing image share one transfer', async () => {
   cluster.sent.length = 0
   const requests = Array.from({ length: 50 }, async () => await second.api.images.size(name, 160))
   expect((await cluster.run(Promise.all(requests))).every((size) => size?.width === 160)).toBe(true)
-  expect(cluster.sent.filter(({ request }) => request.kind === 'picture-get')).toHaveLength(1)
+  expect(cluster.sent.filter(({ request }) => request.kind === 'image-get')).toHaveLength(1)
 })
 
 test('requests for unknown images do not starve replication', async () => {
@@ -108,7 +118,7 @@ test('a corrupt image is fetched again, and a file with a wrong hash is rejected
   expect(await isServed(cluster, second, name)).toBe(true)
   expect(second.images.files.get(name)?.file).toEqual(first.images.files.get(name)?.file)
   const file = Buffer.from('something else').toString('base64')
-  const sent = cluster.request(first, second, imageStoreRpc, { picture: name, file })
+  const sent = cluster.request(first, second, imageStoreRpc, { name, file })
   await expect(cluster.run(sent)).rejects.toMatchObject({ code: 'invalid-request' })
   expect(await cluster.run(first.api.images.size('0'.repeat(32) as ImageName, 160))).toBeNull()
 })
@@ -120,7 +130,7 @@ test('an image is deleted after 90 days without a reference', async () => {
   const forgotten = await cluster.run(host.api.images.add(createSizes(2)))
   await setProductImages(cluster, named.name)
   const left = async (days: number): Promise<ImageName[]> => {
-    cluster.setLogTime(days * dayMs)
+    cluster.setClusterTime(days * dayMs)
     await cluster.run(host.parts.imageMaintenance.collectGarbage())
     return [...host.images.files.keys()]
   }

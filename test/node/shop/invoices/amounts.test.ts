@@ -7,11 +7,11 @@ import { invoicingSettings } from '../../../fixtures/invoices.ts'
 import {
   createStateMachine,
   intent,
+  intentLine,
   orderId,
   replace,
   tag,
   variant,
-  variantId,
 } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 
@@ -39,13 +39,13 @@ test.each([true, false])(
     const settings = { ...invoicingSettings, pricesIncludeTax, taxRates }
     voter.change(...goods.map((one) => replace(one.id, { variants: [one] })))
     voter.shop.transaction(({ pricing }) => pricing.putSettings(settings, voter.index))
-    const lines = goods.map(({ id, price }) => ({ sku: variantId(id), quantity: 3, unitPrice: price.amount }))
+    const lines = goods.map(({ id, price }) => intentLine(id, 3, price.amount))
     let creditNotes = 0
     const check = fc.property(fc.array(step, { maxLength: 8 }), fc.nat(8), (steps, invoiceAt) => {
       const id = orderId(voter.index)
       voter.run({
-        kind: 'order.submit',
-        intent: intent({ id, lines, tags: [tag(`w.${voter.index}`)], terms: { availabilityIndex: 0 } }),
+        kind: 'order.place',
+        intent: intent({ id, lines, tags: [tag(`w.${voter.index}`)] }),
       })
       for (const [index, change] of steps.entries()) {
         if (index === invoiceAt) voter.run({ kind: 'order.invoice', order: id, shopName: 'Souk' })

@@ -77,7 +77,7 @@ test('a wrong password drops nothing in a week, and a changed setting retries at
   mailServer.refuse = () => ({ failedAt: 'login', status: 535, text: '535 5.7.8 no' })
   const placed = [await order(cluster), await order(cluster)]
   await cluster.runFor(5_000)
-  cluster.setLogTime(7 * 86_400_000)
+  cluster.setClusterTime(7 * 86_400_000)
   await cluster.runFor(300_000)
   expect(await status(cluster)).toMatchObject({ isOn: true, problem: 'login' })
   expect(mailServer.attempts).toBeLessThan(40)

@@ -112,22 +112,22 @@ test('joining, draining and leaving are events; other member changes are not', (
 test('changes in a self-report are events, except for starting and stopping', () => {
   const quiet = {
     trouble: null,
-    standstills: 0,
-    lastStandstillMs: 0,
+    stalls: 0,
+    lastStallMs: 0,
     repairs: 0,
     failedBackups: 0,
-    handedOverTerm: 0,
+    transferredTerm: 0,
   }
   const changes = (before: object, after: object): string[] =>
     describeReportChanges('n1', { ...quiet, ...before }, { ...quiet, ...after }).map(
       ({ sentence }) => sentence,
     )
   expect(changes({}, { repairs: 1 })).toEqual(['n1 replaced its catalog, which was damaged.'])
-  expect(changes({}, { standstills: 1, lastStandstillMs: 61_000 })).toEqual(['n1 stalled for 61 s.'])
+  expect(changes({}, { stalls: 1, lastStallMs: 61_000 })).toEqual(['n1 stalled for 61 s.'])
   expect(changes({}, { trouble: 'behind' })).toEqual(['The catalog of n1 is behind.'])
   expect(changes({ trouble: 'halted' }, {})).toEqual(['n1 has resumed applying the log.'])
   expect(changes({ trouble: 'disk-full' }, { trouble: 'stopping' })).toEqual([])
   expect(changes({ trouble: 'starting' }, {})).toEqual([])
   // A new incarnation resets its counters.
-  expect(changes({ repairs: 2, standstills: 3 }, {})).toEqual([])
+  expect(changes({ repairs: 2, stalls: 3 }, {})).toEqual([])
 })

@@ -4,10 +4,12 @@ import { describe, expect, test } from 'vitest'
 import type { OrderIntent } from '../../../../crdt/cart.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
   intent,
+  intentLine,
   merge,
   orderId,
   otherUser,
@@ -16,9 +18,9 @@ import {
   tag,
   user,
   variant,
-  type TestStateMachine,
-  type CommandBody,
   variantId,
+  type CommandBody,
+  type TestStateMachine,
 } from '../../../fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 
@@ -37,16 +39,17 @@ function toOrder(outcome: ApplyOutcome): OrderRecord {
   return order
 }
 
-function status(to: 'shipped' | 'cancelled', by: 'user' | 'admin', more = {}): CommandBody {
-  return { kind: 'order.status', order: orderId(1), status: to, by, ...more }
+/** Builds a transition of the first order, by staff or by the shopper `by`. */
+function transition(to: 'shipped' | 'cancelled', by?: UserId): CommandBody {
+  return { kind: 'order.transition', order: orderId(1), to, user: by }
 }
 
 describe('placing', () => {
   test('makes an order with number, titles, total and history, and sells the tags', () => {
     const shop = lampShop()
     const lines = [
-      { sku: variantId('lamp-sku'), quantity: 2, unitPrice: 1_000 },
-      { sku: variantId('lamp-red'), quantity: 1, unitPrice: 1_500, title: 'old' },
+      intentLine('lamp-sku', 2, 1_000),
+      { ...intentLine('lamp-red', 1, 1_500), sku: sku('old'), title: 'old' },
     ]
     const outcome = shop.place({
       lines,
@@ -63,8 +66,8 @@ describe('placing', () => {
       bodyHash: 'body',
       currency: 'USD',
       lines: [
-        { sku: 'lamp-sku', title: 'lamp', quantity: 2, unitPrice: 1_000 },
-        { sku: 'lamp-red', title: 'lamp – Red', quantity: 1, unitPrice: 1_500 },
+        { variant: 'lamp-sku', sku: 'lamp-sku', title: 'lamp', quantity: 2, unitPrice: 1_000 },
+        { variant: 'lamp-red', sku: 'lamp-red', title: 'lamp – Red', quantity: 1, unitPrice: 1_500 },
       ],
       total: 3_500,
       catalogVersion: 1,
@@ -105,23 +108,23 @@ describe('placing', () => {
     ['no tags', { tags: [] }, { reason: 'empty-cart' }],
     [
       'another price',
-      { lines: [{ sku: variantId('lamp-sku'), quantity: 1, unitPrice: 999 }] },
-      { reason: 'price-changed', changes: [{ sku: sku('lamp-sku'), old: 999, new: 1_000 }], total: 999 },
+      { lines: [intentLine('lamp-sku', 1, 999)] },
+      {
+        reason: 'price-changed',
+        changes: [{ variant: variantId('lamp-sku'), sku: sku('lamp-sku'), old: 999, new: 1_000 }],
+        total: 999,
+      },
     ],
     [
-      'drafts and unknown SKUs',
+      'drafts and unknown variants',
       {
-        lines: ['draft-sku', 'gone', 'lamp-sku'].map((name) => ({
-          sku: variantId(name),
-          quantity: 1,
-          unitPrice: 1_000,
-        })),
+        lines: ['draft-sku', 'gone', 'lamp-sku'].map((name) => intentLine(name, 1, 1_000)),
       },
       {
         reason: 'not-for-sale',
         changes: [
-          { sku: sku('draft-sku'), old: 1_000, new: null },
-          { sku: sku('gone'), old: 1_000, new: null },
+          { variant: variantId('draft-sku'), sku: sku('draft-sku'), old: 1_000, new: null },
+          { variant: variantId('gone'), sku: sku('gone'), old: 1_000, new: null },
         ],
       },
     ],
@@ -154,7 +157,7 @@ describe('placing', () => {
   test('refuses a total that is not a safe integer', () => {
     const shop = createStateMachine()
     shop.change(replace('gold', { variants: [variant('gold', 1_000_000_000)] }))
-    const line = { sku: variantId('gold'), quantity: 1_000_000, unitPrice: 1_000_000_000 }
+    const line = intentLine('gold', 1_000_000, 1_000_000_000)
     expect(toOrder(shop.place({ lines: Array.from({ length: 10 }, () => line) }))).toMatchObject({
       status: 'refused',
       reason: 'cart-changed',
@@ -179,15 +182,11 @@ describe('status', () => {
   test('an administrator ships a placed order, which is final', () => {
     const shop = lampShop()
     shop.place()
-    expect(toOrder(shop.run(status('shipped', 'admin')))).toMatchObject({
+    expect(toOrder(shop.run(transition('shipped')))).toMatchObject({
       status: 'shipped',
       number: 'S-000001',
     })
-    for (const body of [
-      status('cancelled', 'admin'),
-      status('shipped', 'admin'),
-      status('cancelled', 'user', { user }),
-    ])
+    for (const body of [transition('cancelled'), transition('shipped'), transition('cancelled', user)])
       expect(shop.run(body).result).toMatchObject({ ok: false, code: 'conflict' })
     expect(shop.shop.orders.get(orderId(1))?.history.at(-1)).toMatchObject({ status: 'shipped', by: 'admin' })
     expect(shop.shop.orders.updatesSince(0, 9)).toMatchObject([{ status: 'shipped', tags: ['w.1'] }])
@@ -196,22 +195,21 @@ describe('status', () => {
   test('only the owner can cancel as a shopper, and cancelling is idempotent', () => {
     const shop = lampShop()
     shop.place()
-    expect(shop.run(status('cancelled', 'user', { user: otherUser })).result).toMatchObject({
+    expect(shop.run(transition('cancelled', otherUser)).result).toMatchObject({
       code: 'not-found',
     })
-    expect(shop.run(status('cancelled', 'user')).result).toMatchObject({ code: 'not-found' })
-    expect(shop.run(status('shipped', 'user', { user })).result).toMatchObject({ code: 'forbidden' })
-    const cancelled = toOrder(shop.run(status('cancelled', 'user', { user })))
+    expect(shop.run(transition('shipped', user)).result).toMatchObject({ code: 'forbidden' })
+    const cancelled = toOrder(shop.run(transition('cancelled', user)))
     expect(cancelled.status).toBe('cancelled')
-    expect(toOrder(shop.run(status('cancelled', 'user', { user })))).toEqual(cancelled)
-    expect(shop.run(status('cancelled', 'admin')).result).toMatchObject({ ok: false, code: 'conflict' })
+    expect(toOrder(shop.run(transition('cancelled', user)))).toEqual(cancelled)
+    expect(shop.run(transition('cancelled')).result).toMatchObject({ ok: false, code: 'conflict' })
     expect(toOrder(shop.place({ id: orderId(2) })).reason).toBe('already-sold')
   })
 
   test('an order cancelled before it was placed stays cancelled', () => {
     const shop = lampShop()
-    expect(shop.run(status('cancelled', 'admin')).result).toMatchObject({ code: 'not-found' })
-    const cancelled = toOrder(shop.run(status('cancelled', 'user', { user })))
+    expect(shop.run(transition('cancelled')).result).toMatchObject({ code: 'not-found' })
+    const cancelled = toOrder(shop.run(transition('cancelled', user)))
     expect(cancelled).toMatchObject({ status: 'cancelled', number: null, lines: [], user })
     expect(toOrder(shop.place())).toEqual(cancelled)
     expect(shop.shop.orders.soldTo(tag('w.1'))).toBeNull()
@@ -221,45 +219,46 @@ describe('status', () => {
   test('a refused order allows no transition', () => {
     const shop = lampShop()
     shop.place({ lines: [] })
-    expect(shop.run(status('shipped', 'admin')).result).toMatchObject({
+    expect(shop.run(transition('shipped')).result).toMatchObject({
       code: 'conflict',
       data: { status: 'refused' },
     })
-    expect(shop.run(status('cancelled', 'user', { user })).result).toMatchObject({ code: 'conflict' })
+    expect(shop.run(transition('cancelled', user)).result).toMatchObject({ code: 'conflict' })
   })
 })
 
 describe('shipping', () => {
-  const ship = (seen: 'placed' | 'shipped', shipment: object): CommandBody => ({
-    kind: 'order.ship',
+  const ship = (shipment: object, revision?: number): CommandBody => ({
+    kind: 'order.transition',
     order: orderId(1),
-    seen,
+    to: 'shipped',
     shipment,
+    revision,
   })
 
   test('stores the tracking number apart from the order, and allows corrections', () => {
     const shop = lampShop()
     shop.place()
-    const shipped = shop.run(ship('placed', { carrier: 'DHL', tracking: '0034' }))
+    const shipped = shop.run(ship({ carrier: 'DHL', tracking: '0034' }))
     expect(toOrder(shipped)).toMatchObject({ status: 'shipped', history: [{}, {}, { status: 'shipped' }] })
     expect(toOrder(shipped)).not.toHaveProperty('shipment')
     expect(shop.shop.orders.get(orderId(1))?.shipment).toEqual({ carrier: 'DHL', tracking: '0034' })
     // A request based on the unshipped order must not overwrite the shipment.
-    expect(shop.run(ship('placed', { tracking: 'other' })).result).toMatchObject({ code: 'conflict' })
-    shop.run(ship('shipped', { carrier: 'DHL', tracking: '0035' }))
+    expect(shop.run(ship({ tracking: 'other' })).result).toMatchObject({ code: 'conflict' })
+    shop.run(ship({ carrier: 'DHL', tracking: '0035' }, 3))
     const corrected = shop.shop.orders.get(orderId(1))
-    expect([corrected?.shipment?.tracking, corrected?.history.length]).toEqual(['0035', 3])
-    shop.run(ship('shipped', {}))
+    expect([corrected?.shipment?.tracking, corrected?.history.length]).toEqual(['0035', 4])
+    shop.run(ship({}, 4))
     expect(shop.shop.orders.get(orderId(1))).not.toHaveProperty('shipment')
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 9 }).items))
   })
 
   test('is idempotent, and reports an unknown order as not found', () => {
     const shop = lampShop()
-    expect(shop.run(ship('placed', {})).result).toMatchObject({ code: 'not-found' })
+    expect(shop.run(ship({})).result).toMatchObject({ code: 'not-found' })
     shop.place({ contact: { name: 'Ada' } })
-    const first = shop.run(ship('placed', { tracking: '1' }), 'same')
-    expect(shop.run(ship('placed', { tracking: '1' }), 'same').result).toEqual(first.result)
+    const first = shop.run(ship({ tracking: '1' }), 'same')
+    expect(shop.run(ship({ tracking: '1' }), 'same').result).toEqual(first.result)
     expect(shop.shop.orders.get(orderId(1))).toMatchObject({
       contact: { name: 'Ada' },
       shipment: { tracking: '1' },
@@ -269,7 +268,7 @@ describe('shipping', () => {
 
 test('the summary has hourly counts and best sellers, without cancelled orders', () => {
   const shop = lampShop()
-  const lines = [{ sku: variantId('lamp-red'), quantity: 2, unitPrice: 1_500 }]
+  const lines = [intentLine('lamp-red', 2, 1_500)]
   shop.place({ lines, tags: [tag('a')] })
   shop.place({ id: orderId(2), tags: [tag('b')] })
   shop.place({ id: orderId(3), lines: [] })
@@ -280,7 +279,7 @@ test('the summary has hourly counts and best sellers, without cancelled orders',
     best: [{ sku: 'lamp-red', quantity: 2, total: 3_000 }, { sku: 'lamp-sku' }],
     lookedAt: 2,
   })
-  shop.run(status('cancelled', 'user', { user }))
+  shop.run(transition('cancelled', user))
   const { toShip, hours, best } = summarize(shop.shop, '2026-01-01T00')
   expect([toShip, hours[0]?.placed, hours[0]?.total, best.length]).toEqual([1, 1, 2_000, 1])
   expect(summarize(shop.shop, '2026-01-01T01')).toMatchObject({
@@ -307,8 +306,8 @@ test('the running digest always matches the rows', () => {
   const shop = lampShop()
   shop.place()
   shop.place({ id: orderId(2), lines: [] })
-  shop.run(status('cancelled', 'user', { user }))
-  shop.run({ ...(status('cancelled', 'user', { user }) as object), order: orderId(3) } as CommandBody)
+  shop.run(transition('cancelled', user))
+  shop.run({ ...(transition('cancelled', user) as object), order: orderId(3) } as CommandBody)
   expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 100 }).items))
   expect(shop.shop.orders.state().count).toBe(3)
 })
@@ -325,7 +324,7 @@ describe('accounts', () => {
     expect(shop.run({ kind: 'account.create', account: sameId }).result).toMatchObject({ code: 'conflict' })
     shop.run({ kind: 'account.password', user, previousHash: 'h1', passwordHash: 'h2' })
     expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
-    for (const kind of ['account.password', 'account.delete'] as const) {
+    for (const kind of ['account.password', 'account.erase'] as const) {
       const stale = { kind, user, previousHash: 'h1', passwordHash: 'x' } as CommandBody
       expect(shop.run(stale).result).toMatchObject({ code: 'conflict' })
       expect(shop.run({ ...stale, user: otherUser } as CommandBody).result).toMatchObject({
@@ -335,20 +334,25 @@ describe('accounts', () => {
     expect(shop.shop.accounts.get(user)?.passwordHash).toBe('h2')
   })
 
-  test('deletion erases contacts, keeps orders and their digest, frees the e-mail', () => {
+  test('erasure deletes the contacts of closed orders, keeps orders and their digest, frees the e-mail', () => {
     const shop = lampShop()
     shop.run({ kind: 'account.create', account })
     shop.place({ contact: { name: 'Ada' }, note: 'n' })
+    const cancel = (order: ReturnType<typeof orderId>) =>
+      shop.run({ kind: 'order.transition', order, to: 'cancelled' })
+    cancel(orderId(1))
     const digest = shop.shop.orders.state()
-    shop.run({ kind: 'account.delete', user, previousHash: 'h1' })
+    shop.run({ kind: 'account.erase', user, previousHash: 'h1' })
     const [erased] = shop.shop.accounts.erasedSince(shop.shop.orders.newestIndex(), 9)
     expect(erased).toEqual({ user, index: shop.shop.accounts.newestIndex() })
-    // An order that was in flight is stored without personal data.
+    // An order that was in flight keeps its personal data only until it closes.
     shop.place({ id: orderId(2), tags: [tag('late')], contact: { name: 'Ada' }, note: 'late' })
+    expect(shop.shop.orders.get(orderId(2))?.erasure).toBe('pending')
+    cancel(orderId(2))
     const late = shop.shop.orders.get(orderId(2))
-    expect([late?.status, late?.contact, late?.note]).toEqual(['placed', undefined, undefined])
+    expect([late?.status, late?.contact, late?.note]).toEqual(['cancelled', undefined, undefined])
     const order = shop.shop.orders.get(orderId(1))
-    expect([order?.status, order?.contact, order?.note]).toEqual(['placed', undefined, undefined])
+    expect([order?.status, order?.contact, order?.note]).toEqual(['cancelled', undefined, undefined])
     expect(digest.count).toBe(1)
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest(shop.shop.orders.page({ limit: 100 }).items))
     expect(shop.run({ kind: 'account.create', account: { ...account, id: otherUser } }).result.ok).toBe(true)
@@ -357,9 +361,9 @@ describe('accounts', () => {
   test('the id of an erased account can never be reused', () => {
     const shop = createStateMachine()
     shop.run({ kind: 'account.create', account })
-    shop.run({ kind: 'account.delete', user, previousHash: 'h1' })
+    shop.run({ kind: 'account.erase', user, previousHash: 'h1' })
     expect(shop.run({ kind: 'account.create', account }).result).toMatchObject({ code: 'conflict' })
-    expect(shop.run({ kind: 'account.delete', user, previousHash: 'h1' }).result).toMatchObject({
+    expect(shop.run({ kind: 'account.erase', user, previousHash: 'h1' }).result).toMatchObject({
       code: 'not-found',
     })
     expect(shop.shop.accounts.erasedSince(0, 9)).toHaveLength(1)

@@ -7,6 +7,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { summarize } from '../../../fixtures/reports.ts'
 import {
   createStateMachine,
+  intent,
   orderId,
   otherUser,
   replace,
@@ -17,10 +18,10 @@ import {
 } from '../../../fixtures/stores.ts'
 import { computeOrdersDigest } from './digest.ts'
 
-function placed(): TestStateMachine {
+function placed(unitPrice = 1_000): TestStateMachine {
   const shop = createStateMachine()
-  shop.change(replace('lamp', { variants: [variant('lamp-sku')] }))
-  shop.place()
+  shop.change(replace('lamp', { variants: [variant('lamp-sku', unitPrice)] }))
+  shop.place({ lines: intent().lines.map((line) => ({ ...line, unitPrice })) })
   return shop
 }
 
@@ -29,7 +30,7 @@ const change = (
   to: OrderStep,
   more: Partial<Omit<OrderChange, 'to'>> = {},
   id?: string,
-) => shop.run({ kind: 'order.change', order: orderId(1), to, by: 'Ada', ...more }, id)
+) => shop.run({ kind: 'order.transition', order: orderId(1), to, by: 'Ada', ...more }, id)
 
 /** Applies a space-separated list of transitions, each with its own reference. */
 function walk(shop: TestStateMachine, path: string): TestOutcome | null {
@@ -42,7 +43,7 @@ function walk(shop: TestStateMachine, path: string): TestOutcome | null {
 
 const orderIn = (shop: TestStateMachine): OrderRecord => shop.shop.orders.get(orderId(1)) as OrderRecord
 
-describe('an order', () => {
+describe.each([2_000, 0])('an order with a total of %i', (total) => {
   const ways: [string, OrderRecord['status'], OrderRecord['payment']][] = [
     ['paid', 'paid', 'paid'],
     ['paid shipped', 'shipped', 'paid'],
@@ -60,7 +61,7 @@ describe('an order', () => {
     ['paid refunded paid', 'refunded', 'refund-due'],
   ]
   test.each(ways)('%s: it is %s, and its payment %s', (path, status, payment) => {
-    const shop = placed()
+    const shop = placed(total / 2)
     const outcome = walk(shop, path)
     expect([outcome?.result.ok, orderIn(shop).status, orderIn(shop).payment]).toEqual([true, status, payment])
     expect(outcome?.order).toEqual(orderIn(shop))
@@ -72,7 +73,7 @@ describe('an order', () => {
     expect(shop.shop.orders.state()).toEqual(computeOrdersDigest([orderIn(shop)]))
     const counts = ['placed', 'paid', 'shipped'].includes(status)
     const [hour] = summarize(shop.shop, '2026').hours
-    expect([hour?.placed, hour?.total]).toEqual(counts ? [1, 2_000] : [0, 0])
+    expect([hour?.placed, hour?.total]).toEqual(counts ? [1, total] : [0, 0])
     const listed = payment === undefined ? [] : shop.shop.orders.page({ limit: 9, payment }).items
     expect(listed).toHaveLength(payment === undefined ? 0 : 1)
     const open = (['any', 'unpaid', 'paid'] as const).map((which) =>
@@ -88,7 +89,7 @@ describe('an order', () => {
     ['paid refunded', ['shipped', 'cancelled', 'refunded']],
   ]
   test.each(dead)('after “%s” can’t become %j', (path, steps) => {
-    const shop = placed()
+    const shop = placed(total / 2)
     if (path !== '') walk(shop, path)
     const before = orderIn(shop)
     for (const to of steps)
@@ -127,7 +128,7 @@ test('the history records actor and reference; shoppers can only cancel, and onl
   change(shop, 'paid', { reference: 'pi_1' })
   expect(orderIn(shop).history.at(-1)).toMatchObject({ by: 'admin', name: 'Ada', reference: 'pi_1' })
   const asShopper = (to: OrderStep, who = user) =>
-    shop.run({ kind: 'order.change', order: orderId(1), to, user: who }).result
+    shop.run({ kind: 'order.transition', order: orderId(1), to, user: who }).result
   expect(asShopper('cancelled', otherUser)).toMatchObject({ code: 'not-found' })
   expect(asShopper('shipped')).toMatchObject({ code: 'forbidden' })
   expect(asShopper('cancelled')).toMatchObject({ value: { status: 'cancelled', payment: 'refund-due' } })
@@ -138,19 +139,23 @@ test('the history records actor and reference; shoppers can only cancel, and onl
 test('an order that was never placed accepts no payment', () => {
   const shop = placed()
   shop.place({ id: orderId(2), lines: [] })
-  const paid = { kind: 'order.change', to: 'paid', reference: 'pi_1' } as const
+  const paid = { kind: 'order.transition', to: 'paid', reference: 'pi_1' } as const
   expect(shop.run({ ...paid, order: orderId(2) }).result).toMatchObject({ code: 'conflict' })
   expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'not-found' })
-  const cancelled = { kind: 'order.change', to: 'cancelled', order: orderId(3), user } as const
+  const cancelled = { kind: 'order.transition', to: 'cancelled', order: orderId(3), user } as const
   expect(shop.run(cancelled).result).toMatchObject({ value: { status: 'cancelled', number: null } })
   expect(shop.run({ ...paid, order: orderId(3) }).result).toMatchObject({ code: 'conflict' })
 })
 
-test('the history of a looping integration is bounded, and all payments can still be refunded', () => {
-  const shop = placed()
-  for (let count = 2; count < 100; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
-  expect(orderIn(shop).history).toHaveLength(100)
-  expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
-  for (let count = 2; count < 100; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
-  expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
-})
+test(
+  'the history of a looping integration is bounded, and all payments can still be refunded',
+  { tags: 'scale' },
+  () => {
+    const shop = placed()
+    for (let count = 2; count < 100; count += 1) change(shop, 'paid', { reference: `pi_${count}` })
+    expect(orderIn(shop).history).toHaveLength(100)
+    expect(change(shop, 'paid', { reference: 'one more' }).result).toMatchObject({ code: 'conflict' })
+    for (let count = 2; count < 100; count += 1) change(shop, 'refunded', { reference: `re_${count}` })
+    expect(orderIn(shop)).toMatchObject({ status: 'refunded', payment: 'refunded' })
+  },
+)

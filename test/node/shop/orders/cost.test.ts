@@ -20,7 +20,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('applying an order takes eight statements, and a batch writes the counters once', () => {
+test('applying an order takes twelve statements, three of them for its event, and a batch writes the counters once', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -31,11 +31,11 @@ test('applying an order takes eight statements, and a batch writes the counters 
     for (let number = 2; number <= 11; number += 1) {
       const order = intent({ id: orderId(number), tags: [tag(`x.${number}`)], note: 'Ring twice.' })
       const body = { kind: 'order.place', intent: order }
-      const command = { v: 1, id: `order:${number}` as CommandId, atMs: 0, logTimeMs: 0, body } as const
+      const command = { v: 1, id: `order:${number}` as CommandId, atMs: 0, clusterTimeMs: 0, body } as const
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * 8 + 2)
+  expect(statements()).toHaveLength(10 * 12 + 2)
   expect(shop.orders.newestNumber()).toBe('S-000011')
 })
 
@@ -43,7 +43,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
-  const { sku: variant, quantity } = intent().lines[0]!
+  const { variant, quantity } = intent().lines[0]!
   const settings = { ...drawCheckoutSettings(seededRandom(1)), payWithinHours: null }
   const conditions = {
     isEnabled: true,
@@ -68,7 +68,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
       terms: { discountCode: 'FLASH', availabilityIndex: 0 },
     }
     const order = intent({ id: orderId(number), tags: [tag(`x.${number}`)], ...details })
-    return { kind: 'order.submit', intent: order } as const
+    return { kind: 'order.place', intent: order } as const
   }
   stateMachine.run(submit(1))
   const statements = recordStatements([stores])
@@ -78,13 +78,13 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
         v: 1,
         id: `order:${number}` as CommandId,
         atMs: 0,
-        logTimeMs: 0,
+        clusterTimeMs: 0,
         body: submit(number),
       } as const
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * (8 + 5) + 2)
+  expect(statements()).toHaveLength(10 * (12 + 5) + 2)
   expect([shop.stock.get(variant)?.quantity, shop.discounts.get('FLASH')?.uses]).toEqual([1, 11])
 })
 
@@ -95,27 +95,35 @@ test('an order makes no voter look for new settings, revocations or erasures', a
   await customer.place('key')
   await customer.cluster.runFor(100)
   const newestQueries = statements().filter((sql) => sql.startsWith('SELECT max('))
-  expect(newestQueries).toEqual(Array(3).fill('SELECT max(changed_index) AS max FROM orders'))
+  expect(newestQueries.sort()).toEqual(
+    customer.homes
+      .flatMap(() => ['SELECT max(number) FROM shop_events', 'SELECT max(changed_index) AS max FROM orders'])
+      .sort(),
+  )
 })
 
-test('orders are not announced one by one, and non-voters pull them in pages from the followers', async () => {
-  const cluster = await stockedCluster(3, { hasOwnVoters: true })
-  const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
-  for (const customer of customers) await customer.add()
-  const primary = cluster.primary as Host
-  let announcements = 0
-  primary.parts.announcer.announced.on(() => (announcements += 1))
-  cluster.sent.length = 0
-  for (const customer of customers) {
-    await customer.place('key')
-    await cluster.runFor(100)
-  }
-  const pulls = cluster.sent.filter(({ request }) => request.kind === 'sold-since')
-  const followers = cluster.hosts.slice(3).filter((host) => host !== primary)
-  expect(announcements).toBeLessThan(10)
-  expect(new Set(pulls.map(({ to }) => to))).toEqual(new Set(followers.map(({ id }) => id)))
-  expect(pulls.length).toBeLessThanOrEqual(3 * announcements)
-})
+test(
+  'orders are not announced one by one, and non-voters pull them in pages from the followers',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(3, { hasOwnVoters: true })
+    const customers = Array.from({ length: 50 }, () => new Customer(cluster, 3))
+    for (const customer of customers) await customer.add()
+    const primary = cluster.primary as Host
+    let announcements = 0
+    primary.parts.announcer.announced.on(() => (announcements += 1))
+    cluster.sent.length = 0
+    for (const customer of customers) {
+      await customer.place('key')
+      await cluster.runFor(100)
+    }
+    const pulls = cluster.sent.filter(({ request }) => request.kind === 'order-outcome-changes')
+    const followers = cluster.hosts.slice(3).filter((host) => host !== primary)
+    expect(announcements).toBeLessThan(10)
+    expect(new Set(pulls.map(({ to }) => to))).toEqual(new Set(followers.map(({ id }) => id)))
+    expect(pulls.length).toBeLessThanOrEqual(3 * announcements)
+  },
+)
 
 test.for([
   { nodes: 3, announcements: 0 },

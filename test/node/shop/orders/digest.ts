@@ -1,5 +1,4 @@
-import { orderText } from '../../../../node/shop/orders/digest.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { omitPersonalData, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { RunningDigest } from '../../../../node/util/digest.ts'
 import type { Digest } from '../../../../node/util/ids.ts'
 
@@ -8,7 +7,7 @@ export function computeOrdersDigest(orders: Iterable<OrderRecord>): { count: num
   const digest = new RunningDigest()
   let count = 0
   for (const order of orders) {
-    digest.add(orderText(order))
+    digest.add(JSON.stringify(omitPersonalData(order)))
     count += 1
   }
   return { count, digest: digest.toDigest() }

@@ -15,7 +15,7 @@ function placeOrder(terms?: OrderIntent['terms']) {
   const voter = createStateMachine()
   voter.change(replace('lamp', { variants: [variant('lamp-sku')] }))
   voter.shop.transaction(({ pricing }) => pricing.putSettings(settings, voter.index))
-  voter.run({ kind: 'order.submit', intent: intent({ contact: { name: 'Ada' }, ...(terms && { terms }) }) })
+  voter.run({ kind: 'order.place', intent: intent({ contact: { name: 'Ada' }, ...(terms && { terms }) }) })
   const order = orderId(1)
   return {
     voter,
@@ -110,7 +110,7 @@ test('the next primary expires an order, and a duplicate proposal restocks nothi
   await customer.add('LAMP', 2)
   const { order } = await customer.place('key')
   cluster.primary?.kill()
-  cluster.setLogTime(hourMs)
+  cluster.setClusterTime(hourMs)
   await cluster.waitFor(
     'it expires',
     () => cluster.primary?.stores.shop.orders.get(order.id)?.status === 'cancelled',

@@ -1,6 +1,5 @@
 /** The money and the stock of an order, over random histories and in the cases that need a rule of their own. */
 
-import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import {
@@ -11,12 +10,12 @@ import {
   listShippedLines,
 } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { orderStepSchema, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, computeRemainder, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import { summarize } from '../../../fixtures/reports.ts'
-import { createStateMachine, orderId, replace, tag, variant, variantId } from '../../../fixtures/stores.ts'
+import { createStateMachine } from '../../../fixtures/stores.ts'
 import { seededRandom, type SeededRandom } from '../../../sim/machines/random.ts'
 import { computeOrdersDigest } from './digest.ts'
 import { PricedOrder } from './priced-order.ts'
@@ -67,6 +66,7 @@ function randomChange(random: SeededRandom, order: OrderRecord): OrderChange {
   return random.pick<OrderChange>([
     { to: 'paid', ...amount },
     { to: 'paid' },
+    { to: 'refunded' },
     { to: 'refunded', ...amount, ...restock },
     { to: 'refunded', ...amount, ...restock, ...goods },
     { to: 'credited', ...amount, ...restock },
@@ -105,36 +105,35 @@ function expectConsistent(priced: PricedOrder): void {
   expect(broken.length === 0 ? null : { broken, order }).toBeNull()
 }
 
-test('random histories keep money, tax, stock, past revisions and the sales figures consistent', () => {
-  const voter = createStateMachine()
-  const states = new Set<OrderRecord['payment']>()
-  const orders = Array.from({ length: 400 }, (_, seed) => {
-    const random = seededRandom(seed)
-    const order = new PricedOrder(voter, randomInput(random))
-    const results: OrderRecord[] = []
-    // The first entries are written by release 0.10, and a straggler may come later.
-    const legacySteps = random.below(5)
-    for (let step = 0; step < 12; step += 1) {
-      const { result } =
-        step < legacySteps || random.chance(0.05)
-          ? order.change({ to: random.pick(['paid', ...orderStepSchema.options]) }, 'order.change')
-          : order.change(randomChange(random, order.record))
-      if (result.ok) results.push(result.value as OrderRecord)
-      // A command that throws is a conflict too, but names no status.
-      expect(result.ok || 'status' in result.data).toBe(true)
-      expectConsistent(order)
-      states.add(order.record.payment)
-    }
-    for (const result of results)
-      expect(getOrderAtRevision(order.record, result.history.length)).toEqual(result)
-    return order.record
-  })
-  const active = orders.filter(({ status }) => ['placed', 'paid', 'shipped'].includes(status))
-  const owed = sum(active.map((order) => order.total - getLedger(order).credited))
-  expect(summarize(voter.shop, '2026').hours).toMatchObject([{ placed: active.length, total: owed }])
-  expect(voter.shop.orders.state()).toEqual(computeOrdersDigest(orders))
-  expect(states.size).toBe(6)
-})
+test(
+  'random histories keep money, tax, stock, past revisions and the sales figures consistent',
+  { tags: 'scale' },
+  () => {
+    const voter = createStateMachine()
+    const states = new Set<OrderRecord['payment']>()
+    const orders = Array.from({ length: 400 }, (_, seed) => {
+      const random = seededRandom(seed)
+      const order = new PricedOrder(voter, randomInput(random))
+      const results: OrderRecord[] = []
+      for (let step = 0; step < 12; step += 1) {
+        const { result } = order.change(randomChange(random, order.record))
+        if (result.ok) results.push(result.value as OrderRecord)
+        // A command that throws is a conflict too, but names no status.
+        expect(result.ok || 'status' in result.data).toBe(true)
+        expectConsistent(order)
+        states.add(order.record.payment)
+      }
+      for (const result of results)
+        expect(getOrderAtRevision(order.record, result.history.length)).toEqual(result)
+      return order.record
+    })
+    const active = orders.filter(({ status }) => ['placed', 'paid', 'shipped'].includes(status))
+    const owed = sum(active.map((order) => order.total - getLedger(order).credited))
+    expect(summarize(voter.shop, '2026').hours).toMatchObject([{ placed: active.length, total: owed }])
+    expect(voter.shop.orders.state()).toEqual(computeOrdersDigest(orders))
+    expect(states.size).toBe(6)
+  },
+)
 
 type Case = Omit<TotalsInput, 'pricesIncludeTax'> & {
   name: string
@@ -162,34 +161,7 @@ test.for(cases.filter(({ refunds }) => refunds !== undefined))(
   },
 )
 
-test('order.change writes the same rows as release 0.10.0', () => {
-  const voter = createStateMachine()
-  voter.change(
-    replace('lamp', { variants: [variant('v0', 0)] }),
-    replace('vase', { variants: [variant('v7', 7)] }),
-  )
-  const hash = createHash('sha256')
-  for (let path = 0; path < 512; path += 1) {
-    const [id, unitPrice] = [orderId(path), path < 256 ? 7 : 0]
-    voter.place({
-      id,
-      tags: [tag(`w.${path}`)],
-      lines: [{ sku: variantId(`v${unitPrice}`), quantity: 2, unitPrice }],
-    })
-    for (const [step, digit] of [path, path >> 2, path >> 4, path >> 6, 3].entries()) {
-      const to = orderStepSchema.options[digit % 4]!
-      hash.update(
-        JSON.stringify(voter.run({ kind: 'order.change', order: id, to, reference: `r${step}` }).result),
-      )
-    }
-  }
-  for (const table of ['orders', 'order_hours', 'shop_events'])
-    hash.update(JSON.stringify(voter.shop['connection'].all(`SELECT * FROM ${table}`)))
-  // Recorded by running this test in release 0.10.0.
-  expect(hash.update(voter.shop.orders.state().digest).digest('hex').slice(0, 16)).toBe('1a360137b5418925')
-})
-
-test('a refund without an amount returns one payment at a time, as old integrations expect', () => {
+test('a refund without an amount returns one payment at a time', () => {
   const order = walk({ to: 'paid' }, { to: 'paid' }, { to: 'paid' }, { to: 'refunded' })
   expect(order.record).toMatchObject({ status: 'paid', payment: 'refund-due' })
   order.change({ to: 'refunded' })

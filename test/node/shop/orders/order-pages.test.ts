@@ -11,7 +11,14 @@ import type { UserId } from '../../../../node/util/ids.ts'
 import { findUnboundedSteps } from '../../../fixtures/query-plans.ts'
 import { runReport, summarize } from '../../../fixtures/reports.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
-import { memoryStores, orderId, otherUser, sku, user, type ShopDatabase } from '../../../fixtures/stores.ts'
+import {
+  intentLine,
+  memoryStores,
+  orderId,
+  otherUser,
+  user,
+  type ShopDatabase,
+} from '../../../fixtures/stores.ts'
 
 type Filter = Omit<OrderPageQuery, 'limit' | 'cursor'>
 
@@ -206,14 +213,14 @@ test('a search ignores case, accents and the order of words, and no field name m
     for (const q of texts) expect(search(shop, { q }), `${q}`).toEqual(numbers)
 })
 
-test('searches, counts and erasure reach the oldest of many orders', () => {
+test('searches, counts and erasure reach the oldest of many orders', { tags: 'scale' }, () => {
   const { shop } = memoryStores()
   const count = sliceLengths.first + Math.max(sliceLengths.later, contactsPerStep) + 300
   const all = insertOrders(shop, count, (number) => ({
     ...createOrder(number),
     number: formatOrderNumber(number),
     status: 'paid',
-    lines: [{ sku: sku(number < 400 ? 'early' : 'late'), title: 't', quantity: 1, unitPrice: 1 }],
+    lines: [intentLine(number < 400 ? 'early' : 'late', 1, 1)],
     contact: { email: number === 2 || number === count ? 'Ada@x.test' : 'eve@x.test' },
   }))
   const filters: Filter[] = [
@@ -235,7 +242,7 @@ test('searches, counts and erasure reach the oldest of many orders', () => {
   expect(search(shop, { q: '#1130', status: 'shipped' })).toEqual([])
   expect(count).toBeLessThan(rankedOrdersMax)
   expect(summarize(shop, '2026')).toMatchObject({
-    paid: count,
+    toShip: count,
     isComplete: true,
     best: [{ quantity: count - 399 }, { quantity: 399 }],
   })
@@ -246,22 +253,24 @@ test('searches, counts and erasure reach the oldest of many orders', () => {
   })
 })
 
-test('the first page of a search has the oldest customer, and later pages have the oldest product', () => {
-  const { shop } = memoryStores()
-  const count = sliceLengths.first + (searchSlicesMax - 1) * sliceLengths.later + 10
-  const all = insertOrders(shop, count, (number) => ({
-    ...createOrder(number),
-    lines: [
-      { sku: sku('a'), title: [2, count].includes(number) ? 'Rose tea' : 't', quantity: 1, unitPrice: 1 },
-    ],
-    contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
-  }))
-  const query = { q: 'rose', limit: 50, timeline: null }
-  const first = runReport(shop, pageReport, query)
-  expect(first.items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id])
-  const second = runReport(shop, pageReport, { ...query, cursor: first.next ?? '' })
-  expect([second.items.map(({ id }) => id), second.next]).toEqual([[all[1]?.id], null])
-})
+test(
+  'the first page of a search has the oldest customer, and later pages have the oldest product',
+  { tags: 'scale' },
+  () => {
+    const { shop } = memoryStores()
+    const count = sliceLengths.first + (searchSlicesMax - 1) * sliceLengths.later + 10
+    const all = insertOrders(shop, count, (number) => ({
+      ...createOrder(number),
+      lines: [{ ...intentLine('a', 1, 1), title: [2, count].includes(number) ? 'Rose tea' : 't' }],
+      contact: { name: number === 1 ? 'Ada Rose' : 'Eve' },
+    }))
+    const query = { q: 'rose', limit: 50, timeline: null }
+    const first = runReport(shop, pageReport, query)
+    expect(first.items.map(({ id }) => id)).toEqual([all[0]?.id, all.at(-1)?.id])
+    const second = runReport(shop, pageReport, { ...query, cursor: first.next ?? '' })
+    expect([second.items.map(({ id }) => id), second.next]).toEqual([[all[1]?.id], null])
+  },
+)
 
 test('the primary sends a search to another voter, and answers it itself if that voter is cut off', async () => {
   const cluster = await stockedCluster(3)

@@ -17,8 +17,8 @@ describe('placing', () => {
     expect(order).toMatchObject({ status: 'placed', number: 'S-000001', total: 2_250, currency: 'USD' })
     expect(order).toMatchObject({ contact, note: 'ring twice' })
     expect(order.lines).toEqual([
-      { sku: 'LAMP', title: 'Lamp', quantity: 2, unitPrice: 1_000 },
-      { sku: 'SHADE', title: 'Shade – Red', quantity: 1, unitPrice: 250 },
+      { variant: 'LAMP', sku: 'LAMP', title: 'Lamp', quantity: 2, unitPrice: 1_000 },
+      { variant: 'SHADE', sku: 'SHADE', title: 'Shade – Red', quantity: 1, unitPrice: 250 },
     ])
     expect(customer.items()).toEqual({})
     expect(customer.home.parts.carts.peek(customer.user)?.pendingIntents()).toEqual([])

@@ -4,10 +4,9 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { computeTotals, type TotalsInput } from '../../../../node/shop/quotes/totals.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {
+  intentLine,
   orderId,
-  sku,
   user,
-  variantId,
   type TestOutcome,
   type TestStateMachine,
 } from '../../../fixtures/stores.ts'
@@ -32,7 +31,7 @@ export class PricedOrder {
       bodyHash: '',
       currency: 'USD',
       lines: input.lines.map(({ quantity, unitPrice }, line) => {
-        return { sku: sku(`${index}-${line}`), title: `Item ${line}`, quantity, unitPrice }
+        return { ...intentLine(`${index}-${line}`, quantity, unitPrice), title: `Item ${line}` }
       }),
       total: quote.total,
       quote,
@@ -47,7 +46,7 @@ export class PricedOrder {
     voter.shop.transaction((tables) => {
       insert(tables, order, index, [])
       for (const line of order.lines)
-        tables.stock.set(variantId(line.sku!), { quantity: 0, allowsOversell: false }, index)
+        tables.stock.set(line.variant, { quantity: 0, allowsOversell: false }, index)
     })
   }
 
@@ -57,13 +56,13 @@ export class PricedOrder {
 
   /** The units of each line that have gone back into stock. */
   get restocked(): number[] {
-    return this.record.lines.map((line) => this.#voter.shop.stock.get(variantId(line.sku!))!.quantity)
+    return this.record.lines.map((line) => this.#voter.shop.stock.get(line.variant)!.quantity)
   }
 
   /** Applies a transition, by default with a new reference. */
-  change(change: OrderChange, kind: 'order.transition' | 'order.change' = 'order.transition'): TestOutcome {
+  change(change: OrderChange): TestOutcome {
     const body = { order: this.id, reference: `r${this.#voter.index}`, ...change }
-    return this.#voter.run({ kind: kind as 'order.transition', ...body })
+    return this.#voter.run({ kind: 'order.transition', ...body })
   }
 
   /** Returns the types of the order's events after `order.placed`, without their prefix. */

@@ -171,7 +171,7 @@ describe('money is exact', () => {
     return customer
   }
 
-  test('the largest total that is a safe integer is exact', async () => {
+  test('the largest total that is a safe integer is exact', { tags: 'scale' }, async () => {
     const customer = await filled(priceAmountMax - 1, 400)
     const { order } = await customer.place('key-1')
     expect(order).toMatchObject({ status: 'placed', total: 400 * 999 * (priceAmountMax - 1) })

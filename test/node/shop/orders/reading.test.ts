@@ -6,7 +6,7 @@ import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import { createStateMachine, orderId, sku, user } from '../../../fixtures/stores.ts'
+import { createStateMachine, intentLine, orderId, user } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { newCustomer, type Customer } from './customer.ts'
 
@@ -48,7 +48,7 @@ describe('reading', () => {
 
   test('a page fits into a message, however large its orders are', () => {
     const { shop } = createStateMachine()
-    const line = { sku: sku('lamp-sku'), title: 'ランプ'.repeat(50), quantity: 1, unitPrice: 1_000 }
+    const line = { ...intentLine('lamp-sku', 1, 1_000), title: 'ランプ'.repeat(50) }
     shop.transaction(({ orders }) => {
       for (let number = 1; number <= 60; number += 1)
         orders.insert({ ...order, id: orderId(number), lines: Array(orderLinesMax).fill(line) }, number, [])

@@ -11,7 +11,7 @@ import { newCustomer, type Customer } from './customer.ts'
 const skus = Array.from({ length: 60 }, (_, index) => `BULK-${index}`)
 const personal = { contact: { name: 'Ada Lovelace' }, note: 'n'.repeat(2_000) }
 /** The whole intent of this cart has more than 10 kB. */
-const sizeBytesMax = 1_400
+const sizeBytesMax = 1_600
 
 async function newCustomerWithLargeCart(): Promise<Customer> {
   const customer = await newCustomer()

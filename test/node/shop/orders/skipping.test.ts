@@ -38,13 +38,13 @@ async function waitUntilCurrent(cluster: SimulatedCluster, host: Host): Promise<
 }
 
 const countPulls = ({ sent }: SimulatedCluster, { id }: Host): number =>
-  sent.filter(({ from, request }) => from === id && request.kind === 'sold-since').length
+  sent.filter(({ from, request }) => from === id && request.kind === 'order-outcome-changes').length
 
 /** Keeps the node from pulling outcomes until the returned function is called. */
 function blockPulls({ parts: { rpc } }: Host): () => void {
   const request = rpc.request.bind(rpc)
   rpc.request = (to, called, body, options) =>
-    request(to, called, called.kind === 'sold-since' ? { ...body, limit: 0 } : body, options)
+    request(to, called, called.kind === 'order-outcome-changes' ? { ...body, limit: 0 } : body, options)
   return () => void (rpc.request = request)
 }
 
@@ -101,7 +101,7 @@ test('a home server that skips the sale of a cart that it serves hides the entri
   expect(await view()).toMatchObject({ items: [], complete: true })
 })
 
-test('no outcome is skipped while a shopper listens', async () => {
+test('no outcome is skipped while a shopper listens', { tags: 'scale' }, async () => {
   const cluster = await withSmallPages(3, true)
   const customer = new Customer(cluster, 3)
   await customer.add()

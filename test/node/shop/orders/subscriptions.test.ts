@@ -80,7 +80,7 @@ describe('order events', () => {
     const query = reads.query.bind(reads)
     // The node learns of the change, but linearizable reads fail.
     reads.query = async ({ response }, _request, options) => {
-      if (options?.current !== false) throw new SoukError('no-primary', 'there is no primary')
+      if (options?.isLinearizable !== false) throw new SoukError('no-primary', 'there is no primary')
       return await response.parseAsync(received[0])
     }
     await cluster.run(home.api.orders.cancel(user, (received[0] as OrderRecord).id))

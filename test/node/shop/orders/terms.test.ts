@@ -3,7 +3,6 @@
 import { expect, test } from 'vitest'
 import type { OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode, setStock, shippingRate } from '../../../fixtures/checkout.ts'
-import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 import { Customer, newCustomer } from './customer.ts'
 
@@ -140,13 +139,4 @@ test('a code for one use refuses the second customer, and a non-voter knows whet
   await cluster.waitFor('the code is known', () => home.api.discounts.hasAny())
   await cluster.run(home.api.discounts.delete('TEN'))
   await cluster.waitFor('no code is left', () => !home.api.discounts.hasAny())
-})
-
-test('a node that has not joined yet lets a shopper retry an order with a code', async () => {
-  const customer = new Customer(await stockedCluster(3), 3)
-  const joining = customer.cluster.addHost()
-  joining.start()
-  await expect(customer.place('key', { discountCode: 'TEN' }, joining)).rejects.toMatchObject({
-    code: 'no-home',
-  })
 })

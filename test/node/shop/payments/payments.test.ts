@@ -86,7 +86,7 @@ test.for([
   const url = await shop.checkOut()
   shop.lose = () => 'request'
   if (isPaid) shop.account.pay(url)
-  shop.cluster.setLogTime(hourMs)
+  shop.cluster.setClusterTime(hourMs)
   await shop.pass(25_000)
   expect(shop.order.status).toBe('placed')
   shop.lose = () => null
@@ -100,7 +100,7 @@ test('a direct debit holds the order until it fails, and no second session opens
   const url = await shop.checkOut()
   shop.account.pay(url, 'debit')
   expect(await shop.checkOut()).toBe('')
-  shop.cluster.setLogTime(hourMs)
+  shop.cluster.setClusterTime(hourMs)
   await shop.pass(25_000)
   expect(shop.order).toMatchObject({ status: 'placed', isPaymentProcessing: true })
   shop.account.settleDebit(url, 'failed')
@@ -138,10 +138,10 @@ test('a direct debit whose order a restore lost is reported when it arrives', as
   expect((await shop.status()).nodes.flatMap((node) => node.unmatchedPayments)).toEqual([payment])
 })
 
-test('an idle shop reads Stripe’s events less often than every minute', async () => {
+test('an idle shop reads Stripe’s events less often than every minute', { tags: 'scale' }, async () => {
   const shop = await new StripeShop().start()
   await shop.waitFor(() => shop.account.requests.length > 0)
-  shop.cluster.setLogTime(hourMs)
+  shop.cluster.setClusterTime(hourMs)
   await shop.pass(130_000)
   expect(shop.account.requests).toHaveLength(2)
 })

@@ -19,11 +19,10 @@ test('only a webhook subscribed to the exact event type receives a password rese
     serializeEvent: (_event, mayHaveLinks) => ({ link: mayHaveLinks }),
   })
   const event = { number: 7, at: '', type, subject: 'a1' }
-  const off = null
   const run = { id: '1', after: 0 }
   const secrets = [{ secret: 'whsec_c2VjcmV0', endsAtMs: null }]
   for (const events of [[], ['account'], [type]]) {
-    const webhook: Webhook = { url: 'https://mail.example/', events, secrets, run, off }
+    const webhook: Webhook = { url: 'https://mail.example/', events, secrets, run, disabled: null }
     await sending.send('mail', webhook, event)
   }
   expect(bodies.map((body) => JSON.parse(body) as object)).toEqual([

@@ -15,9 +15,6 @@ type Shop = { cluster: SimulatedCluster; receiver: WebhookReceiver; secret: stri
 async function shopWithWebhook(events: string[] = ['order'], nodes = 1): Promise<Shop> {
   const cluster = await stockedCluster(nodes)
   const receiver = new WebhookReceiver(cluster, cluster.random.fork('receiver'))
-  await cluster.waitFor('the feed has begun', () =>
-    cluster.up.every(({ stores }) => stores.shop.events.isStarted()),
-  )
   const secret = await save(cluster, 'books', { url: receiver.url, events })
   return { cluster, receiver, secret: secret ?? '', user: cluster.guest() }
 }
@@ -101,44 +98,33 @@ test('a rejected event blocks only later events of the same order', async () => 
   expect(statuses(receiver)).toContainEqual([bad, 'shipped'])
 })
 
-test('a new primary resumes, and redelivers only events since the last checkpoint', async () => {
-  const shop = await shopWithWebhook(['order'], 3)
-  const { cluster, receiver } = shop
-  const placed: OrderId[] = []
-  for (let turn = 0; turn < 3; turn += 1) {
-    for (const part of ['a', 'b', 'c']) placed.push(await order(shop, `${turn}${part}`))
-    await cluster.waitFor('they arrive', () => receiver.received.size === placed.length)
-    await cluster.runFor(2_000)
-    const sent = receiver.requests.length
-    expect(sent).toBe(placed.length)
-    const dead = cluster.primary as Host
-    dead.kill()
-    await cluster.waitFor('there is another primary', () => cluster.primary !== null)
-    await cluster.runFor(5_000)
-    // Everything was checkpointed, so nothing is redelivered.
-    expect(receiver.requests.length).toBe(sent)
-    placed.push(await order(shop, `${turn} at the next one`))
-    await cluster.waitFor('it arrives', () => receiver.received.size === placed.length)
-    await cluster.bringBack(dead)
-    await cluster.waitForVoters()
-  }
-  expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
-})
-
-test('a webhook receives all events after a recovery restarted the event numbers', async () => {
-  const shop = await shopWithWebhook()
-  const { cluster, receiver } = shop
-  const { settings } = (cluster.up[0] as Host).api
-  const fromLostShop = { id: 'lost', after: 50_000 }
-  await cluster.run(
-    settings.update(webhookSetting, ({ books }) => ({
-      books: { ...(books as NonNullable<typeof books>), run: fromLostShop },
-    })),
-  )
-  const placed = await order(shop, 'one')
-  await cluster.waitFor('it arrives', () => receiver.received.size === 1)
-  expect(statuses(receiver)).toEqual([[placed, 'placed']])
-})
+test(
+  'a new primary resumes, and redelivers only events since the last checkpoint',
+  { tags: 'scale' },
+  async () => {
+    const shop = await shopWithWebhook(['order'], 3)
+    const { cluster, receiver } = shop
+    const placed: OrderId[] = []
+    for (let turn = 0; turn < 3; turn += 1) {
+      for (const part of ['a', 'b', 'c']) placed.push(await order(shop, `${turn}${part}`))
+      await cluster.waitFor('they arrive', () => receiver.received.size === placed.length)
+      await cluster.runFor(2_000)
+      const sent = receiver.requests.length
+      expect(sent).toBe(placed.length)
+      const dead = cluster.primary as Host
+      dead.kill()
+      await cluster.waitFor('there is another primary', () => cluster.primary !== null)
+      await cluster.runFor(5_000)
+      // Everything was checkpointed, so nothing is redelivered.
+      expect(receiver.requests.length).toBe(sent)
+      placed.push(await order(shop, `${turn} at the next one`))
+      await cluster.waitFor('it arrives', () => receiver.received.size === placed.length)
+      await cluster.bringBack(dead)
+      await cluster.waitForVoters()
+    }
+    expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
+  },
+)
 
 test('an idle shop writes no checkpoints to the log', async () => {
   const shop = await shopWithWebhook()
@@ -151,24 +137,28 @@ test('an idle shop writes no checkpoints to the log', async () => {
   expect(parts.raftDriver.appliedIndex - before).toBeLessThan(5)
 })
 
-test('a dead receiver is retried with backoff, delays no other webhook, and gets every event after recovery', async () => {
-  const shop = await shopWithWebhook()
-  const { cluster, receiver } = shop
-  const other = new WebhookReceiver(cluster, cluster.random.fork('other'), 'https://other.test/')
-  await save(cluster, 'other', { url: other.url, events: ['order'] })
-  receiver.isDead = true
-  const placed: OrderId[] = []
-  for (let index = 0; index < 30; index += 1) placed.push(await order(shop, `${index}`))
-  await cluster.waitFor('the other has all', () => other.received.size === placed.length)
-  await cluster.runFor(900_000)
-  expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
-  const { metrics } = (cluster.up[0] as Host).parts
-  expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(20)
-  receiver.isDead = false
-  // The backoff is capped at five minutes.
-  expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)
-  expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
-})
+test(
+  'a dead receiver is retried with backoff, delays no other webhook, and gets every event after recovery',
+  { tags: 'scale' },
+  async () => {
+    const shop = await shopWithWebhook()
+    const { cluster, receiver } = shop
+    const other = new WebhookReceiver(cluster, cluster.random.fork('other'), 'https://other.test/')
+    await save(cluster, 'other', { url: other.url, events: ['order'] })
+    receiver.isDead = true
+    const placed: OrderId[] = []
+    for (let index = 0; index < 30; index += 1) placed.push(await order(shop, `${index}`))
+    await cluster.waitFor('the other has all', () => other.received.size === placed.length)
+    await cluster.runFor(900_000)
+    expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
+    const { metrics } = (cluster.up[0] as Host).parts
+    expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(20)
+    receiver.isDead = false
+    // The backoff is capped at five minutes.
+    expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)
+    expect(statuses(receiver)).toEqual(placed.map((id) => [id, 'placed']))
+  },
+)
 
 test('a webhook that fails for three days is disabled, and resumes from its cursor when enabled', async () => {
   const shop = await shopWithWebhook()
@@ -176,12 +166,12 @@ test('a webhook that fails for three days is disabled, and resumes from its curs
   receiver.isDead = true
   const placed = await order(shop, 'one')
   await cluster.runFor(10_000)
-  cluster.setLogTime(3 * dayMs + 60_000)
+  cluster.setClusterTime(3 * dayMs + 60_000)
   await cluster.waitFor(
     'it is off',
-    () => (cluster.up[0] as Host).api.settings.read(webhookSetting).value['books']?.off !== null,
+    () => (cluster.up[0] as Host).api.settings.read(webhookSetting).value['books']?.disabled !== null,
   )
-  expect((await find(shop))?.off?.why).toContain('three days')
+  expect((await find(shop))?.disabled?.why).toContain('three days')
   receiver.isDead = false
   const later = await order(shop, 'two')
   await cluster.runFor(30_000)
@@ -199,14 +189,14 @@ test('a single event that is rejected for three days is dropped and reported', a
   await cluster.runFor(5_000)
   await order(shop, 'good')
   await cluster.runFor(5_000)
-  cluster.setLogTime(3 * dayMs + 60_000)
+  cluster.setClusterTime(3 * dayMs + 60_000)
   await order(shop, 'good, too')
   await cluster.waitFor(
     'it is given up',
     () => (cluster.up[0] as Host).parts.metrics.value('webhook_events_given_up_total') === 1,
   )
   expect((await find(shop))?.state?.givenUp).toHaveLength(1)
-  expect((await find(shop))?.off).toBeNull()
+  expect((await find(shop))?.disabled).toBeNull()
 })
 
 test('410 Gone disables a webhook immediately', async () => {
@@ -214,7 +204,7 @@ test('410 Gone disables a webhook immediately', async () => {
   shop.receiver.statusFor = () => 410
   await order(shop, 'one')
   await shop.cluster.runFor(5_000)
-  expect((await find(shop))?.off?.why).toContain('410')
+  expect((await find(shop))?.disabled?.why).toContain('410')
   expect(shop.receiver.requests).toHaveLength(1)
 })
 

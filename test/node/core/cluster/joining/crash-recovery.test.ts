@@ -61,7 +61,7 @@ describe('a shop.db that follows the log again', () => {
   const member = { ...memberJoin('n7'), draining: false, joinedIndex: 30 }
   const gossip = (stores: ShopStores): void =>
     stores.shop.transaction((tables) => {
-      tables.currency.set('USD')
+      tables.currency.set({ code: 'USD', digits: 2 })
       tables.members.put(member)
       tables.members.setVersion(30)
     })

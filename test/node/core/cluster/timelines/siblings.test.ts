@@ -24,7 +24,7 @@ async function restoreBeside(cluster: SimulatedCluster, keys = cluster.keys): Pr
   return host
 }
 
-test('a shop and its restored copy see each other, until one of them stops', async () => {
+test('a shop and its restored copy see each other, until one of them stops', { tags: 'scale' }, async () => {
   const cluster = await stockedCluster(3)
   const originals = [...cluster.hosts]
   const copy = await restoreBeside(cluster)
@@ -58,16 +58,20 @@ test('two survivors that were recovered separately see each other', async () => 
   expect(await cluster.until(() => survivors.every(seesSibling))).toBe(true)
 })
 
-test('a former member that is fenced after a recovery is not reported as a sibling', async () => {
-  const cluster = await stockedCluster(3)
-  const [survivor, former] = cluster.hosts as [Host, Host]
-  for (const host of cluster.hosts) host.kill()
-  recoverHost(cluster, survivor)
-  survivor.start()
-  former.start()
-  expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
-  expect(former.isUp).toBe(false)
-})
+test(
+  'a former member that is fenced after a recovery is not reported as a sibling',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await stockedCluster(3)
+    const [survivor, former] = cluster.hosts as [Host, Host]
+    for (const host of cluster.hosts) host.kill()
+    recoverHost(cluster, survivor)
+    survivor.start()
+    former.start()
+    expect(await cluster.until(() => seesSibling(survivor), 20_000)).toBe(false)
+    expect(former.isUp).toBe(false)
+  },
+)
 
 test('shops without a route between them see each other in a shared backup directory; an unrelated shop sees nothing', async () => {
   const schedules = [{ everyMs: 3_600_000, keep: 1, storage: new BackupDisk() }]

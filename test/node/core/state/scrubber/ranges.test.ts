@@ -30,7 +30,7 @@ test('ranges are bounded in rows and in bytes, and every row is in exactly one',
   const { shop, connections } = memoryStores()
   const put = (number: number, note: string): void =>
     void connections.shop.run(
-      'INSERT OR REPLACE INTO order_contacts (decided_index, note) VALUES (?, ?)',
+      'INSERT OR REPLACE INTO order_contacts (log_index, note) VALUES (?, ?)',
       number,
       note,
     )

@@ -49,7 +49,7 @@ function readRows(host: Host, table: string): unknown[] {
   return host.stores.connections.shop.all(`SELECT * FROM ${table} ${filter}`)
 }
 
-const isHalted = (host: Host): boolean => host.api.cluster.view().halted !== null
+const isHalted = (host: Host): boolean => host.parts.raftDriver.halted !== null
 const countDivergences = (host: Host): number => host.parts.metrics.value('state_divergences_total')
 const countPasses = (host: Host): number => host.parts.metrics.value('scrub_passes_total')
 
@@ -77,7 +77,7 @@ test.for([
   expect([victim, primary, other].map(countDivergences)).toEqual([1, 0, 0])
 })
 
-test('a later pass finds damage at the primary while orders are placed', async () => {
+test('a later pass finds damage at the primary while orders are placed', { tags: 'scale' }, async () => {
   const { cluster, customer, primary, others } = await openShop()
   await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
   const [order] = primary.stores.shop.orders.page({ limit: 1 }).items
@@ -96,22 +96,26 @@ test('a later pass finds damage at the primary while orders are placed', async (
   expect(others.map(countDivergences)).toEqual([0, 0])
 })
 
-test('a damaged primary does not pass its damage on to a voter that is being repaired', async () => {
-  const { cluster, primary, others } = await openShop()
-  const [victim, healthy] = others
-  const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
-  const intact = readBoth(healthy)
-  await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
-  damage(primary, wrongTotal)
-  damage(victim, wrongHash)
-  // The victim's next pass comes long before the primary's.
-  victim.kill()
-  victim.start()
-  await cluster.waitFor('the victim halts', () => isHalted(victim))
-  await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
-  expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
-  expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
-})
+test(
+  'a damaged primary does not pass its damage on to a voter that is being repaired',
+  { tags: 'scale' },
+  async () => {
+    const { cluster, primary, others } = await openShop()
+    const [victim, healthy] = others
+    const readBoth = (host: Host): unknown[] => [readRows(host, 'orders'), readRows(host, 'accounts')]
+    const intact = readBoth(healthy)
+    await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
+    damage(primary, wrongTotal)
+    damage(victim, wrongHash)
+    // The victim's next pass comes long before the primary's.
+    victim.kill()
+    victim.start()
+    await cluster.waitFor('the victim halts', () => isHalted(victim))
+    await cluster.waitFor('both are repaired', () => !cluster.hosts.some(isHalted))
+    expect(cluster.hosts.map(readBoth)).toEqual([intact, intact, intact])
+    expect([victim, primary, healthy].map(countDivergences)).toEqual([1, 1, 0])
+  },
+)
 
 test('without a majority no node is repaired, and an error is logged', async () => {
   const { cluster, primary, others } = await openShop()
@@ -132,14 +136,14 @@ test('a non-voter with a wrong price installs a catalog snapshot', async () => {
   const { cluster } = await openShop(4, { eligible: 3 })
   const victim = cluster.host('n4')
   const intact = readRows(victim, 'variants')
-  damage(victim, "UPDATE variants SET price = 3000 WHERE sku = 'LAMP'")
+  damage(victim, "UPDATE variants SET price = 3000 WHERE id = 'LAMP'")
   await cluster.waitFor('it is not ready', () => !victim.api.cluster.ready().ready)
   await cluster.waitFor('it is ready again', () => victim.api.cluster.ready().ready)
   expect(readRows(victim, 'variants')).toEqual(intact)
   expect(victim.stores.shop.variants.get(variantId('LAMP'))?.price).toBe(1_000)
 })
 
-test('rows that keep changing back and forth cause no false positive', async () => {
+test('rows that keep changing back and forth cause no false positive', { tags: 'scale' }, async () => {
   const { cluster, primary } = await openShop(4, { eligible: 3 })
   for (let count = 0; cluster.hosts.some((host) => countPasses(host) === 0); count += 1) {
     const change = merge('lamp', { variants: [variant('LAMP', 1_000 + (count % 2))] })
@@ -194,7 +198,7 @@ test('on a slow disk, a node reads few uncached rows per tick, for its own pass 
   const caches = cluster.hosts.map(({ running: { clock }, stores }) => {
     const { shop } = stores.connections
     for (let key = 1_000; key < 1_300; key += 1)
-      shop.run('INSERT INTO order_contacts (decided_index) VALUES (?)', key)
+      shop.run('INSERT INTO order_contacts (log_index) VALUES (?)', key)
     const cached = new Set<unknown>()
     const monotonicMs = clock.monotonicMs.bind(clock)
     clock.monotonicMs = () => monotonicMs() + 2 * cached.size
@@ -205,8 +209,7 @@ test('on a slow disk, a node reads few uncached rows per tick, for its own pass 
       return 1
     })
     const prepare = shop.database.prepare.bind(shop.database)
-    const watch = (sql: string) =>
-      prepare(sql.replace('"order_contacts" WHERE', '$& touch(decided_index) AND'))
+    const watch = (sql: string) => prepare(sql.replace('"order_contacts" WHERE', '$& touch(log_index) AND'))
     Object.assign(shop.database, { prepare: watch })
     return cached
   })
@@ -218,8 +221,8 @@ test('on a slow disk, a node reads few uncached rows per tick, for its own pass 
 test('a file with the columns of a newer release is not compared', async () => {
   const { cluster, primary, others } = await openShop()
   const { database } = others[0].stores.connections.shop
-  const version = Number(database.pragma('user_version', { simple: true }))
-  database.exec(`ALTER TABLE orders ADD COLUMN later TEXT; PRAGMA user_version = ${version + 1}`)
+  database.exec(`ALTER TABLE orders ADD COLUMN later TEXT;
+    UPDATE migrations SET version = version + 1 WHERE module = 'orders'`)
   await cluster.waitFor('the first pass is over', () => countPasses(primary) === 1)
   await cluster.runFor(2_000)
   expect(cluster.hosts.map(countDivergences)).toEqual([0, 0, 0])

@@ -1,0 +1,52 @@
+/** The version of the format of data directories and backups, and what to tell an operator whose data has another. */
+
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+
+/**
+ * The format of a data directory and of a backup. Increase it only for a change that no migration covers, and name the
+ * last commit with the previous format below. All smaller numbers are taken.
+ */
+export const formatVersion = 100
+const previousFormatCommit = 'c16ba47a'
+/** Older formats also used all numbers above this one. */
+const formatVersionMax = 0xffff
+
+/** The start of an SQLite file (https://www.sqlite.org/fileformat.html, section 1.3). */
+const header = {
+  magic: 'SQLite format 3\0',
+  pageSize: 16,
+  userVersion: 60,
+  applicationId: 68,
+  sizeBytes: 100,
+}
+
+/** Returns why data of `version` can't be read, or null if it can. `restart` says how to start without the data. */
+export function findFormatRefusal(version: number, restart: string): string | null {
+  if (version === formatVersion) return null
+  return version > formatVersion && version <= formatVersionMax
+    ? `format ${version} is newer than this release supports (${formatVersion}); start a newer Souk`
+    : `its format is older than this version of Souk reads, and nothing was changed; commit ${previousFormatCommit} reads it. To start afresh, ${restart}`
+}
+
+/**
+ * Returns the format version of a database file, or null if the file is missing, damaged or not of `applicationId`. It reads
+ * the header without SQLite, which would checkpoint the file's WAL. Call it only while this process has not opened the file.
+ */
+export function readFormatVersion(path: string, applicationId: number): number | null {
+  using stack = new DisposableStack()
+  const bytes = Buffer.alloc(header.sizeBytes)
+  let sizeBytes: number
+  try {
+    const descriptor = stack.adopt(openSync(path, 'r'), closeSync)
+    readSync(descriptor, bytes)
+    sizeBytes = fstatSync(descriptor).size
+  } catch {
+    // Opening the database reports the reason.
+    return null
+  }
+  if (bytes.toString('latin1', 0, header.magic.length) !== header.magic) return null
+  const id = bytes.readUInt32BE(header.applicationId)
+  // In an older format, the header of a file stayed empty until its first checkpoint.
+  const isEmpty = id === 0 && sizeBytes === bytes.readUInt16BE(header.pageSize)
+  return id === applicationId || isEmpty ? bytes.readUInt32BE(header.userVersion) : null
+}

@@ -1,0 +1,60 @@
+/** Schema migrations. Each module numbers its own, and table `migrations` records how far a file has come. */
+
+import type Database from 'better-sqlite3'
+import type { Connection } from './connection.ts'
+
+/**
+ * The SQL of a migration. An `additive` one only adds tables or optional columns, so older releases can still use the file. A
+ * module's first migration creates its tables, and always counts as additive.
+ */
+export type Migration = string | { readonly additive: string }
+
+/** The migrations of each module, in the order of the modules. Migration `i` upgrades version `i` to `i + 1`. */
+export type Migrations = { readonly [module: string]: readonly Migration[] }
+
+/** A module's schema `version`. A release whose own version is `readable_since` or later can use the file. */
+type Row = { readonly module: string; readonly version: number; readonly readable_since: number }
+
+/** Creates table `migrations`. */
+export const createMigrationsTable = `CREATE TABLE migrations (
+  module TEXT PRIMARY KEY, version INTEGER NOT NULL, readable_since INTEGER NOT NULL
+) WITHOUT ROWID`
+
+function readRows(database: Database.Database): Row[] {
+  return database.prepare<[], Row>('SELECT * FROM migrations').all()
+}
+
+/** Returns how many migrations a file has had. Every release that changes the schema increases the number. */
+export function countMigrations(connection: Connection): number {
+  return connection.numbers('SELECT sum(version) FROM migrations')[0] ?? 0
+}
+
+/** Returns why a release with these migrations can't use the file, or null if it can. */
+export function findNewerSchema(database: Database.Database, migrations: Migrations): string | null {
+  for (const { module, version, readable_since: readableSince } of readRows(database)) {
+    const known = migrations[module]?.length ?? 0
+    if (readableSince > known)
+      return `schema ${version} of module ${module} is newer than this release supports (${known}); start a newer Souk`
+  }
+  return null
+}
+
+/** Runs the migrations that the file lacks in one transaction, so that the previous release can use it after a failure. */
+export function migrate(database: Database.Database, migrations: Migrations): void {
+  const rows = new Map(readRows(database).map((row) => [row.module, row]))
+  const pending = Object.entries(migrations).filter(
+    ([module, { length }]) => length > (rows.get(module)?.version ?? 0),
+  )
+  if (pending.length === 0) return
+  const record = database.prepare('INSERT OR REPLACE INTO migrations VALUES (?, ?, ?)')
+  database
+    .transaction(() => {
+      for (const [module, steps] of pending) {
+        for (const step of steps.slice(rows.get(module)?.version ?? 0))
+          database.exec(typeof step === 'string' ? step : step.additive)
+        const readableSince = steps.findLastIndex((step, index) => index > 0 && typeof step === 'string') + 1
+        record.run(module, steps.length, readableSince)
+      }
+    })
+    .immediate()
+}

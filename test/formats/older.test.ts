@@ -1,0 +1,100 @@
+/** Data of an older format is refused by every program that could open it, and is left exactly as it was. */
+
+import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import Database from 'better-sqlite3'
+import { expect, test } from 'vitest'
+import { logSchema } from '../../node/core/log/store.ts'
+import { formatVersion } from '../../node/core/sqlite/format.ts'
+import { openStores } from '../../node/core/state/databases.ts'
+import { openForRecovery } from '../../node/core/state/recovery.ts'
+import { openForRestore } from '../../node/core/state/restore.ts'
+import { application } from '../../node/shop/modules.ts'
+import { closing } from '../../node/util/closing.ts'
+import { newRecord, withMoreNodes, writeRecord } from '../../scripts/cluster/directory.ts'
+import { options, temporaryDirectory } from '../fixtures/stores.ts'
+import { runProgram } from '../harness/run-program.ts'
+import { root } from '../repository/sources.ts'
+
+const refusal = /is older than .* nothing was changed; commit c16ba47a reads it\. To start afresh, \w/
+
+/** Writes the files of a killed node. Its header reaches `log.db` itself only with a checkpoint. */
+function writeOlderNode(directory: string, userVersion: number, hasCheckpoint: boolean): void {
+  const live = temporaryDirectory()
+  using log = closing(new Database(join(live, 'log.db')))
+  log.exec(`PRAGMA journal_mode = WAL; PRAGMA application_id = ${logSchema.applicationId};
+    PRAGMA user_version = ${userVersion}; CREATE TABLE entries (data)`)
+  if (hasCheckpoint) log.pragma('wal_checkpoint(TRUNCATE)')
+  log.exec('INSERT INTO entries VALUES (1)')
+  cpSync(live, directory, { recursive: true })
+  // A start cleans these up.
+  for (const name of ['shop.db.snapshot-1', 'shop.db.rescued']) writeFileSync(join(directory, name), name)
+}
+
+function readTree(directory: string): Record<string, string> {
+  const entries = readdirSync(directory, { recursive: true, withFileTypes: true })
+  return Object.fromEntries(
+    entries.map((entry) => {
+      const path = join(entry.parentPath, entry.name)
+      return [path, entry.isFile() ? readFileSync(path, 'base64') : 'directory']
+    }),
+  )
+}
+
+test.for([
+  [2, true],
+  [0x2_0003, true],
+  [0x2_0003, false],
+  [formatVersion - 1, true],
+] as const)(
+  'a node, a recovery and a restore refuse user_version %i (checkpoint: %s)',
+  ([version, hasCheckpoint]) => {
+    const directory = temporaryDirectory()
+    writeOlderNode(directory, version, hasCheckpoint)
+    const before = readTree(directory)
+    expect(() => openStores(directory, options())).toThrow(refusal)
+    expect(() => openForRecovery(application, directory)).toThrow(refusal)
+    expect(() => openForRestore(application, directory, options().createIdentity(), [])).toThrow(refusal)
+    expect(readTree(directory)).toEqual(before)
+  },
+)
+
+test('a node that was killed before its first checkpoint is not taken for an older one', () => {
+  const [live, copy] = [temporaryDirectory(), temporaryDirectory()]
+  using _ = closing(openStores(live, options()))
+  cpSync(live, copy, { recursive: true })
+  expect(() => openStores(copy, options()).close()).not.toThrow()
+})
+
+test.for([
+  ['1'.charCodeAt(0), refusal],
+  [formatVersion + 1, /is newer than this release/],
+] as const)('a backup of format %i is refused before a directory is created', async ([version, message]) => {
+  const directory = temporaryDirectory()
+  const file = join(directory, 'shop.backup')
+  writeFileSync(file, Buffer.of(...Buffer.from('soukbak'), version))
+  const before = readTree(directory)
+  const outcome = await runProgram(join(root, 'scripts/souk'), [
+    'restore',
+    file,
+    '--data',
+    join(directory, 'n1'),
+  ])
+  expect(outcome).toMatchObject({ code: 1, stderr: expect.stringMatching(message) })
+  expect(readTree(directory)).toEqual(before)
+})
+
+test.for([['up'], ['start', 'n1'], ['add']])('the launcher’s %s refuses in one line', async (command) => {
+  const directory = temporaryDirectory()
+  writeRecord(
+    directory,
+    withMoreNodes(newRecord({ basePort: null, eligible: null, currency: null, sample: false }), 2),
+  )
+  mkdirSync(join(directory, 'n1'))
+  writeOlderNode(join(directory, 'n2'), 0x2_0003, true)
+  const before = readTree(directory)
+  const outcome = await runProgram(join(root, 'scripts/launch-cluster.sh'), [...command, '--data', directory])
+  expect(outcome).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(/^[^\n]* up --fresh\n$/) })
+  expect(outcome.stderr).toMatch(refusal)
+  expect(readTree(directory)).toEqual(before)
+})

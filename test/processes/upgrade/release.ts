@@ -1,0 +1,80 @@
+/**
+ * The entry point of a node that runs the shop and a test module, as the release with the feature level `TEST_LEVEL`. Level 2
+ * adds a column, a command and a query. The test calls the module over the Unix socket `TEST_SOCKETS/NODE`.
+ */
+
+import { rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { defineApplication } from '../../../node/core/application.ts'
+import { command, defineModule, query, succeeded, type Database } from '../../../node/core/module.ts'
+import { application } from '../../../node/shop/modules.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+
+type Rows = { readonly notes: Database['connection'] }
+
+const featureLevel = Number(process.env['TEST_LEVEL'])
+const empty = z.object({})
+
+const add = command('note.add', {
+  level: 1,
+  body: empty,
+  apply({ notes }: Rows, _body, { index }) {
+    notes.run('INSERT INTO notes (id) VALUES (?)', index)
+    return succeeded(null)
+  },
+})
+const count = query('note-count', { level: 1, request: empty, response: z.int() })
+
+const pinAll = command('notes.pin', {
+  level: 2,
+  body: empty,
+  apply({ notes }: Rows) {
+    notes.run('UPDATE notes SET is_pinned = 1')
+    return succeeded(null)
+  },
+})
+const countPinned = query('pinned-note-count', { level: 2, request: empty, response: z.int() })
+
+const notesModule = defineModule({
+  name: 'notes',
+  tables: { notes: 'voters' },
+  meta: {},
+  migrations: {
+    shop: [
+      'CREATE TABLE notes (id INTEGER PRIMARY KEY)',
+      { additive: 'ALTER TABLE notes ADD COLUMN is_pinned INTEGER' },
+    ].slice(0, featureLevel),
+  },
+  rows: ({ connection }): Rows => ({ notes: connection }),
+  commands: [add, pinAll].filter(({ level }) => level <= featureLevel),
+  digest: ({ notes }) => notes.numbers('SELECT id FROM notes'),
+  create({ log, stores, nodeConfig }) {
+    const countNotes = (where: string) =>
+      stores.shop.notes.numbers(`SELECT id FROM notes WHERE ${where}`).length
+    log.handleQuery(count, () => countNotes('true'))
+    if (featureLevel >= countPinned.level) log.handleQuery(countPinned, () => countNotes('is_pinned'))
+    const calls: Record<string, () => Promise<unknown>> = {
+      '/level': async () => featureLevel,
+      '/add': () => log.propose(add, log.freshCommandId(), {}),
+      '/count': () => log.query(count, {}),
+      '/pin-all': () => log.propose(pinAll, log.freshCommandId(), {}),
+      '/count-pinned': () => log.query(countPinned, {}),
+    }
+    const socket = join(process.env['TEST_SOCKETS'] ?? '', nodeConfig.node)
+    rmSync(socket, { force: true })
+    createServer(({ url = '' }, response) => {
+      void calls[url]?.()
+        .catch((error: unknown) => (isSoukError(error) ? `${error.code}: ${error.message}` : String(error)))
+        .then((value) => response.end(JSON.stringify(value)))
+    }).listen(socket)
+    return {}
+  },
+})
+
+Object.assign(
+  application,
+  defineApplication({ featureLevel, modules: [...application.modules, notesModule] }),
+)
+await import('../../../cli/main.ts')

@@ -1,0 +1,226 @@
+/** How Node.js is chosen, checked and installed. The programs on `PATH` are fakes, and the checkout has only the scripts. */
+
+import { execFileSync } from 'node:child_process'
+import { hash } from 'node:crypto'
+import * as fs from 'node:fs'
+import { dirname, join } from 'node:path'
+import { describe, expect, test } from 'vitest'
+import { flags } from '../../scripts/cluster/options.ts'
+import { temporaryDirectory } from '../fixtures/stores.ts'
+import { runProgram, type Outcome } from '../harness/run-program.ts'
+import { root } from '../repository/sources.ts'
+
+const tools = 'bash cat cksum cp dirname flock gzip ln mkdir readlink rm sed sleep tar'
+const toolPaths = execFileSync('bash', ['-c', `type -P ${tools}; true`], { encoding: 'utf8' })
+
+/** A Node.js that passes the check, and otherwise prints its name. */
+const usableNode = (name: string): string =>
+  `case "$1" in *check.cjs) dirname "$0" ;; *) echo ${name} ;; esac`
+/** A Node.js that fails the check, and otherwise works. */
+const unusableNode = `case "$1" in *check.cjs) echo 'unusable' >&2; exit 1 ;; esac; exec "$REAL_NODE" "$@"`
+/** Copies the directory `$FAKES/conda` to the prefix. */
+const conda = 'mkdir -p "$5" && cp -R "$FAKES/conda/bin" "$5"'
+const npm = 'cp "$FAKES/node.tgz" .'
+
+function writeProgram(path: string, body: string): void {
+  fs.mkdirSync(dirname(path), { recursive: true })
+  fs.writeFileSync(path, `#!/usr/bin/env bash\n${body}\n`, { mode: 0o755 })
+}
+
+/** Returns a checkout on a machine with these programs, given as their shell code. */
+function createMachine(programs: { readonly [name: string]: string }) {
+  const fakes = fs.realpathSync(temporaryDirectory())
+  const [bin, checkout, log] = [join(fakes, 'bin'), join(fakes, 'a checkout'), join(fakes, 'calls')]
+  const [pins, home] = [join(checkout, 'scripts/node/pins.txt'), join(checkout, '.node')]
+  for (const path of ['node', 'with-node', 'souk', 'launch-cluster.sh', 'cluster/usage.txt'])
+    fs.cpSync(join(root, 'scripts', path), join(checkout, 'scripts', path), { recursive: true })
+  fs.mkdirSync(bin)
+  for (const path of toolPaths.trim().split('\n')) fs.symlinkSync(path, join(bin, path.split('/').at(-1)!))
+  const add = (name: string, body: string): void =>
+    writeProgram(join(bin, name), name === 'node' ? body : `echo "${name} $*" >>"$FAKES/calls"\n${body}`)
+  for (const [name, body] of Object.entries(programs)) add(name, body)
+  fs.writeFileSync(log, '')
+  writeProgram(join(fakes, 'conda/bin/node'), usableNode('conda-forge'))
+  writeProgram(join(fakes, 'package/bin/node'), usableNode('npm'))
+  execFileSync('tar', ['-czf', 'node.tgz', 'package'], { cwd: fakes })
+  const integrity = `sha512-${hash('sha512', fs.readFileSync(join(fakes, 'node.tgz')), 'base64')}`
+  fs.writeFileSync(pins, fs.readFileSync(pins, 'utf8').replaceAll(/sha512-.*/g, integrity))
+  const env = { PATH: bin, FAKES: fakes, REAL_NODE: process.execPath }
+  const run = (script: string, ...args: string[]): Promise<Outcome> =>
+    runProgram(join(checkout, 'scripts', script), args, { env })
+  return {
+    fakes,
+    checkout,
+    pins,
+    home,
+    env,
+    add,
+    run,
+    /** Runs `node` through with-node. Its output is the name of the chosen one. */
+    runNode: () => run('with-node', 'node'),
+    calls: () => fs.readFileSync(log, 'utf8').split('\n').slice(0, -1),
+    /** Returns 2 for one installation: its directory and its link. */
+    countEntries: () => (fs.existsSync(home) ? fs.readdirSync(home).length : 0),
+  }
+}
+
+describe('the order of preference', () => {
+  test('the system’s Node.js comes first, even after another was installed', async () => {
+    const { add, runNode, calls } = createMachine({ node: usableNode('system'), micromamba: conda, npm })
+    expect(await runNode()).toEqual({ code: 0, stdout: 'system\n', stderr: '' })
+    expect(calls()).toEqual([])
+    add('node', unusableNode)
+    expect((await runNode()).stdout).toBe('conda-forge\n')
+    add('node', usableNode('system'))
+    expect((await runNode()).stdout).toBe('system\n')
+  })
+
+  test.each(['micromamba', 'mamba', 'conda'])('%s installs from conda-forge alone, once', async (tool) => {
+    const { runNode, calls } = createMachine({ node: unusableNode, [tool]: conda, npm })
+    const first = await runNode()
+    expect(first).toMatchObject({ code: 0, stdout: 'conda-forge\n' })
+    expect(first.stderr).toMatch(/^unusable\nsouk: installing conda-forge's Node.js .*\n$/)
+    expect(await runNode()).toEqual({ code: 0, stdout: 'conda-forge\n', stderr: '' })
+    expect(calls()).toEqual([expect.stringMatching(/ --override-channels --channel conda-forge nodejs=26$/)])
+  })
+
+  test('the copy from npm comes last, with a line that says so', async () => {
+    const { runNode, calls } = createMachine({ node: unusableNode, npm })
+    const { stdout, stderr } = await runNode()
+    expect([stdout, stderr]).toEqual(['npm\n', expect.stringContaining("from npm, a volunteer's copy")])
+    expect(calls()).toEqual([expect.stringMatching(/^npm pack .* node-[\w-]+@26\.\d+\.\d+$/)])
+  })
+
+  test.each([
+    ['fails', `${conda}; exit 1`],
+    ['installs an unusable Node.js', `${conda}; echo 'exit 1' >"$5/bin/node"`],
+  ])('npm takes over if conda %s', async (_, body) => {
+    const { runNode } = createMachine({ node: unusableNode, conda: body, npm })
+    expect(await runNode()).toMatchObject({ code: 0, stdout: 'npm\n' })
+  })
+})
+
+describe('an installation', () => {
+  test.each([
+    ['a download with another checksum', `${npm}; echo >>node.tgz`, /does not have the checksum .*\n$/],
+    ['a failed download', 'exit 1', /no usable Node.js could be installed.*\n$/],
+  ])('leaves nothing behind after %s', async (_, body, message) => {
+    const { runNode, countEntries } = createMachine({ node: unusableNode, npm: body })
+    expect(await runNode()).toEqual({ code: 1, stdout: '', stderr: expect.stringMatching(message) })
+    expect(countEntries()).toBe(0)
+  })
+
+  test('that was killed is not used, and the next one removes it', async () => {
+    const machine = createMachine({ node: unusableNode, conda: `${conda}; kill -KILL $PPID` })
+    expect((await machine.runNode()).code).not.toBe(0)
+    expect(machine.countEntries()).toBe(1)
+    machine.add('conda', conda)
+    expect((await machine.runNode()).stdout).toBe('conda-forge\n')
+    expect([machine.calls().length, machine.countEntries()]).toEqual([2, 2])
+  })
+
+  test('is replaced when the pins change, or its files are gone', async () => {
+    const { runNode, pins, home, calls, countEntries } = createMachine({ conda })
+    await runNode()
+    fs.writeFileSync(pins, 'conda-forge nodejs=27\n')
+    await runNode()
+    expect([calls().at(-1), countEntries()]).toEqual([expect.stringMatching(/nodejs=27$/), 2])
+    for (const path of fs.globSync('*-*', { cwd: home })) fs.rmSync(join(home, path), { recursive: true })
+    expect((await runNode()).stdout).toBe('conda-forge\n')
+  })
+
+  test('without flock, leaves a concurrent one alone, which then uses the first to finish', async () => {
+    const machine = createMachine({ conda: `${conda}; while [ -e "$FAKES/hold" ]; do sleep 0.01; done` })
+    fs.rmSync(join(machine.env.PATH, 'flock'), { force: true })
+    fs.writeFileSync(join(machine.fakes, 'hold'), '')
+    const slow = machine.runNode()
+    await expect.poll(() => machine.calls().length).toBe(1)
+    machine.add('micromamba', conda)
+    expect([(await machine.runNode()).stdout, machine.countEntries()]).toEqual(['conda-forge\n', 3])
+    fs.rmSync(join(machine.fakes, 'hold'))
+    expect([(await slow).stdout, machine.countEntries()]).toEqual(['conda-forge\n', 2])
+  })
+
+  test('serves concurrent starts', async () => {
+    const { runNode, countEntries, calls } = createMachine({ conda })
+    const outcomes = await Promise.all([runNode(), runNode(), runNode()])
+    expect(outcomes.map(({ stdout }) => stdout)).toEqual(Array(3).fill('conda-forge\n'))
+    expect(countEntries()).toBe(2)
+    expect(calls().length).toBeLessThanOrEqual(toolPaths.includes('flock') ? 1 : 3)
+  })
+
+  test('that is impossible in the checkout is explained', async () => {
+    const { runNode, home, calls } = createMachine({ conda })
+    // Permissions would not stop root.
+    fs.writeFileSync(home, '')
+    const stderr = expect.stringMatching(/^souk: can't install .* as the owner of the checkout\.\n$/)
+    expect([await runNode(), calls()]).toEqual([{ code: 1, stdout: '', stderr }, []])
+  })
+
+  test('costs later commands no check, of it or of an old Node.js', async () => {
+    const { add, run, runNode, home, checkout, calls } = createMachine({ conda })
+    await runNode()
+    const record = 'case "$1" in *check.cjs) echo check >>"$FAKES/calls" ;; esac'
+    add('node', `${record}; echo v20.20.2`)
+    writeProgram(join(home, fs.globSync('*/conda/bin/node', { cwd: home })[0]!), record)
+    expect((await run('with-node', join(checkout, 'scripts/with-node'), 'node')).code).toBe(0)
+    expect(calls()).not.toContain('check')
+  })
+
+  test.each(['souk', 'launch-cluster.sh'])('is checked again by %s under NODE_OPTIONS', async (script) => {
+    const { run, runNode, home, env } = createMachine({ conda })
+    await runNode()
+    Object.assign(env, { NODE_OPTIONS: '--no-strip-types' })
+    writeProgram(join(home, fs.globSync('*/conda/bin/node', { cwd: home })[0]!), unusableNode)
+    expect(await run(script, 'status')).toEqual({ code: 1, stdout: '', stderr: 'unusable\n' })
+  })
+})
+
+describe('the check', () => {
+  const check = join(root, 'scripts/node/check.cjs')
+  const after = (code: string): string[] => ['-e', `${code}; require(process.argv[1])`, check]
+
+  test.each([
+    ['Node.js 26 or newer', after("Object.defineProperty(process.versions, 'node', { value: '25.9.0' })")],
+    ['type stripping', ['--no-strip-types', check]],
+    ['WebAssembly', after('delete globalThis.WebAssembly')],
+    ['full ICU', after('delete globalThis.Intl')],
+    ['full ICU', after('Intl.NumberFormat.supportedLocalesOf = () => []')],
+    ['ChaCha20-Poly1305', after("require('crypto').createCipheriv = () => assert.fail('unsupported')")],
+  ])('says in one sentence that Souk needs %s', async (what, args) => {
+    const stderr = expect.stringMatching(`^souk: can't use .*, because Souk needs .*${what}.*\\.\n$`)
+    expect(await runProgram(process.execPath, args)).toEqual({ code: 1, stdout: '', stderr })
+  })
+
+  test('accepts a Node.js without Temporal', async () => {
+    const { code, stdout } = await runProgram(process.execPath, after('delete globalThis.Temporal'))
+    expect([code, stdout]).toEqual([0, `${dirname(process.execPath)}\n`])
+  })
+})
+
+describe('the launcher’s help', () => {
+  test.each([['--help'], ['-h'], ['help'], ['--data', 'd', 'help'], ['up', '3', '--help']])(
+    'installs nothing: %s',
+    async (...args) => {
+      const { run, calls, countEntries } = createMachine({ node: unusableNode, conda, npm })
+      const stdout = expect.stringMatching(/^usage: launch-cluster.sh/)
+      expect(await run('launch-cluster.sh', ...args)).toEqual({ code: 0, stdout, stderr: '' })
+      expect([calls(), countEntries()]).toEqual([[], 0])
+    },
+  )
+
+  test('is not what a directory named help asks for', async () => {
+    const { run } = createMachine({ node: usableNode('system') })
+    expect((await run('launch-cluster.sh', '--data', 'help')).stdout).not.toContain('usage')
+  })
+
+  test('describes exactly the options that exist', () => {
+    const described = fs
+      .readFileSync(join(root, 'scripts/cluster/usage.txt'), 'utf8')
+      .match(/^ {2}--\S+( \S+)?/gm)
+    const options = Object.entries(flags).map(([name, flag]) =>
+      'value' in flag ? `  --${name} ${flag.value}` : `  --${name}`,
+    )
+    expect(described).toEqual(options)
+  })
+})

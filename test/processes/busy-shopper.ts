@@ -19,7 +19,7 @@ type BusyShopperOptions = {
   readonly isStrict: boolean
   /** Sends the session in a cookie, like a browser, instead of the Authorization header. */
   readonly byCookie?: boolean
-  /** The pause between changes, which leaves CPU time for the nodes. */
+  /** The pause between changes, which leaves CPU time for the nodes. It grows up to fourfold while responses are slow. */
   readonly pauseMs: number
 }
 
@@ -34,7 +34,14 @@ type Order = { id: string; number: string | null; status: string; lines: { sku: 
 
 /** The cart must be available again within this time. */
 const retryForMs = 30_000
-const retryDelayMs = 20
+
+/**
+ * Waits before a retry, longer with each attempt. At a fixed short interval, 200 waiting shoppers would send 50 times their
+ * usual load, and keep a slow machine from ever recovering.
+ */
+function backOff(attempt: number): Promise<void> {
+  return sleep(Math.min(20 * 2 ** attempt, 1_000))
+}
 
 /** A simulated shopper who keeps changing a cart and verifies every response. */
 export class BusyShopper {
@@ -68,9 +75,11 @@ export class BusyShopper {
 
   /** Keeps shopping until `leave` is called. */
   async shop(): Promise<void> {
+    const { pauseMs } = this.#options
     while (!this.#hasLeft) {
+      const startedAtMs = performance.now()
       await this.#change()
-      await sleep(this.#options.pauseMs)
+      await sleep(Math.min(4 * pauseMs, pauseMs + 10 * (performance.now() - startedAtMs)))
     }
   }
 
@@ -111,16 +120,13 @@ export class BusyShopper {
 
   async #untilPlaced(first: CartResponse): Promise<Order> {
     const deadlineMs = performance.now() + retryForMs
-    for (
-      let response = first;
-      ;
-      response = await this.#requestWithRetry('GET', `/api/orders/${String(first.body['id'])}`)
-    ) {
+    for (let attempt = 0, response = first; ; attempt += 1) {
       const words = `${this.name}: ${response.status} ${JSON.stringify(response.body)}`
       assert.ok([200, 201, 202].includes(response.status) && performance.now() < deadlineMs, words)
       if (response.body['status'] === 'placed') return response.body as unknown as Order
       assert.equal(response.body['status'], 'pending', words)
-      await sleep(retryDelayMs)
+      await backOff(attempt)
+      response = await this.#requestWithRetry('GET', `/api/orders/${String(first.body['id'])}`)
     }
   }
 
@@ -154,12 +160,12 @@ export class BusyShopper {
 
   async #untilComplete(look: (response: CartResponse, cart: Cart) => void): Promise<void> {
     const deadlineMs = performance.now() + retryForMs
-    for (;;) {
+    for (let attempt = 0; ; attempt += 1) {
       const response = await this.#requestWithRetry('GET', '/api/cart')
       const cart = response.body as unknown as Cart
       if (cart.complete || response.status !== 200) return look(response, cart)
       assert.ok(performance.now() < deadlineMs, `${this.name}: the cart does not become complete`)
-      await sleep(retryDelayMs)
+      await backOff(attempt)
     }
   }
 
@@ -181,7 +187,7 @@ export class BusyShopper {
     key: string = randomUUID(),
   ): Promise<CartResponse> {
     const deadlineMs = performance.now() + retryForMs
-    for (;;) {
+    for (let attempt = 0; ; attempt += 1) {
       const address = this.#random.pick(this.#addresses)
       let failure: string
       try {
@@ -195,7 +201,7 @@ export class BusyShopper {
       }
       if ((this.#options.isStrict && !failure.startsWith('200 1/')) || performance.now() > deadlineMs)
         throw new Error(`${this.name}: ${method} ${path} through ${address.name}: ${failure}`)
-      await sleep(retryDelayMs)
+      await backOff(attempt)
     }
   }
 

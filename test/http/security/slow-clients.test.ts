@@ -19,17 +19,12 @@ import {
   type TestShop,
 } from '../../fixtures/shop.ts'
 
-/** The shortest timeouts that are reliable on a busy machine. */
-const quick = {
-  ...defaultTimeouts,
-  headersMs: 500,
-  bodyMs: 500,
-  importWindowMs: 500,
-  responseMs: 500,
-  responseBytesPerSecondMin: 1_000_000,
-  lingerMs: 100,
-  checkIntervalMs: 50,
-}
+/**
+ * A test shortens only the timeout that it is about. The clients share the server's event loop, so one long garbage
+ * collection would otherwise end a connection for another reason.
+ */
+const quick = { ...defaultTimeouts, lingerMs: 100, checkIntervalMs: 50 }
+const shortMs = 500
 
 let shop: TestShop
 let server: HttpServer
@@ -98,7 +93,7 @@ test('a trickling body does not count as a request in flight, and times out', as
   for (const { socket } of slow) trickle(socket)
   await untilMetric('bodies_coming', slow.length)
   expect([await metric('requests_in_flight'), await becomeGuest()]).toEqual([0, 201])
-  times.bodyMs = quick.bodyMs
+  times.bodyMs = shortMs
   const responses = await Promise.all(slow.map(({ response }) => response))
   for (const response of responses) {
     expect(response).toMatch(/^HTTP\/1\.1 408 Request Timeout\r\n/)
@@ -165,7 +160,7 @@ test('a large body is streamed to the app, and an aborted body logs no error', a
 })
 
 test('an import may exceed the body timeout while it keeps the minimum throughput', async () => {
-  await open({ timeouts: quick })
+  await open({ timeouts: { ...quick, bodyMs: shortMs, importWindowMs: shortMs } })
   const path = '/api/admin/import?dryRun=true'
   const importHead = (sizeBytes: number): string =>
     head(path, sizeBytes, `Authorization: Bearer ${adminToken}`, 'Connection: close').replace(
@@ -180,14 +175,14 @@ test('an import may exceed the body timeout while it keeps the minimum throughpu
   const chunks = 20
   const steady = send(importHead(chunk.length * chunks))
   for (let count = 0; count < chunks; count += 1) {
-    await sleep(quick.importWindowMs / 5)
+    await sleep(shortMs / 5)
     steady.socket.write(chunk)
   }
   expect(await steady.response).toMatch(/^HTTP\/1\.1 200 /)
 })
 
 test('incomplete headers time out', async () => {
-  await open({ timeouts: quick })
+  await open({ timeouts: { ...quick, headersMs: shortMs } })
   const { socket, response } = send('GET / HTTP/1.1\r\nHost: shop.exa')
   expect(await response).toBe('')
   expect(socket.destroyed).toBe(true)
@@ -195,7 +190,7 @@ test('incomplete headers time out', async () => {
 })
 
 test('a client that never reads its responses is disconnected', async () => {
-  await open({ timeouts: quick })
+  await open({ timeouts: { ...quick, responseMs: shortMs, responseBytesPerSecondMin: 1_000_000 } })
   await putLarge(0)
   // Without a `data` listener, the socket reads nothing.
   const socket = connect(server.port, '127.0.0.1')

@@ -18,7 +18,7 @@ const kills = Number(process.env['SOUK_KILLS'] ?? 3)
 /** A start takes a second on a quiet machine, several on a busy one. */
 const timeLimitMs = 120_000 + kills * 20_000
 const shoppersCount = 200
-/** 200 changes per second leave a two-core machine enough CPU to restart nodes. */
+/** Up to 200 changes per second leave a two-core machine enough CPU to restart nodes. */
 const pauseMs = 1_000
 const nodes = ['n1', 'n2', 'n3']
 /** An offset into the cluster's port range that the launcher does not use for nodes. */

@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import type { NodeApi } from '../../node/api.ts'
 import type { Logger } from '../../node/util/clock.ts'
-import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { SoukError } from '../../node/util/errors.ts'
 import { retainedImportJobsMax, concurrentImportsMax } from '../common/limits.ts'
-import { toProblemOrInternal } from '../common/problems.ts'
+import { ignoreExpected, toProblemOrInternal } from '../common/problems.ts'
 import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
 import { PreviewFiles } from './preview-files.ts'
 
@@ -132,10 +132,8 @@ export class ImportJobs {
       listener(job)
     }
     const timer = setInterval(() => {
-      poll().catch((error: unknown) => {
-        // Ignore a SoukError: the node that runs the import may be busy or down, and the next poll tries again.
-        if (!isSoukError(error)) throw error
-      })
+      // Ignore a SoukError: the node that runs the import may be busy or down, and the next poll tries again.
+      poll().catch(ignoreExpected)
     }, pollIntervalMs).unref()
     return () => clearInterval(timer)
   }

@@ -6,6 +6,7 @@ import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/orde
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
+import { ignoreNotFound } from '../common/problems.ts'
 import type { Budget } from './budgets.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 
@@ -98,12 +99,8 @@ export class OrderLimiter {
 
   /** Admits a rate-limited request if its order already exists, because the request is then a retry. */
   async #admitRetry(shopper: Shopper, id: OrderId, budgets: readonly Budget[]): Promise<Admission> {
-    try {
-      await this.#orders.get(id, shopper.user)
-      return { isOutcomeCharged: true }
-    } catch (error) {
-      if (!isSoukError(error) || error.code !== 'not-found') throw error
-    }
+    const found = await this.#orders.get(id, shopper.user).catch(ignoreNotFound)
+    if (found !== null) return { isOutcomeCharged: true }
     for (const budget of budgets) this.#limiter.require(budget, shopper)
     // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new order.
     return this.#admit(shopper, id, budgets) ?? { isOutcomeCharged: false }

@@ -9,6 +9,7 @@ import type { Setting } from '../../node/shop/settings/setting.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { Handle } from '../../node/util/ids.ts'
 import { collectionPath, showcaseSetting, type Showcase } from '../collections/collection.ts'
+import { ignoreExpected } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 
 /** The parts of the sample whose items are recognized by their content. */
@@ -102,13 +103,9 @@ export function hasOwnProduct({ node }: AppContext): boolean {
 /** Returns the sample's unchanged codes. While no voter responds, it assumes that all are. */
 async function listDiscounts({ node }: AppContext): Promise<[code: string, revision: number][]> {
   const { discounts = [] } = node.settings.read(sampleSetting).value
-  try {
-    const found = await Promise.all(discounts.map(([code]) => node.discounts.get(code)))
-    return discounts.filter(([, revision], index) => found[index]?.revision === revision)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return discounts
-  }
+  const found = await Promise.all(discounts.map(([code]) => node.discounts.get(code))).catch(ignoreExpected)
+  if (found === null) return discounts
+  return discounts.filter(([, revision], index) => found[index]?.revision === revision)
 }
 
 /** The number of items in each part that are still the sample's. */

@@ -2,13 +2,13 @@
 
 import { setTimeout } from 'node:timers/promises'
 import type { Context } from 'hono'
-import { SoukError, isSoukError } from '../../node/util/errors.ts'
+import { SoukError } from '../../node/util/errors.ts'
 import { isCleanText, isGuest } from '../../node/util/ids.ts'
 import { isForOperators } from '../common/audience.ts'
 import { reportError } from '../common/error-responses.ts'
 import { decodeText, invalidRequest, readBytes, requireType, getIncoming } from '../common/input.ts'
 import { jsonSizeBytesMax } from '../common/limits.ts'
-import type { Problem } from '../common/problems.ts'
+import { ignoreExpected, type Problem } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 import type { Shopper } from '../security/auth.ts'
 import { withHomeHeader } from '../security/home-header.ts'
@@ -102,11 +102,7 @@ export async function renderStorefront(
 
 /** Returns the result of `work`, or null if it fails with a SoukError or times out. */
 export async function bestEffort<T>(work: Promise<T>, timeoutMs = 500): Promise<T | null> {
-  const result = work.catch((error: unknown) => {
-    if (!isSoukError(error)) throw error
-    return null
-  })
-  return await Promise.race([result, setTimeout(timeoutMs, null, { ref: false })])
+  return await Promise.race([work.catch(ignoreExpected), setTimeout(timeoutMs, null, { ref: false })])
 }
 
 /** Returns whether the visitor is logged in to an account, and so is neither anonymous nor a guest. */

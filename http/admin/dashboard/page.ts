@@ -1,12 +1,13 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
+import { ignoreExpected } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 import { defaultAdminName } from '../../security/roles.ts'
 import { table } from '../../ui/components.ts'
 import type { Html, View } from '../../ui/layout.ts'
+import { bestEffort } from '../../ui/pages.ts'
 import { notice, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { listMailProblems } from '../mail/problems.ts'
@@ -32,28 +33,19 @@ const recentMs = 2 * 86_400_000
 type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
 type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
 
-/** Turns a SoukError into null, so that an unavailable section does not fail the page. */
-async function orNull<T>(promise: Promise<T>): Promise<T | null> {
-  try {
-    return await promise
-  } catch (error) {
-    if (isSoukError(error)) return null
-    throw error
-  }
-}
-
+/** Loads all sections. An unavailable one is null, so that it does not fail the page. */
 async function loadDashboard(shop: AppContext) {
   const { orders } = shop.node
   const nowMs = shop.now()
   const { timeZone } = shop.i18n
   const hasProvider = shop.payments.provider !== null
   const [withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
-    orNull(shop.node.withdrawals.countOpen()),
+    shop.node.withdrawals.countOpen().catch(ignoreExpected),
     shop.node.stripe.status(),
-    orNull(orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider })),
-    orNull(orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown })),
-    orNull(orders.list({ status: 'refused', limit: refusedShown })),
-    Promise.race([orNull(shop.imports.newestFirst()), setTimeout(remoteTimeoutMs, null, { ref: false })]),
+    orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider }).catch(ignoreExpected),
+    orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown }).catch(ignoreExpected),
+    orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
+    bestEffort(shop.imports.newestFirst(), remoteTimeoutMs),
     Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
     shop.node.mail.isOn()
       ? Promise.race([shop.node.mail.status(), setTimeout(remoteTimeoutMs, null, { ref: false })])

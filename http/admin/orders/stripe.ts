@@ -12,8 +12,8 @@ import {
   type StripeRecord,
 } from '../../../node/shop/payments/payment.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { computeCommandId } from '../../common/input.ts'
+import { ignoreExpected } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 import type { FormValues } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'
@@ -37,12 +37,7 @@ export async function loadStripeRecord(
   order: OrderRecord,
 ): Promise<StripeRecord | null> {
   if (!node.stripe.hasKey && !isPaidAtStripe(order)) return null
-  try {
-    return await node.stripe.find(order.id)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return null
-  }
+  return await node.stripe.find(order.id).catch(ignoreExpected)
 }
 
 /** Returns how much of an order Stripe can still refund. */

@@ -3,9 +3,9 @@
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { invalidAddress, readAddress, type ReadOptions } from '../../addresses/api-input.ts'
+import { ignoreNotFound } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 
 type Attempt = { readonly user: UserId; readonly key: string }
@@ -16,12 +16,8 @@ export async function findOrderByKey(
   user: UserId,
   key: string,
 ): Promise<OrderRecord | null> {
-  try {
-    return (await orders.get(orders.computeId(user, key), user)).order
-  } catch (error) {
-    if (isSoukError(error) && error.code === 'not-found') return null
-    throw error
-  }
+  const found = await orders.get(orders.computeId(user, key), user).catch(ignoreNotFound)
+  return found?.order ?? null
 }
 
 /** Reads a contact like `readAddress`. In a shop with rates, an address needs a country, or it would be priced as domestic. */

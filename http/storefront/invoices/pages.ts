@@ -3,9 +3,10 @@
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { requireOwnInvoice } from '../../api/store/invoices.ts'
 import { pathOrder } from '../../common/input.ts'
+import { ignoreExpected } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther, visitors } from '../../ui/pages.ts'
@@ -17,12 +18,8 @@ export async function loadInvoiceHeads(
   { node }: AppContext,
   { order, stale }: OrderReadResult,
 ): Promise<InvoiceHead[] | null> {
-  try {
-    return order.number === null ? [] : await node.invoices.listOfOrder(order.id, { stale })
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    return null
-  }
+  if (order.number === null) return []
+  return await node.invoices.listOfOrder(order.id, { stale }).catch(ignoreExpected)
 }
 
 /** How a list opens its documents. */

@@ -1,9 +1,9 @@
 /** Who may open an order's pages: its shopper, or the holder of a signed link. */
 
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { requireOrder } from '../../api/store/orders.ts'
 import { pathOrder } from '../../common/input.ts'
+import { ignoreNotFound } from '../../common/problems.ts'
 import { isLinkable, type LinkScope } from '../../security/order-links.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { View } from '../../ui/layout.ts'
@@ -14,11 +14,6 @@ type Link = { readonly scope: LinkScope; readonly token: string }
 
 /** An order, as far as the visitor may see it. `link` is null for its shopper. */
 export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
-
-function ignoreNotFound(error: unknown): null {
-  if (isSoukError(error) && error.code === 'not-found') return null
-  throw error
-}
 
 /** Returns the order in the path if it belongs to the visitor's session, or else null. */
 export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<OrderAccess | null> {

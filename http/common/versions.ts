@@ -8,10 +8,18 @@ import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { invalidField, readHeader } from './input.ts'
 
+type SettingRequest = { shop: AppContext; context: Context; body: { revision?: number | undefined } }
+
 /** The `headers` of an endpoint that evaluates If-Match. */
 export const ifMatchHeader = z.object({
   'If-Match': z.string().optional().describe('The `ETag` that you last read'),
 })
+
+/** The `headers` and `problems` of an endpoint that replaces a resource if If-Match holds. */
+export const replaceSpec = {
+  headers: ifMatchHeader,
+  problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+} as const
 
 /** The `revision` in the JSON of a setting. */
 export const revisionField = z
@@ -39,7 +47,7 @@ export function readIfMatch(context: Context): number | null {
  * @throws `invalid-request` if the request has neither, and what `write` throws.
  */
 export async function writeIfMatch<Value, Result>(
-  { shop, context, body }: { shop: AppContext; context: Context; body: { revision?: number | undefined } },
+  { shop, context, body }: SettingRequest,
   setting: Setting<Value>,
   write: (revision: number) => Promise<Result>,
 ): Promise<Result> {
@@ -53,6 +61,17 @@ export async function writeIfMatch<Value, Result>(
     () => settings.read(setting),
     ({ revision }) => write(revision),
   )
+}
+
+/** Writes `value` to a setting like `writeIfMatch`, and responds with the request's body and the new revision. */
+export async function replaceSetting<Value>(
+  request: SettingRequest,
+  setting: Setting<Value>,
+  value: Value,
+): Promise<Response> {
+  const { node, responses } = request.shop
+  const revision = await writeIfMatch(request, setting, (seen) => node.settings.write(setting, value, seen))
+  return responses.json({ ...request.body, revision }, 200, toEtagHeader(revision))
 }
 
 /**

@@ -6,7 +6,7 @@ import {
   checkBrand,
   writeBrand,
 } from '../../brand/brand.ts'
-import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
+import { readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 
@@ -23,12 +23,11 @@ export const brandRoutes = [
     handler: ({ shop }) => brandResponse(shop),
   }),
   administrator('catalog:write').put('/api/admin/shop', {
+    ...replaceSpec,
     summary: 'Replace the branding. Every node applies it within a second',
-    headers: ifMatchHeader,
     body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: brandSchema },
-    problems: ['precondition-failed', 'no-primary', 'outcome-unknown', 'conflict'],
     handler: async ({ shop, context, body }) => {
       const { settings } = shop.node
       const revision = readIfMatch(context) ?? settings.read(brandSetting).revision

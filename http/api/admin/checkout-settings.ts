@@ -14,7 +14,7 @@ import { productSizeBytesMax } from '../../common/limits.ts'
 import { priceBody } from '../../common/request-schemas.ts'
 import { moneyResponse } from '../../common/response-schemas.ts'
 import { serializeMoney } from '../../common/serializers.ts'
-import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
+import { readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import {
@@ -160,12 +160,11 @@ export const checkoutSettingsRoutes = [
     handler: ({ shop }) => toResponse(shop, shop.node.quotes.settings()),
   }),
   administrator('catalog:write').put('/api/admin/checkout-settings', {
+    ...replaceSpec,
     summary: 'Replace the checkout settings. Omitted fields get their defaults',
-    headers: ifMatchHeader,
     body: settingsBody,
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: checkoutSettingsResponse },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) => {
       const currency = shop.node.catalog.currency()
       const shippingRates = body.shippingRates.map((rate, index) =>

@@ -12,14 +12,13 @@ import {
 } from '../../collections/collection.ts'
 import { getRevision, requireRevision } from '../../collections/collections.ts'
 import { check, requireSameAsPath } from '../../common/input.ts'
-import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import { homeResponse } from '../store/collections.ts'
 
 const listPath = '/api/admin/collections'
 const bodySizeBytesMax = 512 * 1024
-const writeProblems = ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'] as const
 const positionField = z.int().min(1).max(collectionsMax)
 
 const collectionBody = bodySchemas.collection.extend({
@@ -87,19 +86,18 @@ export const adminCollectionRoutes = [
     handler: ({ shop, context }) => toResponse(shop, shop.collections.require(context.req.param('handle'))),
   }),
   administrator('catalog:write').put(`${listPath}/{handle}`, {
+    ...replaceSpec,
     summary: 'Create or replace a collection: a saved filter, or chosen products in order',
-    headers: ifMatchHeader,
     body: collectionBody,
     bodySizeBytesMax,
     responses: { 200: collectionResponse },
-    problems: writeProblems,
     handler: async ({ shop, context, body }) => await put(shop, context, body),
   }),
   administrator('catalog:write').delete(`${listPath}/{handle}`, {
     summary: 'Delete a collection, and take it off the home page. Its products stay',
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },
-    problems: ['not-found', ...writeProblems],
+    problems: ['not-found', ...replaceSpec.problems],
     handler: async ({ shop, context }) => {
       await shop.collections.delete(context.req.param('handle') ?? '', readIfMatch(context))
       return shop.responses.empty(204)
@@ -111,11 +109,10 @@ export const adminCollectionRoutes = [
     handler: ({ shop }) => toHomeResponse(shop, shop.collections.home),
   }),
   administrator('catalog:write').put('/api/admin/home', {
+    ...replaceSpec,
     summary: 'Replace the home page. An empty object restores the default',
-    headers: ifMatchHeader,
     body: bodySchemas.home,
     responses: { 200: homeResponse },
-    problems: writeProblems,
     handler: async ({ shop, context, body }) =>
       toHomeResponse(shop, await shop.collections.putHome(body, readIfMatch(context))),
   }),

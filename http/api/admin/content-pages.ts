@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { brandSizeBytesMax } from '../../brand/brand.ts'
 import { contentPagesSetting, contentPagesSchema } from '../../brand/content-page.ts'
-import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
+import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../common/versions.ts'
 import { administrator } from '../endpoint.ts'
 
 const pagesBodySchema = z
@@ -22,18 +22,11 @@ export const contentPageRoutes = [
     },
   }),
   administrator('catalog:write').put('/api/admin/pages', {
+    ...replaceSpec,
     summary: 'Replace all content pages. The footer lists them in this order',
-    headers: ifMatchHeader,
     body: pagesBodySchema.partial({ revision: true }),
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: pagesBodySchema },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async (request) => {
-      const { shop, body } = request
-      const revision = await writeIfMatch(request, contentPagesSetting, (required) =>
-        shop.node.settings.write(contentPagesSetting, body.pages, required),
-      )
-      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
-    },
+    handler: (request) => replaceSetting(request, contentPagesSetting, request.body.pages),
   }),
 ]

@@ -15,7 +15,7 @@ import { pageQuery, priceBody } from '../../common/request-schemas.ts'
 import { createListSchema, moneyResponse, timeField } from '../../common/response-schemas.ts'
 import type { HeaderList } from '../../common/responses.ts'
 import { serializeMoney } from '../../common/serializers.ts'
-import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import {
@@ -189,11 +189,10 @@ export const discountRoutes = [
     handler: async ({ shop, context }) => toResponse(shop, await requireDiscount(shop, context)),
   }),
   administrator('catalog:write').put(`${listPath}/{code}`, {
+    ...replaceSpec,
     summary: 'Create or replace a discount code. Its uses stay',
-    headers: ifMatchHeader,
     body: discountBody,
     responses: { 200: discountResponse },
-    problems: ['precondition-failed', ...writeProblems],
     handler: async ({ shop, context, body }) => {
       const code = pathCode(context)
       requireSameAsPath('code', code, body.code)

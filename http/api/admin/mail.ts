@@ -6,7 +6,7 @@ import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.
 import { SoukError } from '../../../node/util/errors.ts'
 import { pathId } from '../../common/input.ts'
 import { emailField } from '../../common/request-schemas.ts'
-import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
+import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { hasPermission, type Staff } from '../../security/roles.ts'
 import { administrator } from '../endpoint.ts'
@@ -143,13 +143,7 @@ export const mailRoutes = [
     body: settingsBody.partial({ revision: true }),
     responses: { 200: settingsBody },
     problems: ['precondition-failed', ...writeProblems],
-    handler: async (request) => {
-      const { shop, body } = request
-      const revision = await writeIfMatch(request, mailSetting, (required) =>
-        shop.node.settings.write(mailSetting, body, required),
-      )
-      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
-    },
+    handler: (request) => replaceSetting(request, mailSetting, request.body),
   }),
   administrator('system').post('/api/admin/mail/test', {
     summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',

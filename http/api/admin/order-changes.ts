@@ -5,7 +5,7 @@ import type { Context } from 'hono'
 import { orderLinesMax } from '../../../node/shop/carts/cart.ts'
 import { getExpectedLedger, getLedger } from '../../../node/shop/orders/ledger.ts'
 import { transitionBody, type OrderChange } from '../../../node/shop/orders/order-change.ts'
-import { referenceLengthMax, type OrderRecord } from '../../../node/shop/orders/order.ts'
+import { referenceLengthMax } from '../../../node/shop/orders/order.ts'
 import { planTransition, toErrorData } from '../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
@@ -13,12 +13,12 @@ import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
 import { invalidField, pathOrder } from '../../common/input.ts'
 import { orderBody, priceBody } from '../../common/request-schemas.ts'
 import { creditResponse, moneyResponse, orderResponse } from '../../common/response-schemas.ts'
-import { orderHeaders, serializeCredit, serializeMoney, serializeOrder } from '../../common/serializers.ts'
+import { orderHeaders, serializeCredit, serializeMoney } from '../../common/serializers.ts'
 import { parseRevision, readIfMatch } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 import { toAmount } from './amounts.ts'
-import { orderChangeHeaders } from './orders.ts'
+import { orderChangeSpec, respondWithOrder } from './orders.ts'
 
 // An order may cost more than the highest price.
 const amountField = priceBody.extend({ amount: z.int().min(1) })
@@ -111,38 +111,22 @@ function readAuthorship({ shop, context, staff }: Visit): Pick<OrderChange, 'by'
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }
 
-function respond({ shop }: Visit, order: OrderRecord, status = 200): Response {
-  return shop.responses.json(
-    serializeOrder(order, shop.node.catalog.currency()),
-    status,
-    orderHeaders(shop, order),
-  )
-}
-
 async function commit(visit: Visit, change: OrderChange): Promise<Response> {
   const { shop, context } = visit
-  return respond(
-    visit,
-    await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(visit) }),
-  )
+  const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(visit) })
+  return respondWithOrder(shop, order)
 }
-
-const changeSpec = {
-  headers: orderChangeHeaders,
-  responses: { 200: orderResponse },
-  problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
-} as const
 
 /** The endpoints that record money and corrections. Only a refund at Stripe moves money. */
 export const orderChangeRoutes = [
   administrator('orders:write').post('/api/admin/orders/{id}/payments', {
-    ...changeSpec,
+    ...orderChangeSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
     handler: (request) => commit(request, toChange(request.shop, 'paid', request.body)),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/refunds', {
-    ...changeSpec,
+    ...orderChangeSpec,
     summary:
       'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded',
     body: refundBody,
@@ -152,7 +136,7 @@ export const orderChangeRoutes = [
       const change = { ...toChange(shop, 'refunded', body), ...readAuthorship(request) }
       const isManual = body.manual === true
       const order = await shop.node.stripe.refund(pathOrder(context), change, isManual)
-      return respond(request, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
+      return respondWithOrder(shop, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
     },
   }),
   administrator('orders:read').post('/api/admin/orders/{id}/refunds/preview', {
@@ -176,13 +160,13 @@ export const orderChangeRoutes = [
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/credits', {
-    ...changeSpec,
+    ...orderChangeSpec,
     summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
     body: creditBody,
     handler: (request) => commit(request, toChange(request.shop, 'credited', request.body)),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/cancel', {
-    ...changeSpec,
+    ...orderChangeSpec,
     summary: 'Cancel an order that has not shipped. Canceling it again changes nothing',
     body: cancelBody,
     isBodyOptional: true,
@@ -191,22 +175,21 @@ export const orderChangeRoutes = [
         return await commit(request, { to: 'cancelled', ...omitUndefined(request.body) })
       } catch (error) {
         if (!isSoukError(error) || error.data['status'] !== 'cancelled') throw error
-        return respond(request, (await request.shop.node.orders.get(pathOrder(request.context))).order)
+        const { order } = await request.shop.node.orders.get(pathOrder(request.context))
+        return respondWithOrder(request.shop, order)
       }
     },
   }),
   administrator('orders:write').put('/api/admin/orders/{id}/contact', {
-    ...changeSpec,
+    ...orderChangeSpec,
     summary: 'Replace the recipient and address of an order. Its shipping and tax stay the same',
     body: orderBody.shape.contact.unwrap(),
     handler: async (request) => {
       const { address: contact, errors } = readAddress(request.shop, request.body)
       if (errors.length > 0) throw invalidAddress(errors)
       const correction = { contact, ...readAuthorship(request) }
-      return respond(
-        request,
-        await request.shop.node.orders.correctContact(pathOrder(request.context), correction),
-      )
+      const order = await request.shop.node.orders.correctContact(pathOrder(request.context), correction)
+      return respondWithOrder(request.shop, order)
     },
   }),
 ]

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { NodeApi } from '../../../node/api.ts'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
-import { orderStepSchema, type OrderStep } from '../../../node/shop/orders/order.ts'
+import { orderStepSchema, type OrderRecord, type OrderStep } from '../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../node/util/ids.ts'
@@ -27,14 +27,25 @@ import {
   toOrderPageResponse,
 } from '../../common/serializers.ts'
 import { readIfMatch, parseRevision } from '../../common/versions.ts'
+import type { AppContext } from '../../context.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
 import { toOrderQuery } from '../../import-export/order-query.ts'
 import { administrator } from '../endpoint.ts'
 
-/** The request headers of a change of an order. */
-export const orderChangeHeaders = changeHeaders.omit({ 'Idempotency-Key': true }).extend({
-  'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
-})
+/** What the endpoints that change an order have in common. */
+export const orderChangeSpec = {
+  headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
+    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
+  }),
+  responses: { 200: orderResponse },
+  problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
+} as const
+
+/** Responds with an order after a change. */
+export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 200): Response {
+  const serialized = serializeOrder(order, shop.node.catalog.currency())
+  return shop.responses.json(serialized, status, orderHeaders(shop, order))
+}
 
 type Body = z.output<typeof orderStatusBody>
 
@@ -99,11 +110,9 @@ export const adminOrderRoutes = [
       toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
   }),
   administrator('orders:write').patch('/api/admin/orders/{id}', {
+    ...orderChangeSpec,
     summary: 'Mark an order as paid, shipped, canceled or refunded, or correct its tracking number',
-    headers: orderChangeHeaders,
     body: orderStatusBody,
-    responses: { 200: orderResponse },
-    problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, staff, body }) => {
       const { orders } = shop.node
       const id = pathOrder(context)
@@ -121,8 +130,7 @@ export const adminOrderRoutes = [
       const order = await (change.to === 'refunded'
         ? shop.node.stripe.refund(id, change, false)
         : orders.change(id, change))
-      const serialized = serializeOrder(order, shop.node.catalog.currency())
-      return shop.responses.json(serialized, 200, orderHeaders(shop, order))
+      return respondWithOrder(shop, order)
     },
   }),
   administrator('orders:read').get('/api/admin/carts/{user}', {

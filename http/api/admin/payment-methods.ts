@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { instructionsLengthMax, type PaymentSettings } from '../../../node/shop/orders/payment-methods.ts'
 import type { SettingValue } from '../../../node/shop/settings/setting.ts'
-import { ifMatchHeader, readIfMatch, toEtagHeader } from '../../common/versions.ts'
+import { readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
 
@@ -33,11 +33,10 @@ export const paymentMethodRoutes = [
     handler: ({ shop }) => toResponse(shop, shop.payments.settings()),
   }),
   administrator('system').put('/api/admin/payment-methods', {
+    ...replaceSpec,
     summary: 'Replace the settings for bank transfer and payment on delivery. An omitted method is disabled',
-    headers: ifMatchHeader,
     body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
     responses: { 200: settingsResponse },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body: value }) =>
       toResponse(shop, { value, revision: await shop.payments.configure(value, readIfMatch(context)) }),
   }),

@@ -6,7 +6,7 @@ import {
   synonyms,
 } from '../../../node/shop/catalog/synonyms.ts'
 import { productSizeBytesMax } from '../../common/limits.ts'
-import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
+import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../common/versions.ts'
 import { administrator } from '../endpoint.ts'
 
 const synonymsBodySchema = z
@@ -30,18 +30,11 @@ export const synonymRoutes = [
     },
   }),
   administrator('catalog:write').put('/api/admin/synonyms', {
+    ...replaceSpec,
     summary: 'Replace all search synonyms',
-    headers: ifMatchHeader,
     body: synonymsBodySchema.partial({ revision: true }),
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: synonymsBodySchema },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async (request) => {
-      const { shop, body } = request
-      const revision = await writeIfMatch(request, synonyms, (required) =>
-        shop.node.settings.write(synonyms, body.groups, required),
-      )
-      return shop.responses.json({ ...body, revision }, 200, toEtagHeader(revision))
-    },
+    handler: (request) => replaceSetting(request, synonyms, request.body.groups),
   }),
 ]

@@ -18,7 +18,7 @@ import {
 import { invalidField, pathId } from '../../common/input.ts'
 import { listLimitDefault } from '../../common/limits.ts'
 import { createLimitSchema } from '../../common/request-schemas.ts'
-import { ifMatchHeader, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
+import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../common/versions.ts'
 import { serializeWithdrawal, withdrawalResponse } from '../../common/withdrawals.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
@@ -179,11 +179,10 @@ export const adminWithdrawalRoutes = [
     handler: ({ shop }) => respondWithLegal(shop),
   }),
   administrator('catalog:write').put('/api/admin/legal', {
+    ...replaceSpec,
     summary: 'Replace the legal settings',
-    headers: ifMatchHeader,
     body: legalBody.partial({ revision: true }),
     responses: { 200: legalBody },
-    problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async (request) => {
       const { shop, body } = request
       await writeIfMatch(request, legalSetting, (required) => saveLegal(shop, body, required))

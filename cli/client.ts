@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
-import { url } from '../node/process/flag-values.ts'
+import { duration, url } from '../node/process/flag-values.ts'
 import type { ClusterView } from '../node/shop/monitoring/status.ts'
 import { CliError, getErrorMessage, ConfirmationRequiredError, ReplicationPendingError } from './errors.ts'
 
@@ -20,6 +20,16 @@ export const clusterFlags = {
   },
   json: { help: 'print JSON' },
 } as const satisfies FlagTable
+
+/** Returns a flag that takes a duration, and is null if it is omitted. */
+export function timeFlag(help: string) {
+  return { value: 'TIME', help, schema: duration, optional: true } as const
+}
+
+/** Returns the flag that limits how long a command waits for replication. */
+export function replicationWaitFlag(help: string) {
+  return { value: 'TIME', help, schema: duration, fallback: '10m' } as const
+}
 
 /** Default token paths: that of the local cluster launcher, then that of a production installation. */
 const tokenFiles = ['.souk/admin-token', '/etc/souk/admin-token']

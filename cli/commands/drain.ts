@@ -1,7 +1,6 @@
-import { duration } from '../../node/process/flag-values.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
+import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { updateMember } from '../members.ts'
@@ -27,12 +26,7 @@ export const command = defineCommand({
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
-    wait: {
-      value: 'TIME',
-      help: 'wait up to TIME until the node has no shoppers and its data is replicated',
-      schema: duration,
-      optional: true,
-    },
+    wait: timeFlag('wait up to TIME until the node has no shoppers and its data is replicated'),
     undo: { help: 'stop draining' },
   },
   async run({ flags, operands: [node = ''] }) {

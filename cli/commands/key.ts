@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { UsageError } from '../../node/process/command-line.ts'
-import { duration } from '../../node/process/flag-values.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
+import { ClusterClient, clusterFlags, timeFlag } from '../client.ts'
 import { defineCommand, type CommandResult } from '../command.ts'
 import { formatTable } from '../terminal.ts'
 
@@ -42,12 +41,7 @@ export const command = defineCommand({
   flags: {
     ...clusterFlags,
     role: { value: 'reader|orders|catalog|operator', help: 'the key’s role', optional: true },
-    for: {
-      value: 'TIME',
-      help: 'expire the key after TIME, such as 30d',
-      schema: duration,
-      optional: true,
-    },
+    for: timeFlag('expire the key after TIME, such as 30d'),
     revoke: { help: 'revoke the key; takes effect on all nodes within a second', typed: true },
   },
   async run({ flags, operands: [name] }) {

@@ -1,5 +1,4 @@
-import { duration } from '../../node/process/flag-values.ts'
-import { ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { ClusterClient, clusterFlags, fetchClusterStatus, replicationWaitFlag } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { waitForHandOff, removeMember, retryWhileReplicating } from '../members.ts'
@@ -14,12 +13,7 @@ export const command = defineCommand({
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
-    wait: {
-      value: 'TIME',
-      help: 'wait up to TIME for its images to be replicated, and again for its carts',
-      schema: duration,
-      fallback: '10m',
-    },
+    wait: replicationWaitFlag('wait up to TIME for its images to be replicated, and again for its carts'),
     yes: {
       help: 'proceed even if orders will have only one replica, or the node is down and may have the only copies of images',
       typed: true,

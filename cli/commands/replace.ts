@@ -1,5 +1,4 @@
-import { duration } from '../../node/process/flag-values.ts'
-import { ClusterClient, clusterFlags } from '../client.ts'
+import { ClusterClient, clusterFlags, replicationWaitFlag } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { updateMember, retryWhileReplicating } from '../members.ts'
 
@@ -11,12 +10,7 @@ export const command = defineCommand({
   operands: ['NODE'],
   flags: {
     ...clusterFlags,
-    wait: {
-      value: 'TIME',
-      help: 'wait up to TIME until another member is known to have all images',
-      schema: duration,
-      fallback: '10m',
-    },
+    wait: replicationWaitFlag('wait up to TIME until another member is known to have all images'),
     yes: { help: 'proceed even if the node may have had the only copies of images', typed: true },
   },
   async run({ flags, operands: [node = ''] }) {

@@ -1,6 +1,5 @@
-import { duration } from '../../node/process/flag-values.ts'
 import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
-import { tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { timeFlag, tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { formatTable } from '../terminal.ts'
@@ -62,12 +61,9 @@ export const command = defineCommand({
   operands: [],
   flags: {
     ...clusterFlags,
-    wait: {
-      value: 'TIME',
-      help: 'wait up to TIME until the node is ready, all data is replicated and the cluster is healthy',
-      schema: duration,
-      optional: true,
-    },
+    wait: timeFlag(
+      'wait up to TIME until the node is ready, all data is replicated and the cluster is healthy',
+    ),
   },
   async run({ flags }) {
     const view =

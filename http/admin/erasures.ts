@@ -3,7 +3,7 @@ import type { ErasureReport } from '../../node/shop/erasure/erasure.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { erasePerson, erasureBody } from '../api/admin/erasures.ts'
 import { check } from '../common/input.ts'
-import { descriptionList, hidden } from '../ui/components.ts'
+import { descriptionList, hidden, narrowView } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
 import { readForm } from '../ui/pages.ts'
 import { notice } from './components.ts'
@@ -12,16 +12,8 @@ import { orderHref } from './orders/components.ts'
 
 const path = '/admin/erasures'
 
-function view(title: string, content: Html): View {
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${content}
-  </article>`
-  return { title, body }
-}
-
 function searchView(message: Html | '' = ''): View {
-  return view(
+  return narrowView(
     'Erase customer data',
     html`${message}
       <p>
@@ -91,7 +83,7 @@ async function preview(visit: AdminVisit): Promise<View> {
     report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals === 0
   )
     return searchView(notice(`No account or orders found for ${email}.`))
-  return view(
+  return narrowView(
     `Erase ${email}?`,
     html`${reportHtml(report)}
       <p>
@@ -105,7 +97,7 @@ async function preview(visit: AdminVisit): Promise<View> {
 
 async function erase(visit: AdminVisit): Promise<View> {
   const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
-  return view(
+  return narrowView(
     'Customer data erased',
     html`${reportHtml(report)}
       <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>

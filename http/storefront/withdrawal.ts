@@ -13,7 +13,7 @@ import { keyField } from '../common/request-schemas.ts'
 import { statementBody } from '../common/withdrawals.ts'
 import type { AppContext } from '../context.ts'
 import type { I18n } from '../i18n/messages.ts'
-import { alert, hidden } from '../ui/components.ts'
+import { alert, hidden, narrowView } from '../ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../ui/email.ts'
 import { field, type Errors, type FormValues } from '../ui/fields.ts'
 import { toQueryString } from '../ui/format.ts'
@@ -25,11 +25,7 @@ import { emailInput } from './accounts/components.ts'
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
-  const body = html`<article class="narrow withdrawal">
-    <h1>${title}</h1>
-    ${content}
-  </article>`
-  return { title, body, styles: ['withdrawal.css'] }
+  return { ...narrowView(title, content, 'narrow withdrawal'), styles: ['withdrawal.css'] }
 }
 
 function formView({ i18n, node }: AppContext, typed: FormValues, errors: Errors = {}): View {

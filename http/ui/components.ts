@@ -1,6 +1,6 @@
 import { html, raw } from 'hono/html'
 import { toQueryString } from './format.ts'
-import type { Html } from './layout.ts'
+import type { Html, View } from './layout.ts'
 
 type Content = Html | string | number
 type Values = { readonly [name: string]: string | undefined }
@@ -85,4 +85,13 @@ export function nextPageLink(
   return html`<a role="button" class="next" href="${path}${toQueryString({ ...filter, cursor: next })}"
     >${label}</a
   >`
+}
+
+/** Returns a page with a heading and one narrow column. */
+export function narrowView(title: string, content: Html, classes = 'narrow'): View {
+  const body = html`<article class="${classes}">
+    <h1>${title}</h1>
+    ${content}
+  </article>`
+  return { title, body }
 }

@@ -5,6 +5,7 @@ import {
   countReturned,
   getAmountDue,
   getExpectedLedger,
+  isOpenStatus,
   listShippedLines,
 } from '../../../node/shop/orders/ledger.ts'
 import { type OrderRecord, type OrderStatus } from '../../../node/shop/orders/order.ts'
@@ -33,14 +34,9 @@ export const statusLabels = {
   refused: 'Rejected',
 } as const satisfies { [status in OrderStatus]: string }
 
-/** Returns whether the order can still be shipped or canceled. */
-export function isOpen({ status }: Pick<OrderRecord, 'status'>): boolean {
-  return status === 'placed' || status === 'paid'
-}
-
 /** Returns whether the order is open, and paid if it must be paid first. */
 export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boolean {
-  return isOpen(order) && !payments.isAwaited(order)
+  return isOpenStatus(order.status) && !payments.isAwaited(order)
 }
 
 /** Returns what the carrier must collect for an order that is paid on delivery, in minor units. For others it is 0. */
@@ -73,7 +69,7 @@ export const paymentLabels = {
 function nameStatus(shop: AppContext, order: OrderRecord): string {
   const { status, history, lines } = order
   if (status === 'placed' && order.isPaymentProcessing === true) return 'Payment processing'
-  if (isOpen(order) && !isReadyToShip(shop, order)) return 'Awaiting payment'
+  if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return 'Awaiting payment'
   if (status === 'cancelled' && history.some((entry) => entry.status === status && entry.by === 'system'))
     return 'Expired'
   const isReturned =

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
-import { countReturned, getDeadline, getQuote } from '../../../node/shop/orders/ledger.ts'
+import { countReturned, getDeadline, getQuote, isOpenStatus } from '../../../node/shop/orders/ledger.ts'
 import {
   orderStepSchema,
   referenceLengthMax,
@@ -28,7 +28,6 @@ import { addressLink } from './address.ts'
 import {
   addressHtml,
   statusBadge,
-  isOpen,
   isReadyToShip,
   formatOrderNumber,
   getAmountToCollect,
@@ -93,7 +92,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
 
 function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html | '' {
   const { id, status, shipment } = order
-  if (!isOpen(order) && status !== 'shipped') return ''
+  if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
   const isEarly = isFirst && !isReadyToShip(shop, order)
   const { carrier, tracking } = typed['status'] === 'shipped' ? typed : { ...shipment }
@@ -133,7 +132,7 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
 }
 
 function cancelForm(shop: AppContext, order: OrderRecord): Html | '' {
-  if (!isOpen(order)) return ''
+  if (!isOpenStatus(order.status)) return ''
   const { id, payment } = order
   return html`<details class="import">
     <summary role="button" class="secondary outline">Cancel order</summary>
@@ -164,7 +163,7 @@ async function orderView(
     paymentCard(shop, order, { typed, errors, optional: '' }, countRefundable(atStripe)),
   ]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
-  const orderedCards = isOpen(order) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
+  const orderedCards = isOpenStatus(order.status) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
   const body = html`${breadcrumb('/admin/orders', 'Orders')}
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>

@@ -2,6 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
+import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { carrierNames } from '../../common/carriers.ts'
@@ -18,7 +19,6 @@ import { adminPage, type AdminVisit } from '../login.ts'
 import {
   addressHtml,
   statusBadge,
-  isOpen,
   isReadyToShip,
   itemsHtml,
   orderLink,
@@ -102,7 +102,7 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
   const reasons = new Map<OrderId, string>()
   for (const order of orders) {
     const { id } = order
-    if (isOpen(order) && !isReadyToShip(shop, order)) {
+    if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) {
       reasons.set(id, 'Not paid yet. To ship it anyway, open the order.')
       continue
     }

@@ -9,11 +9,10 @@ import type { Address } from '../../../node/util/postal-address.ts'
 import { addressFields, addressHtml, validateAddress, addressToFormValues } from '../../addresses/address.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Shopper } from '../../security/auth.ts'
-import { alert } from '../../ui/components.ts'
+import { alert, narrowView } from '../../ui/components.ts'
 import { hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { hasAccount, readForm, seeOther, visitors, type Visit } from '../../ui/pages.ts'
-import { narrowView } from './components.ts'
 
 const addressBookPath = '/account/addresses'
 

@@ -1,26 +1,16 @@
 /** Components shared by the storefront's forms. */
 
-import { html } from 'hono/html'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { accountBody } from '../../common/request-schemas.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import { formatEmail } from '../../ui/email.ts'
 import { field, type Errors, type FormState } from '../../ui/fields.ts'
-import type { Html, View } from '../../ui/layout.ts'
+import type { Html } from '../../ui/layout.ts'
 import { bestEffort, type Visit } from '../../ui/pages.ts'
 import { itemCountCookie } from '../cart/item-count.ts'
 
 const passwordLengthMin = 8
 const passwordLengthMax = 200
-
-/** Returns a page with a heading and one narrow column. */
-export function narrowView(title: string, content: Html): View {
-  const body = html`<article class="narrow">
-    <h1>${title}</h1>
-    ${content}
-  </article>`
-  return { title, body }
-}
 
 /** Renders the input `email`. */
 export function emailInput(filled: FormState, label: string, hint = ''): Html {

@@ -9,7 +9,7 @@ import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../../c
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
 import type { Shopper } from '../../security/auth.ts'
-import { alert, hidden } from '../../ui/components.ts'
+import { alert, hidden, narrowView } from '../../ui/components.ts'
 import { formatEmail } from '../../ui/email.ts'
 import { field, hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
@@ -31,7 +31,6 @@ import {
   loginCookies,
   emailError,
   emailInput,
-  narrowView,
   collectErrors,
   passwordError,
   passwordField,

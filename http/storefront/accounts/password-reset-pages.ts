@@ -8,7 +8,7 @@ import { check, checkForm } from '../../common/input.ts'
 import { resetRequestBody, resetBody } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import type { PasswordClaims } from '../../security/password-links.ts'
-import { alert, hidden } from '../../ui/components.ts'
+import { alert, hidden, narrowView } from '../../ui/components.ts'
 import { formatEmail } from '../../ui/email.ts'
 import { hasErrors, type Errors, type FormValues } from '../../ui/fields.ts'
 import type { Html, View } from '../../ui/layout.ts'
@@ -18,7 +18,6 @@ import {
   loginCookies,
   emailError,
   emailInput,
-  narrowView,
   collectErrors,
   passwordError,
   passwordField,

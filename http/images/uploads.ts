@@ -1,7 +1,7 @@
 import type { NodeApi } from '../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../node/shop/images/image.ts'
 import { SoukError } from '../../node/util/errors.ts'
-import { uploadsMax } from '../common/limits.ts'
+import { imageUploadSizeBytesMax, uploadsMax } from '../common/limits.ts'
 import { resizeImage } from './resize.ts'
 
 /** A stored image. `src` is its URL. `acks` counts the replicas that stored it, and `wanted` is the target count. */
@@ -39,5 +39,11 @@ export class ImageUploader {
     } finally {
       this.#count -= 1
     }
+  }
+
+  /** Like `add`, for a file from a form. */
+  async addFile(file: File): Promise<UploadedImage> {
+    if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
+    return await this.add(() => file.bytes())
   }
 }

@@ -1,15 +1,11 @@
 /** Reads and renders a form with one image, which is uploaded when the form is submitted. */
 
 import { html } from 'hono/html'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { isCleanText } from '../../../node/util/ids.ts'
 import { lengthsMax, type Cover } from '../../collections/collection.ts'
 import { contentType, invalidRequest } from '../../common/input.ts'
-import {
-  imageFormSizeBytesMax,
-  imageUploadSizeBytesMax,
-  productFormSizeBytesMax,
-} from '../../common/limits.ts'
+import { imageFormSizeBytesMax, productFormSizeBytesMax } from '../../common/limits.ts'
 import { imageTypes } from '../../images/types.ts'
 import { field, type FormState, type FormValues } from '../../ui/fields.ts'
 import { productImage } from '../../ui/image.ts'
@@ -32,8 +28,7 @@ export async function readCoverForm({ shop, context }: AdminVisit): Promise<Form
   // An empty file input submits one nameless, empty file.
   if (!(file instanceof File) || (file.size === 0 && file.name === '')) return new FormReader(shop, typed)
   try {
-    if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
-    const { src } = await shop.uploads.add(() => file.bytes())
+    const { src } = await shop.uploads.addFile(file)
     const { noImage: _noImage, ...others } = typed
     return new FormReader(shop, { ...others, imageSrc: src })
   } catch (error) {

@@ -1,6 +1,6 @@
 /** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
 
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { isCleanText } from '../../../node/util/ids.ts'
 import { contentType, invalidRequest, readBytes, requireBody, requireType } from '../../common/input.ts'
@@ -30,9 +30,7 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
   const errors: string[] = []
   for (const file of files) {
     try {
-      if (file.size > imageUploadSizeBytesMax)
-        throw new SoukError('too-large', 'an image can be at most 20 MB')
-      const { src } = await shop.uploads.add(() => file.bytes())
+      const { src } = await shop.uploads.addFile(file)
       images.push({ src, alt: '' })
     } catch (error) {
       if (!isSoukError(error)) throw error

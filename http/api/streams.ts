@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { Channel, EventStream, ServerSentEvent, StreamClient } from '../common/event-streams.ts'
-import { getIncoming } from '../common/input.ts'
 import type { AppContext } from '../context.ts'
 
 /** The part of an endpoint definition that all event streams share. */
@@ -25,7 +24,7 @@ export function openStream(
   }
   // Open no stream for HEAD: the response has no body, so nothing would ever close the stream.
   if (context.req.method === 'HEAD') return shop.responses.raw(null, 200, headers)
-  const address = shop.clientIps.resolve(getIncoming(context))
+  const address = shop.clientIps.of(context)
   const isAuthorized =
     client.kind === 'administrator' ? shop.auth.createKeyCheck(context) : client.isAuthorized
   const stream = shop.streams.open({ ...client, isAuthorized, address }, () => end())

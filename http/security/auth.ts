@@ -96,7 +96,7 @@ export class Authenticator {
    * this node may have missed the key's revocation.
    */
   authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
-    const address = this.#deps.clientIps.resolve(getIncoming(context))
+    const address = this.#deps.clientIps.of(context)
     this.#guesses.requireBelow(address, adminGuessesMax)
     if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
     const key = this.#deps.apiKeys.find(token)

@@ -1,7 +1,8 @@
 import { isIPv4, isIPv6, type BlockList } from 'node:net'
+import type { Context } from 'hono'
 import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../node/util/clock.ts'
-import type { Incoming } from '../common/input.ts'
+import { getIncoming, type Incoming } from '../common/input.ts'
 
 type ClientOptions = {
   /** X-Forwarded-For and X-Forwarded-Proto are accepted only from these proxies. */
@@ -59,6 +60,11 @@ export class ClientIpResolver {
     if (this.isProxy(direct)) return toNetwork(this.#lastUntrusted(String(chain), direct))
     this.#warn(direct)
     return toNetwork(direct)
+  }
+
+  /** Like `resolve`, for a request that has reached a handler. */
+  of(context: Context): string {
+    return this.resolve(getIncoming(context))
   }
 
   isProxy(address: string | undefined): boolean {

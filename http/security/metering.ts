@@ -2,7 +2,6 @@
 
 import type { Context } from 'hono'
 import { textLength } from '../common/compression.ts'
-import { getIncoming } from '../common/input.ts'
 import type { AppContext } from '../context.ts'
 import type { Budget } from './budgets.ts'
 import type { Client } from './rate-limiter.ts'
@@ -22,7 +21,7 @@ export function admit(shop: AppContext, context: Context, { budget, ms, counts }
   // Authenticate only to find the shopper to charge. The route's handler reports invalid credentials.
   const credentials = counts === undefined ? null : auth.tryAuthenticate(context)
   const user = credentials?.kind === 'session' ? credentials.claims.user : undefined
-  const client = { address: clientIps.resolve(getIncoming(context)), user }
+  const client = { address: clientIps.of(context), user }
   const needed: Budget[] = counts === undefined ? [budget] : [budget, counts]
   const usedUp = needed.find((name) => limiter.waitMs(name, client) > 0)
   if (usedUp !== undefined && auth.tryAuthenticate(context).kind !== 'staff') limiter.require(usedUp, client)

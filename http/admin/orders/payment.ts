@@ -39,15 +39,9 @@ const actions = {
 type Action = keyof typeof actions
 
 /** Renders the field for the reference of a payment or refund. */
-export function referenceField(state: FormState, to: Action, isOptional = false): Html {
+export function referenceField(state: FormState, to: Action): Html {
   const { hint } = actions[to]
-  return field(state, {
-    name: 'reference',
-    label: 'Reference',
-    lengthMax: referenceLengthMax,
-    hint,
-    isOptional,
-  })
+  return field(state, { name: 'reference', label: 'Reference', lengthMax: referenceLengthMax, hint })
 }
 
 /** Renders a field for money in the shop's currency. */

@@ -6,7 +6,7 @@ import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type UserId } from '../../../node/util/ids.ts'
-import { computeCommandId, idempotencyKey, getIncoming } from '../../common/input.ts'
+import { computeCommandId, idempotencyKey } from '../../common/input.ts'
 import {
   accountBody,
   deleteAccountBody,
@@ -81,13 +81,9 @@ async function replacingGuest(
   return authenticated
 }
 
-function clientIp(shop: AppContext, context: Context): string {
-  return shop.clientIps.resolve(getIncoming(context))
-}
-
 /** Creates a guest. @throws `no-home`, `too-many-requests` */
 export async function createGuest(shop: AppContext, context: Context): Promise<AuthenticatedUser> {
-  shop.attempts.count('guestsPerHour', clientIp(shop, context))
+  shop.attempts.count('guestsPerHour', shop.clientIps.of(context))
   return await shop.node.users.createGuest()
 }
 
@@ -101,7 +97,7 @@ export async function register(
   account: z.output<typeof accountBody>,
   key?: string,
 ): Promise<AuthenticatedUser> {
-  shop.attempts.count('registrationsPerHour', clientIp(shop, context))
+  shop.attempts.count('registrationsPerHour', shop.clientIps.of(context))
   // The deduplication id includes the password, so that someone who guesses the idempotency key can't replay the
   // registration to get a session.
   const content = [key, account.email.toLowerCase(), account.password]
@@ -121,7 +117,7 @@ export async function requestPasswordReset(
   { email }: z.output<typeof resetRequestBody>,
   key?: string,
 ): Promise<void> {
-  shop.attempts.count('passwordLinksPerHour', clientIp(shop, context))
+  shop.attempts.count('passwordLinksPerHour', shop.clientIps.of(context))
   const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
   await shop.node.users.requestPasswordReset(omitUndefined({ email, id }))
 }
@@ -137,7 +133,7 @@ export async function resetPassword(
 ): Promise<AuthenticatedUser> {
   const claims = shop.passwordLinks.verify(token)
   if (claims === null) throw new SoukError('forbidden', 'this link is invalid or has expired')
-  return await shop.attempts.withPassword(claims.user, clientIp(shop, context), 'forbidden', () =>
+  return await shop.attempts.withPassword(claims.user, shop.clientIps.of(context), 'forbidden', () =>
     replacingGuest(shop, context, (guest) =>
       shop.node.users.resetPassword(omitUndefined({ ...claims, password, guest })),
     ),
@@ -150,7 +146,7 @@ export async function logIn(
   context: Context,
   credentials: z.output<typeof loginBody>,
 ): Promise<AuthenticatedUser> {
-  return await shop.attempts.withPassword(credentials.email, clientIp(shop, context), 'unauthorized', () =>
+  return await shop.attempts.withPassword(credentials.email, shop.clientIps.of(context), 'unauthorized', () =>
     replacingGuest(shop, context, (guest) => shop.node.users.logIn(omitUndefined({ ...credentials, guest }))),
   )
 }
@@ -172,7 +168,7 @@ export async function changePassword(
   user: UserId,
   passwords: z.output<typeof passwordBody>,
 ): Promise<Shopper> {
-  const since = await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+  const since = await shop.attempts.withPassword(user, shop.clientIps.of(context), 'forbidden', () =>
     shop.node.users.changePassword({ user, ...passwords }),
   )
   return shop.tokens.issue(user, since)
@@ -188,7 +184,7 @@ export async function changeEmail(
   user: UserId,
   change: z.output<typeof emailBody>,
 ): Promise<Shopper> {
-  const address = clientIp(shop, context)
+  const address = shop.clientIps.of(context)
   // Like a registration, a change reveals whether an address has an account.
   shop.attempts.count('registrationsPerHour', address)
   const since = await shop.attempts.withPassword(user, address, 'forbidden', () =>
@@ -204,7 +200,7 @@ export async function deleteAccount(
   user: UserId,
   { password }: z.output<typeof deleteAccountBody>,
 ): Promise<void> {
-  await shop.attempts.withPassword(user, clientIp(shop, context), 'forbidden', () =>
+  await shop.attempts.withPassword(user, shop.clientIps.of(context), 'forbidden', () =>
     shop.node.erasures.deleteAccount({ user, password }),
   )
 }

@@ -5,7 +5,7 @@ import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import { idempotencyKey, invalidRequest, pathOrder, getIncoming } from '../../common/input.ts'
+import { idempotencyKey, invalidRequest, pathOrder } from '../../common/input.ts'
 import { keyHeader, orderBody, ordersQuery } from '../../common/request-schemas.ts'
 import {
   orderResponse,
@@ -105,7 +105,7 @@ export async function placeOrder(
   key: string,
   body: OrderBody,
 ): Promise<OrderRecord> {
-  const address = shop.clientIps.resolve(getIncoming(context))
+  const address = shop.clientIps.of(context)
   await requireOfferedMethod(shop, user, key, body.paymentMethod)
   const defaults = omitUndefined({ defaultPaymentMethod: shop.payments.getDefaultMethod() })
   const result = await shop.orderLimiter

@@ -11,7 +11,6 @@ import {
   discountRefusalResponse,
   shippingRefusalResponse,
 } from '../../common/checkout-schemas.ts'
-import { getIncoming } from '../../common/input.ts'
 import { orderBody } from '../../common/request-schemas.ts'
 import {
   missingForFreeShippingField,
@@ -79,7 +78,7 @@ export async function quoteCart(
 ): Promise<CartQuote> {
   const { limiter, node } = shop
   if (body.discountCode === undefined) return node.quotes.estimate(cart, toQuoteRequest(body))
-  const client = { address: shop.clientIps.resolve(getIncoming(context)), user: cart.user }
+  const client = { address: shop.clientIps.of(context), user: cart.user }
   limiter.require('discountCodes', client)
   const quoted = await node.quotes.quote(cart, toQuoteRequest(body))
   // Check again, or concurrent guesses would all be answered.

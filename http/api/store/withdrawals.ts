@@ -8,7 +8,7 @@ import type { Statement } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import { contentPageHref } from '../../brand/content-page.ts'
 import { findLegalPage, legalPageKinds, legalSetting, offersWithdrawal } from '../../brand/legal.ts'
-import { getIncoming, idempotencyKey } from '../../common/input.ts'
+import { idempotencyKey } from '../../common/input.ts'
 import { keyHeader } from '../../common/request-schemas.ts'
 import { toPlainText } from '../../common/typed-text.ts'
 import { receiptResponse, statementBody } from '../../common/withdrawals.ts'
@@ -43,7 +43,7 @@ export async function submitWithdrawal(
   { items, ...required }: z.output<typeof statementBody>,
   key: string = randomUUID(),
 ): Promise<Receipt> {
-  shop.attempts.count('withdrawalsPerHour', shop.clientIps.resolve(getIncoming(context)))
+  shop.attempts.count('withdrawalsPerHour', shop.clientIps.of(context))
   const statement = items ? { ...required, items } : required
   const id = `o${hash('sha256', JSON.stringify(['withdrawal', key, statement])).slice(0, 32)}`
   const credentials = shop.auth.tryAuthenticate(context)

@@ -13,7 +13,7 @@ import { changeCart, quantityChange } from '../../api/store/cart.ts'
 import { findOrderByKey } from '../../api/store/order-contact.ts'
 import { placeOrder, readShortages } from '../../api/store/orders.ts'
 import { isMethodRefusal } from '../../api/store/payments.ts'
-import { check, getIncoming, parseJson } from '../../common/input.ts'
+import { check, parseJson } from '../../common/input.ts'
 import { keyField, orderBody } from '../../common/request-schemas.ts'
 import type { Shopper } from '../../security/auth.ts'
 import { hasErrors } from '../../ui/fields.ts'
@@ -185,7 +185,7 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   const short = items.filter(
     ({ variant, quantity, forSale }) => forSale && quantity > (left.get(variant) ?? quantity),
   )
-  const client = { address: shop.clientIps.resolve(getIncoming(context)), user }
+  const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, short.length)
   let { cart } = before

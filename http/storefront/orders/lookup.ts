@@ -5,7 +5,6 @@ import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/ord
 import { toComparableEmail } from '../../../node/util/email.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { requireOwnInvoice } from '../../api/store/invoices.ts'
-import { getIncoming } from '../../common/input.ts'
 import { toPlainText } from '../../common/typed-text.ts'
 import type { AppContext } from '../../context.ts'
 import type { I18n } from '../../i18n/messages.ts'
@@ -150,7 +149,7 @@ const lookupErrors: ErrorMessages = { 'not-found': 'find.none', 'too-many-reques
 
 async function find({ shop, context }: Visit): Promise<View | Response> {
   const typed = await readForm(context)
-  const address = shop.clientIps.resolve(getIncoming(context))
+  const address = shop.clientIps.of(context)
   const submit = async (): Promise<View | Response> => {
     const found = await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed))
     if (typed['invoice'] === undefined) return await foundView(shop, found, { typed })

@@ -11,7 +11,7 @@ import { isGuest } from '../../../node/util/ids.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { changeCart, deriveIdempotencyKey } from '../../api/store/cart.ts'
 import { requireOrder } from '../../api/store/orders.ts'
-import { check, pathOrder, readQuery, getIncoming } from '../../common/input.ts'
+import { check, pathOrder, readQuery } from '../../common/input.ts'
 import { keyField, ordersQuery } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
@@ -260,7 +260,7 @@ async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Resp
   const { user } = shopper.claims
   const { order } = await requireOrder(shop, user, pathOrder(context))
   const { key } = check(reorderForm, await readForm(context), 'form')
-  const client = { address: shop.clientIps.resolve(getIncoming(context)), user }
+  const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
   const add = async (line: OrderRecord['lines'][number]): Promise<boolean> => {

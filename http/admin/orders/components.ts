@@ -8,7 +8,7 @@ import {
   isOpenStatus,
   listShippedLines,
 } from '../../../node/shop/orders/ledger.ts'
-import { type OrderRecord, type OrderStatus } from '../../../node/shop/orders/order.ts'
+import type { OrderRecord, OrderStatus } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { FieldError } from '../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'

@@ -136,6 +136,7 @@ export type Module<Types extends ModuleTypes = ModuleTypes> = ModuleDefinition<
   Services,
   unknown
 > & {
+  readonly tables: NonNullable<StorageDefinition['tables']>
   /** Exists only so that TypeScript can look up the module's types. It has no value at run time. */
   readonly types?: Types
 }
@@ -173,5 +174,5 @@ export function defineModule<
     eventFields: { [Name in keyof Payload]?: z.output<Payload[Name]> }
   }
 > {
-  return definition as never
+  return { tables: {}, ...definition } as never
 }

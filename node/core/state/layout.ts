@@ -39,9 +39,9 @@ export type RunningDigestSpec = {
 /** The storage of one module. */
 export type StorageDefinition = {
   /** The module's tables in `shop.db`. */
-  readonly tables: Declarations<Scope | Declaration>
+  readonly tables?: Declarations<Scope | Declaration>
   /** The module's keys in the `meta` table of `shop.db`. */
-  readonly meta: Declarations<Scope | Declaration>
+  readonly meta?: Declarations<Scope | Declaration>
   /** The module's tables and `meta` keys in `local.db`, which the core does not replicate. */
   readonly local?: { readonly tables: readonly string[]; readonly meta?: readonly string[] }
   /** The module's migrations of each database. The first creates its tables. Never edit or remove a released one. */

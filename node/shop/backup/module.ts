@@ -15,8 +15,6 @@ export const backupModule = defineModule({
   needs: [catalogModule, imagesModule, accountsModule, ordersModule, eventsModule],
   fields: [backupHeartbeat],
   rpcs: [backupOpenRpc, backupCartsRpc],
-  tables: {},
-  meta: {},
   digest: null,
   counters: {
     backups_taken_total: 'Scheduled backups (--backup-every) that this node took.',

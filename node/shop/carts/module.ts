@@ -21,8 +21,6 @@ export const cartsModule = defineModule({
   name: 'carts',
   needs: [catalogModule],
   fields: [cartsHeartbeat],
-  tables: {},
-  meta: {},
   local: { tables: ['carts', 'cart_sales'], meta: ['cart_cursors', 'sales_watermark'] },
   migrations: {
     local: [

@@ -41,7 +41,6 @@ export const catalogModule = defineModule({
     catalog_history: 'voters',
     image_copy_requests: 'voters',
   },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE products (

@@ -58,7 +58,6 @@ function createCurrencyService({ fields: messages, members, nodeConfig, stores }
 export const currencyModule = defineModule({
   name: 'currency',
   fields: [inBootstrap, inCreate, inJoin, inMemberList],
-  tables: {},
   meta: { currency: 'every-node' },
   rows: ({ meta }, { members }): CurrencyRows => {
     const table = new CurrencyTable(meta)

@@ -11,7 +11,6 @@ export const discountsModule = defineModule({
   name: 'discounts',
   needs: [settingsModule, accountsModule],
   tables: { discounts: 'voters', discount_uses: 'voters' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE discounts (

@@ -18,8 +18,6 @@ export const erasureModule = defineModule({
   name: 'erasure',
   needs: [accountsModule, ordersModule, withdrawalsModule],
   commands: [eraseAccount, continueErasure, eraseOrders, eraseWithdrawals, erasePreviousEmails, expireBuyers],
-  tables: {},
-  meta: {},
   digest: null,
   create: (core, { users }) => ({ erasures: new ErasureService(core, users), purger: new Purger(core) }),
 })

@@ -8,7 +8,6 @@ import type { ShopTimeline } from './timeline.ts'
 export const eventsModule = defineModule({
   name: 'events',
   tables: { shop_events: 'voters' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE shop_events (

@@ -13,8 +13,6 @@ export const imagesModule = defineModule({
   needs: [catalogModule],
   fields: [imagesHeartbeat],
   rpcs: [imageListRpc, imageStoreRpc, imageGetRpc],
-  tables: {},
-  meta: {},
   digest: null,
   create: (core, { catalogReplicator }, { imageStorage }: { readonly imageStorage: ImageStorage }) => {
     const context = { ...core, catalogReplicator, imageStorage }

@@ -9,7 +9,6 @@ export const invoicesModule = defineModule({
   name: 'invoices',
   needs: [quotesModule],
   tables: { invoices: 'voters', invoice_buyers: 'voters' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE invoices (

@@ -11,7 +11,6 @@ import type { MailPorts } from './port.ts'
 export const mailModule = defineModule({
   name: 'mail',
   needs: [settingsModule, eventsModule],
-  tables: {},
   meta: { mail_progress: 'voters' },
   rows: ({ meta }) => ({ mail: new ProgressTable(meta, 'mail_progress') }),
   rpcs: [mailReportRpc, resendMailRpc],

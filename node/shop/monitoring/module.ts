@@ -33,8 +33,6 @@ export const monitoringModule = defineModule({
   needs: [ordersModule],
   fields: [reportHeartbeat, statsHeartbeat],
   rpcs: [clusterEventsRpc],
-  tables: {},
-  meta: {},
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
   create: (core) => {

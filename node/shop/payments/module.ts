@@ -12,7 +12,6 @@ export const paymentsModule = defineModule({
   name: 'payments',
   needs: [catalogModule, ordersModule],
   tables: { stripe_orders: 'voters', stripe_payments: 'voters' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE stripe_orders (

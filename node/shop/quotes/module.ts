@@ -12,8 +12,6 @@ import { QuoteService } from './quotes.ts'
 export const quotesModule = defineModule({
   name: 'quotes',
   needs: [settingsModule, catalogModule, cartsModule, discountsModule],
-  tables: {},
-  meta: {},
   rows: ({ connection }, rows) => ({
     pricing: new PricingTable(connection, rows, rows.events.createAppender(pricingEventTypes)),
   }),

@@ -8,7 +8,6 @@ import { SettingsService } from './settings.ts'
 export const settingsModule = defineModule({
   name: 'settings',
   tables: { settings: 'every-node' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE settings (name TEXT PRIMARY KEY, revision INTEGER NOT NULL, json TEXT NOT NULL) WITHOUT ROWID`,

@@ -16,7 +16,6 @@ export const stockModule = defineModule({
   name: 'stock',
   needs: [catalogModule],
   tables: { stock: 'voters', availability: 'every-node' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE stock (

@@ -11,7 +11,6 @@ import { WebhookService } from './webhooks.ts'
 export const webhooksModule = defineModule({
   name: 'webhooks',
   needs: [settingsModule, eventsModule],
-  tables: {},
   meta: { webhook_progress: 'voters' },
   rows: ({ meta }) => ({ webhooks: new ProgressTable(meta, 'webhook_progress') }),
   rpcs: [webhookReportRpc],

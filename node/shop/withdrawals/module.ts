@@ -10,7 +10,6 @@ export const withdrawalsModule = defineModule({
   name: 'withdrawals',
   needs: [ordersModule],
   tables: { withdrawals: 'voters' },
-  meta: {},
   migrations: {
     shop: [
       `CREATE TABLE withdrawals (

@@ -67,6 +67,12 @@ export function isSoukError(error: unknown): error is SoukError {
   return error instanceof SoukError
 }
 
+/** Returns null for an expected error, and rethrows a bug. Use it as a promise's rejection handler. */
+export function ignoreExpected(error: unknown): null {
+  if (!isSoukError(error)) throw error
+  return null
+}
+
 /**
  * Rethrows an error that followed a side effect, which `what` describes.
  * @throws `outcome-unknown` for a SoukError, because its own code would tell the client that nothing happened.

@@ -1,5 +1,5 @@
 import { Emitter } from '../../util/emitter.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import { compiled } from '../../util/id-schemas.ts'
 import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '../../util/ids.ts'
 import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
@@ -131,9 +131,7 @@ export class LogClient {
   /** Waits for the local apply. A timeout is ignored, because the command is already committed. */
   async #waitForLocalApply(index: LogIndex): Promise<void> {
     if (!this.#options.primaryTracker.followsLog()) return
-    await this.reads.waitApplied(index, applyWaitMs).catch((error: unknown) => {
-      if (!isSoukError(error)) throw error
-    })
+    await this.reads.waitApplied(index, applyWaitMs).catch(ignoreExpected)
   }
 
   async #proposeWithRetry(id: CommandId, body: CommandBody, timeoutMs: number): Promise<Committed> {

@@ -1,5 +1,5 @@
 import type { Unsubscribe, UserEvent } from '../../core/cluster/user-events.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { ignoreExpected, isSoukError } from '../../util/errors.ts'
 import type { MemberId, UserId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
 import { cartEvent, type CartView } from './cart.ts'
@@ -136,11 +136,9 @@ export class CartSubscriptions {
   }
 
   #send(member: MemberId, user: UserId, cart: CartView | null): void {
+    // Ignore a failed notification: the subscriber gets the current cart when it renews its subscription.
     this.#context.rpc
       .request(member, cartUpdateRpc, { user, cart }, { timeoutMs: notifyTimeoutMs })
-      .catch((error: unknown) => {
-        // Ignore a failed notification: the subscriber gets the current cart when it renews its subscription.
-        if (!isSoukError(error)) throw error
-      })
+      .catch(ignoreExpected)
   }
 }

@@ -1,5 +1,5 @@
 import type { ResponseOf } from '../../core/network/messages.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { ignoreExpected, SoukError } from '../../util/errors.ts'
 import { every, noPrimary } from '../../util/timing.ts'
 import type { Run } from '../events/delivery/delivery.ts'
 import { Dispatcher, tickIntervalMs } from '../events/delivery/dispatcher.ts'
@@ -121,9 +121,7 @@ export class MailService {
       .then(
         (run) => logger.info({ after: run?.after }, 'switched e-mail on'),
         // Ignore expected errors, because the next tick retries.
-        (error: unknown) => {
-          if (!isSoukError(error)) throw error
-        },
+        ignoreExpected,
       )
       .finally(() => {
         this.#isSwitchingOn = false

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import type { Currency } from '../../util/currencies.ts'
-import { SoukError, isSoukError } from '../../util/errors.ts'
+import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
 import type { CommandId, OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { overloaded, pause } from '../../util/timing.ts'
@@ -238,9 +238,4 @@ export class StripeService {
     const nodes = [own, ...others.filter((other) => other !== null)]
     return { nodes: nodes.toSorted((one, other) => (one.node < other.node ? -1 : 1)), backlog }
   }
-}
-
-function ignoreExpected(error: unknown): null {
-  if (!isSoukError(error)) throw error
-  return null
 }

@@ -1,5 +1,5 @@
 import type { Core } from '../../core/wiring.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { ignoreExpected } from '../../util/errors.ts'
 import type { Delivery, Progress } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
@@ -95,9 +95,7 @@ export class WebhookChannel implements Channel<Delivery> {
       .then(
         () => logger.warn({ webhook: name, why }, 'disabled a webhook'),
         // Ignore an expected failure to disable the webhook, because its next failed delivery tries again.
-        (error: unknown) => {
-          if (!isSoukError(error)) throw error
-        },
+        ignoreExpected,
       )
       .finally(() => this.#disabling.delete(name))
   }

@@ -5,7 +5,7 @@
  */
 
 import type { Environment } from '../../../util/environment.ts'
-import { isSoukError } from '../../../util/errors.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
 import type { MemberId } from '../../../util/ids.ts'
 import { every, pause } from '../../../util/timing.ts'
 import type { CatalogHooks } from '../../catalog-hooks.ts'
@@ -138,9 +138,7 @@ export class Scrubber {
     const voters = primaryTracker.voters()
     const successor = voters.find((voter) => voter !== selfId && draining.acceptsUsers(voter))
     if (raftDriver.isPrimary() && successor !== undefined) {
-      await raftDriver.transfer(successor).catch((error: unknown) => {
-        if (!isSoukError(error)) throw error
-      })
+      await raftDriver.transfer(successor).catch(ignoreExpected)
       await pause(clock, pollIntervalMs)
     }
     const primary = primaryTracker.primary()?.id ?? selfId

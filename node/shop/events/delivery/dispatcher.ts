@@ -1,6 +1,6 @@
 import { formatInstant } from '../../../core/log/outcome.ts'
 import type { Core } from '../../../core/wiring.ts'
-import { isSoukError } from '../../../util/errors.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
 import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'
 import { matchesTypeFilter, type FeedEvent } from '../event.ts'
 import type { EventRow, FeedRows } from '../events-table.ts'
@@ -160,9 +160,7 @@ export class Dispatcher<Attempt> {
           this.#dispatch()
         },
         // Ignore expected errors (the event feed has not started, or there is no quorum), because a timer retries.
-        (error: unknown) => {
-          if (!isSoukError(error)) throw error
-        },
+        ignoreExpected,
       )
       .finally(() => {
         this.#isTakingOver = false

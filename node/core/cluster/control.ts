@@ -174,8 +174,7 @@ export class ClusterControlService {
     body: NoInfer<Body>,
     options: { waitLocal?: boolean } = {},
   ): Promise<void> {
-    const { log } = this.#options
-    await this.#withRemedy(() => log.propose(command, log.freshCommandId(), body, options))
+    await this.#withRemedy(() => this.#options.log.submit(command, body, options))
   }
 
   /**

@@ -79,7 +79,7 @@ export class HandOffTracker {
     if (!isDue || this.#isProposing) return
     this.#isProposing = true
     log
-      .propose(completeHandOff, log.freshCommandId(), { version })
+      .submit(completeHandOff, { version })
       .catch((error: unknown) => {
         if (!isSoukError(error)) throw error
         logger.debug({ code: error.code }, 'could not drop earlier placements; retrying')

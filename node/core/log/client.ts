@@ -35,6 +35,8 @@ const applyWaitMs = 2_000
 /** The result of a command, and a log index at which it has been applied. */
 type Committed = { readonly result: CommandResult; readonly index: LogIndex }
 
+type ProposeOptions = { timeoutMs?: number; waitLocal?: boolean }
+
 /** Gives any node access to the replicated log: proposes commands at the primary, and queries voters. */
 export class LogClient {
   readonly #options: LogClientOptions
@@ -105,7 +107,7 @@ export class LogClient {
     command: CommandDefinition<never, Body, Value>,
     id: CommandId,
     fields: NoInfer<Body>,
-    options: { timeoutMs?: number; waitLocal?: boolean } = {},
+    options: ProposeOptions = {},
   ): Promise<Value> {
     if (this.#proposalCount >= commandsInFlightMax)
       throw overloaded('too many commands are in flight at this node')
@@ -126,6 +128,15 @@ export class LogClient {
     } finally {
       this.#proposalCount -= 1
     }
+  }
+
+  /** Proposes a command under a fresh id, for an operation without an idempotency key. Throws like `propose`. */
+  submit<Body extends object, Value>(
+    command: CommandDefinition<never, Body, Value>,
+    fields: NoInfer<Body>,
+    options?: ProposeOptions,
+  ): Promise<Value> {
+    return this.propose(command, this.freshCommandId(), fields, options)
   }
 
   /** Waits for the local apply. A timeout is ignored, because the command is already committed. */

@@ -21,7 +21,7 @@ const repairCooldownMs = 30 * 60_000
 type ConsistencyCheckerOptions = Environment & {
   rpc: RpcRouter
   shop: ShopDatabase
-  log: Pick<LogClient, 'freshCommandId' | 'propose'>
+  log: Pick<LogClient, 'submit'>
   clusterTime: ClusterTime
   raftDriver: RaftDriver
   /** Called if a divergence can't be recorded. */
@@ -51,7 +51,7 @@ export class ConsistencyChecker {
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm || !this.#isDue()) return
     metrics.add('state_checks_total')
     const claim = shop.stateDigests().at(-1) ?? null
-    log.propose(checkState, log.freshCommandId(), { claim }).catch((error: unknown) => {
+    log.submit(checkState, { claim }).catch((error: unknown) => {
       logger.debug({ reason: String(error) }, 'could not propose a consistency check; will retry')
     })
   }

@@ -298,7 +298,7 @@ export class UserService {
     body: NoInfer<Body>,
   ): Promise<LogIndex> {
     const { log, stores, logger } = this.#context
-    const { sessionsSince } = await log.propose(command, log.freshCommandId(), body, { waitLocal: true })
+    const { sessionsSince } = await log.submit(command, body, { waitLocal: true })
     ignoreDiskFull(logger, 'revoked sessions are rejected here once there is space', () =>
       stores.local.revocations.revokeBefore(body.user, sessionsSince),
     )
@@ -326,7 +326,7 @@ export class UserService {
     const { log, logger } = this.#context
     try {
       const merged = this.#carts.mergeGuest(guest, account)
-      await Promise.all([merged, log.propose(linkGuest, log.freshCommandId(), { guest, account })])
+      await Promise.all([merged, log.submit(linkGuest, { guest, account })])
     } catch (error) {
       if (!isSoukError(error)) throw error
       if (attempt >= mergeAttemptsMax || this.#mergeTimers.size >= pendingMergesMax) {

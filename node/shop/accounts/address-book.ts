@@ -33,13 +33,11 @@ export class AddressBook {
     const parsed = savedAddressSchema.safeParse(address)
     // Validate before proposing: voters can't apply a log entry that does not parse.
     if (!parsed.success) throw new SoukError('invalid-request', 'not a valid address')
-    const { log } = this.#context
-    await log.propose(saveAddress, log.freshCommandId(), { user, address: parsed.data })
+    await this.#context.log.submit(saveAddress, { user, address: parsed.data })
   }
 
   /** Deletes an address. Idempotent. */
   async delete(user: UserId, id: string): Promise<void> {
-    const { log } = this.#context
-    await log.propose(deleteAddress, log.freshCommandId(), { user, id })
+    await this.#context.log.submit(deleteAddress, { user, id })
   }
 }

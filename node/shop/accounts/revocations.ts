@@ -64,7 +64,7 @@ export class Revocations {
     const { rpc, log, logger } = this.#context
     rpc.publish(revocationsTopic, { tokens })
     log
-      .propose(revokeTokens, log.freshCommandId(), { tokens })
+      .submit(revokeTokens, { tokens })
       .then(() => this.#onCommitted(tokens))
       .catch((error: unknown) => {
         if (isSoukError(error)) logger.debug({ code: error.code }, 'revocations did not commit; retrying')

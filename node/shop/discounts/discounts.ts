@@ -98,15 +98,13 @@ export class DiscountService {
    */
   async put(fields: DiscountFields, revision?: number): Promise<Discount> {
     requireValid(findDiscountErrors(fields))
-    const { log } = this.#context
-    return await log.propose(putDiscount, log.freshCommandId(), { fields, revision }, { waitLocal: true })
+    return await this.#context.log.submit(putDiscount, { fields, revision }, { waitLocal: true })
   }
 
   /** Deletes a discount. Throws like `put`. */
   async delete(code: string, revision?: number): Promise<void> {
     if (!discountCodeSchema.safeParse(code).success)
       throw new SoukError('not-found', 'there is no such discount code')
-    const { log } = this.#context
-    await log.propose(deleteDiscount, log.freshCommandId(), { code, revision }, { waitLocal: true })
+    await this.#context.log.submit(deleteDiscount, { code, revision }, { waitLocal: true })
   }
 }

@@ -101,12 +101,12 @@ export class ErasureService {
     // Erasing an order erases its withdrawals, so they are counted first.
     const withdrawals = await this.#visitWithdrawals(email, async () => undefined)
     const report = await this.#visit(email, async (found) => {
-      await log.propose(eraseOrders, log.freshCommandId(), { orders: found.map(({ id }) => id) })
+      await log.submit(eraseOrders, { orders: found.map(({ id }) => id) })
     })
     for (let changes; (changes = await this.#findEmailChanges(email)).length > 0;)
-      await log.propose(erasePreviousEmails, log.freshCommandId(), { changes })
+      await log.submit(erasePreviousEmails, { changes })
     await this.#visitWithdrawals(email, async (ids) => {
-      await log.propose(eraseWithdrawals, log.freshCommandId(), { ids })
+      await log.submit(eraseWithdrawals, { ids })
     })
     // The account is erased last, because a retry needs it to find the remaining orders.
     if (report.account !== null) await this.#eraseAccount(report.account)
@@ -133,9 +133,8 @@ export class ErasureService {
   }
 
   async #eraseAccount(user: UserId): Promise<void> {
-    const { log } = this.#context
     try {
-      await log.propose(eraseAccount, log.freshCommandId(), { user }, { waitLocal: true })
+      await this.#context.log.submit(eraseAccount, { user }, { waitLocal: true })
     } catch (error) {
       // `not-found` means that a concurrent request has already erased the account.
       if (!isSoukError(error) || error.code !== 'not-found') throw error
@@ -204,7 +203,7 @@ export class ErasureService {
       const issuedBefore = getRetentionCutoff(clusterTime.nowMs(), value)
       if (!shop.invoices.hasExpiredBuyers(issuedBefore)) return
       const body = { issuedBefore, revision }
-      if (!(await log.propose(expireBuyers, log.freshCommandId(), body, { waitLocal: true }))) return
+      if (!(await log.submit(expireBuyers, body, { waitLocal: true }))) return
     }
   }
 
@@ -212,7 +211,7 @@ export class ErasureService {
     const { log, stores, logger } = this.#context
     try {
       while (log.isPrimary() && stores.shop.erasures.nextJob() !== null)
-        await log.propose(continueErasure, log.freshCommandId(), {}, { waitLocal: true })
+        await log.submit(continueErasure, {}, { waitLocal: true })
       await this.#expireBuyers()
     } catch (error) {
       if (!isSoukError(error)) throw error

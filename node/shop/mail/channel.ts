@@ -65,8 +65,7 @@ export class MailChannel implements Channel<Attempt> {
   }
 
   async saveProgress(progress: Progress[]): Promise<void> {
-    const { log } = this.#context
-    await log.propose(saveMailProgress, log.freshCommandId(), { progress })
+    await this.#context.log.submit(saveMailProgress, { progress })
   }
 
   async send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {

@@ -12,9 +12,7 @@ export function expireUnpaidOrders(context: OrderContext): void {
   const expireDue = async (): Promise<void> => {
     while (log.isPrimary()) {
       const due = shop.deadlines.listDue(clusterTime.nowMs(), batchMax)
-      const expired = await Promise.all(
-        due.map((order) => log.propose(expireOrder, log.freshCommandId(), { order })),
-      )
+      const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
       if (!expired.includes(true)) return
     }
   }

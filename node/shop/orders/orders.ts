@@ -340,10 +340,7 @@ export class OrderService {
 
   /** Replaces an order's contact. Throws like `change`. */
   async correctContact(id: OrderId, correction: Omit<CorrectionBody, 'order'>): Promise<OrderRecord> {
-    const { log } = this.#context
-    return await this.#addContact(
-      await log.propose(correctOrder, log.freshCommandId(), { order: id, ...correction }),
-    )
+    return await this.#addContact(await this.#context.log.submit(correctOrder, { order: id, ...correction }))
   }
 
   /**
@@ -352,8 +349,7 @@ export class OrderService {
    * @throws `not-found`, `conflict` if the order was never placed, `no-primary`, `outcome-unknown`
    */
   async issueInvoice(id: OrderId, shopName: string): Promise<string[]> {
-    const { log } = this.#context
-    return await log.propose(invoiceOrder, log.freshCommandId(), { order: id, shopName })
+    return await this.#context.log.submit(invoiceOrder, { order: id, shopName })
   }
 
   /** Adds the personal data that command results omit. If that read fails, the committed change is returned without it. */

@@ -42,5 +42,5 @@ export async function proposeLateRefusal(
   if (order.isRefusedLate === true) return
   // An order with lines got its contact with them. Sending it again could undo an erasure.
   const contact = order.lines.length === 0 && order.contact !== undefined ? { contact: order.contact } : {}
-  await log.propose(markLateRefusal, log.freshCommandId(), { order: order.id, ...contact }, { timeoutMs })
+  await log.submit(markLateRefusal, { order: order.id, ...contact }, { timeoutMs })
 }

@@ -99,10 +99,9 @@ export class Reconciler {
 
   /** Commits a session's state if it is new. Returns whether the log accepted it. */
   async recordSession({ record }: OrderState, { url: _url, ...remote }: RemoteSession): Promise<boolean> {
-    const { log } = this.#context
     const session = { ...remote, amount: fromStripeAmount(remote.amount, this.#currency()) }
     if (mergeSession(record, session, 0) === null) return false
-    return await log.propose(recordSession, log.freshCommandId(), { order: record.order, session })
+    return await this.#context.log.submit(recordSession, { order: record.order, session })
   }
 
   async #settleRefunds(state: OrderState, { payment, isLive }: Session): Promise<void> {
@@ -144,8 +143,7 @@ export class Reconciler {
   }
 
   async #recordRefunds({ record }: OrderState, payment: string, refunds: RefundReport[]): Promise<void> {
-    const { log } = this.#context
     const body = { order: record.order, payment, refunds }
-    if (mergeRefunds(record, body) !== null) await log.propose(recordRefunds, log.freshCommandId(), body)
+    if (mergeRefunds(record, body) !== null) await this.#context.log.submit(recordRefunds, body)
   }
 }

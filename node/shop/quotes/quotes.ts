@@ -60,8 +60,7 @@ export class QuoteService {
    */
   async configure(settings: CheckoutSettings, revision?: number): Promise<number> {
     requireValid(findSettingsErrors(settings))
-    const { log } = this.#context
-    const { revision: next } = await log.propose(configureCheckout, log.freshCommandId(), {
+    const { revision: next } = await this.#context.log.submit(configureCheckout, {
       settings,
       revision,
     })

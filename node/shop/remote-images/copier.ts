@@ -90,7 +90,7 @@ export class ImageCopier {
   ): Promise<void> {
     const { clock, log } = this.#context
     while (log.isPrimary() && !this.#isImportRunning() && isNeeded()) {
-      await log.propose(step, log.freshCommandId(), {})
+      await log.submit(step, {})
       await pause(clock, commandPauseMs)
     }
   }
@@ -103,7 +103,7 @@ export class ImageCopier {
     const pauseReason = this.#pause?.reason ?? null
     const results = [...this.#results]
     if (results.length === 0 && (!log.isPrimary() || pauseReason === progress.pauseReason)) return
-    await log.propose(recordResults, log.freshCommandId(), { results, pauseReason }, { waitLocal: true })
+    await log.submit(recordResults, { results, pauseReason }, { waitLocal: true })
     for (const { key } of this.#results.splice(0, results.length)) this.#unrecorded.delete(key)
   }
 
@@ -113,8 +113,7 @@ export class ImageCopier {
       const failure = breaker.finalFailure
       if (failure === null) continue
       logger.warn({ host }, 'stopped copying images from a host that keeps failing')
-      while (await log.propose(abandonHost, log.freshCommandId(), { host, failure }))
-        await pause(clock, commandPauseMs)
+      while (await log.submit(abandonHost, { host, failure })) await pause(clock, commandPauseMs)
       breaker.reset()
     }
   }

@@ -39,8 +39,7 @@ export class RemoteImageService {
    * @throws SoukError `no-primary`, `outcome-unknown`
    */
   async copy(scope: 'catalog' | 'failures'): Promise<void> {
-    const { log } = this.#core
-    await log.propose(startCopying, log.freshCommandId(), { scope })
+    await this.#core.log.submit(startCopying, { scope })
   }
 
   /** Returns the progress, and the failures after `cursor`. @throws SoukError `no-primary`, `invalid-request` */

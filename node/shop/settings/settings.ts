@@ -68,8 +68,7 @@ export class SettingsService {
     const json = JSON.stringify(schema.parse(value))
     if (json.length > settingLengthMax)
       throw new SoukError('too-large', `the setting is larger than ${settingLengthMax / 1_000} kB`)
-    const { log } = this.#context
-    const { revision: next } = await log.propose(setSetting, log.freshCommandId(), { name, revision, json })
+    const { revision: next } = await this.#context.log.submit(setSetting, { name, revision, json })
     await this.waitForRevision(next)
     return next
   }

@@ -61,8 +61,7 @@ export class WebhookChannel implements Channel<Delivery> {
   }
 
   async saveProgress(progress: Progress[]): Promise<void> {
-    const { log } = this.#context
-    await log.propose(saveProgress, log.freshCommandId(), { progress })
+    await this.#context.log.submit(saveProgress, { progress })
   }
 
   async send(name: string, event: FeedEvent): Promise<Delivery & { readonly outcome: DeliveryOutcome }> {

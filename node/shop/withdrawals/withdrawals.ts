@@ -67,20 +67,18 @@ export class WithdrawalService {
    * @throws `no-primary`, `outcome-unknown`
    */
   async receive({ orderNumber, ...submission }: Submission): Promise<string> {
-    const { log } = this.#context
     const emailKey = toComparableEmail(submission.statement.email)
     const [named] =
       orderNumber === null ? [] : (await this.#orders.list({ number: orderNumber, limit: 1 })).items
     const order =
       named !== undefined && toComparableEmail(named.contact?.email ?? '') === emailKey ? named.id : null
     const body = { ...submission, emailKey, order }
-    return (await log.propose(receiveWithdrawal, log.freshCommandId(), body)).receivedAt
+    return (await this.#context.log.submit(receiveWithdrawal, body)).receivedAt
   }
 
   /** Resolves or reopens a withdrawal, or assigns its order. Idempotent. @throws `not-found`, and like `receive` */
   async update(id: string, change: Change): Promise<void> {
-    const { log } = this.#context
-    await log.propose(updateWithdrawal, log.freshCommandId(), { id, ...change })
+    await this.#context.log.submit(updateWithdrawal, { id, ...change })
   }
 
   /** Returns a withdrawal. @throws `not-found`, `no-primary` */

@@ -45,7 +45,7 @@ export class WeightController {
     const data = { member: members.get(id)?.node ?? id, weight }
     this.#isChanging = true
     log
-      .propose(weighMember, log.freshCommandId(), { id, weight })
+      .submit(weighMember, { id, weight })
       .then(
         () => logger.info(data, 'changed a member’s weight because of its load'),
         (error: unknown) => {

@@ -84,9 +84,9 @@ export class Admission {
     const self = describeSelf(this.#options)
     const { id, url, p2p, level } = self
     if (own.url !== url || own.p2p !== p2p || own.level !== level || own.replaceable === true)
-      return log.propose(updateMember, log.freshCommandId(), { id, url, p2p, level, replaceable: false })
+      return log.submit(updateMember, { id, url, p2p, level, replaceable: false })
     if (own.zone === self.zone) return null
-    return log.propose(declareMember, log.freshCommandId(), { member: { ...self, node: own.node } })
+    return log.submit(declareMember, { member: { ...self, node: own.node } })
   }
 
   #list(): MemberList {

@@ -28,8 +28,7 @@ export class DeduplicationTable {
   get(id: CommandId): unknown {
     const sql =
       'SELECT json FROM command_results WHERE id = ? UNION ALL SELECT json FROM idempotency_results WHERE id = ?'
-    const row = this.#connection.one<{ json: string }>(sql, id, id)
-    return row === undefined ? null : (JSON.parse(row.json) as unknown)
+    return this.#connection.oneJson(sql, id, id)
   }
 
   put(id: CommandId, index: LogIndex, result: unknown): void {

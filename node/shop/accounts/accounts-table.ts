@@ -73,11 +73,11 @@ export class AccountTable {
   }
 
   get(id: UserId): AccountRecord | null {
-    return this.#queryOne('SELECT json FROM accounts WHERE id = ?', id)
+    return this.#connection.oneJson('SELECT json FROM accounts WHERE id = ?', id)
   }
 
   byEmail(email: string): AccountRecord | null {
-    return this.#queryOne('SELECT json FROM accounts WHERE email_key = ?', normalizeEmail(email))
+    return this.#connection.oneJson('SELECT json FROM accounts WHERE email_key = ?', normalizeEmail(email))
   }
 
   /** Returns a page of accounts ordered by id, starting after `id` (null: at the beginning). */
@@ -179,10 +179,5 @@ export class AccountTable {
     return this.#connection
       .all<{ index: LogIndex; tokens: string }>(sql, afterIndex, limit)
       .map(({ index, tokens }) => ({ index, tokens: JSON.parse(tokens) as RevokedToken[] }))
-  }
-
-  #queryOne(sql: string, value: string): AccountRecord | null {
-    const row = this.#connection.one<{ json: string }>(sql, value)
-    return row === undefined ? null : (JSON.parse(row.json) as AccountRecord)
   }
 }

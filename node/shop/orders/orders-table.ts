@@ -233,8 +233,7 @@ export class OrderTable {
 
   /** Returns the tags of the cart entries that an order bought. */
   getSoldTags(id: OrderId): Tag[] {
-    const row = this.#connection.one<{ tags: string }>('SELECT tags FROM orders WHERE id = ?', id)
-    return row === undefined ? [] : (JSON.parse(row.tags) as Tag[])
+    return this.#connection.oneJson<Tag[]>('SELECT tags AS json FROM orders WHERE id = ?', id) ?? []
   }
 
   /** Marks the cart entry with id `tag` as sold to the order created at log index `index`. */

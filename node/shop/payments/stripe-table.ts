@@ -19,12 +19,9 @@ export class StripeTable {
 
   /** Returns an order's record, which is empty if Stripe was never involved. */
   get(order: OrderId): StripeRecord {
-    const row = this.#connection.one<{ json: string }>(
-      'SELECT json FROM stripe_orders WHERE "order" = ?',
-      order,
-    )
-    if (row === undefined) return { order, sessionCount: 0, sessions: [], refunds: [], changedMs: 0 }
-    return JSON.parse(row.json) as StripeRecord
+    const sql = 'SELECT json FROM stripe_orders WHERE "order" = ?'
+    const stored = this.#connection.oneJson<StripeRecord>(sql, order)
+    return stored ?? { order, sessionCount: 0, sessions: [], refunds: [], changedMs: 0 }
   }
 
   put(record: StripeRecord): void {

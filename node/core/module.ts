@@ -15,7 +15,7 @@ import type { CoreRows } from './state/rows.ts'
 import type { Core } from './wiring.ts'
 
 export { command } from './log/commands.ts'
-export { collectEffects, effect, failed, succeeded } from './log/outcome.ts'
+export { collectEffects, effect, failed, staleRevision, succeeded } from './log/outcome.ts'
 export { query } from './log/reads.ts'
 
 /** Turns `A | B` into `A & B`. */

@@ -53,6 +53,11 @@ export function failed(code: ErrorCode, message: string, data: ErrorData = {}): 
   return { result: { ok: false, code, message, data: { ...data } } }
 }
 
+/** Returns the outcome of a command whose expected revision is not the current `revision`. */
+export function staleRevision(revision: number): ApplyOutcome<never> {
+  return failed('precondition-failed', 'somebody else has changed this since you read it', { revision })
+}
+
 /** Returns the outcome of a command that threw. The message is fixed, because exception texts vary between runtimes. */
 export function notApplicable(failure: Error): ApplyOutcome {
   return { ...failed('conflict', 'the change can’t be made: it contradicts what is stored'), failure }

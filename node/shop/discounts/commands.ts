@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { ApplyOutcome } from '../../core/log/outcome.ts'
-import { command, failed, succeeded } from '../../core/module.ts'
+import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { discountCodeSchema, discountFieldsSchema, discountSchema, type Discount } from './discount.ts'
 import type { DiscountRows } from './discounts-table.ts'
 
@@ -12,9 +12,7 @@ function checkRevision(before: Discount | null, revision: number | undefined): A
   if (before === null) return failed('not-found', 'there is no such discount code')
   const message = 'this discount code exists already'
   if (revision === 0) return failed('conflict', message, { errors: [{ path: 'code', message }] })
-  return failed('precondition-failed', 'somebody else has changed this since you read it', {
-    revision: before.revision,
-  })
+  return staleRevision(before.revision)
 }
 
 /** Creates or replaces a discount. */

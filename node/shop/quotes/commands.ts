@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { command, failed, succeeded } from '../../core/module.ts'
+import { command, failed, staleRevision, succeeded } from '../../core/module.ts'
 import { settingLengthMax } from '../settings/setting.ts'
 import { checkoutSettingsSchema } from './checkout-settings.ts'
 import type { QuoteRows } from './pricing-table.ts'
@@ -14,10 +14,7 @@ export const configureCheckout = command('checkout.configure', {
     if (json.length > settingLengthMax)
       return failed('too-large', 'there are too many shipping and tax rates')
     if (json === JSON.stringify(before.value)) return succeeded({ revision: before.revision })
-    if (revision !== undefined && before.revision !== revision)
-      return failed('precondition-failed', 'somebody else has changed this since you read it', {
-        revision: before.revision,
-      })
+    if (revision !== undefined && before.revision !== revision) return staleRevision(before.revision)
     pricing.putSettings(settings, index)
     return succeeded({ revision: index })
   },

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { command, failed, succeeded } from '../../core/module.ts'
+import { command, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
 import { settingLengthMax } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
@@ -20,10 +20,7 @@ export const setSetting = command('setting.set', {
     const before = settings.get(name)
     if (before?.json === json) return succeeded({ revision: before.revision })
     const newest = before?.revision ?? 0
-    if (newest !== revision)
-      return failed('precondition-failed', 'somebody else has changed this since you read it', {
-        revision: newest,
-      })
+    if (newest !== revision) return staleRevision(newest)
     settings.put({ name, revision: index, json })
     return succeeded({ revision: index })
   },

@@ -276,15 +276,3 @@ export function toProblemOrInternal(logger: Logger, error: unknown, about: objec
   logger.error({ requestId, ...about, err: error }, 'a request failed unexpectedly')
   return problem('internal', 'The server failed unexpectedly.', { requestId })
 }
-
-/** Returns null for a SoukError, and rethrows any other error. Pass it to `catch` if a page can do without the result. */
-export function ignoreExpected(error: unknown): null {
-  if (isSoukError(error)) return null
-  throw error
-}
-
-/** Returns null for `not-found`, and rethrows any other error. Pass it to `catch`. */
-export function ignoreNotFound(error: unknown): null {
-  if (isSoukError(error) && error.code === 'not-found') return null
-  throw error
-}

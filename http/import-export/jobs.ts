@@ -1,9 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import type { NodeApi } from '../../node/api.ts'
 import type { Logger } from '../../node/util/clock.ts'
-import { SoukError } from '../../node/util/errors.ts'
+import { ignoreExpected, SoukError } from '../../node/util/errors.ts'
 import { retainedImportJobsMax, concurrentImportsMax } from '../common/limits.ts'
-import { ignoreExpected, toProblemOrInternal } from '../common/problems.ts'
+import { toProblemOrInternal } from '../common/problems.ts'
 import type { ImportResponse, ImportJob } from '../common/response-schemas.ts'
 import { PreviewFiles } from './preview-files.ts'
 

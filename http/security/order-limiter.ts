@@ -3,10 +3,9 @@
 import type { NodeApi } from '../../node/api.ts'
 import type { DiscountRefusal } from '../../node/shop/discounts/discount.ts'
 import type { PlaceOrderResult, OrderRequest } from '../../node/shop/orders/order.ts'
-import { isSoukError } from '../../node/util/errors.ts'
+import { ignoreNotFound, isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
-import { ignoreNotFound } from '../common/problems.ts'
 import type { Budget } from './budgets.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 

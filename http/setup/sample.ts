@@ -6,10 +6,9 @@ import { catalogChangeItemsMax, type ProductChange } from '../../node/shop/catal
 import { paymentSetting } from '../../node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings, Seller } from '../../node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
-import { isSoukError } from '../../node/util/errors.ts'
+import { ignoreExpected, isSoukError } from '../../node/util/errors.ts'
 import type { Handle } from '../../node/util/ids.ts'
 import { collectionPath, showcaseSetting, type Showcase } from '../collections/collection.ts'
-import { ignoreExpected } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 
 /** The parts of the sample whose items are recognized by their content. */

@@ -73,6 +73,12 @@ export function ignoreExpected(error: unknown): null {
   return null
 }
 
+/** Returns null for `not-found`, and rethrows any other error. Pass it to `catch`. */
+export function ignoreNotFound(error: unknown): null {
+  if (isSoukError(error) && error.code === 'not-found') return null
+  throw error
+}
+
 /**
  * Rethrows an error that followed a side effect, which `what` describes.
  * @throws `outcome-unknown` for a SoukError, because its own code would tell the client that nothing happened.

@@ -12,8 +12,8 @@ import {
   type StripeRecord,
 } from '../../../node/shop/payments/payment.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
+import { ignoreExpected } from '../../../node/util/errors.ts'
 import { computeCommandId } from '../../common/input.ts'
-import { ignoreExpected } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 import type { FormValues } from '../../ui/fields.ts'
 import type { Html } from '../../ui/layout.ts'

@@ -3,9 +3,9 @@
 import type { Contact } from '../../../crdt/order-details.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { hasRates } from '../../../node/shop/quotes/checkout-settings.ts'
+import { ignoreNotFound } from '../../../node/util/errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { invalidAddress, readAddress, type ReadOptions } from '../../addresses/api-input.ts'
-import { ignoreNotFound } from '../../common/problems.ts'
 import type { AppContext } from '../../context.ts'
 
 type Attempt = { readonly user: UserId; readonly key: string }

@@ -1,9 +1,9 @@
 /** Who may open an order's pages: its shopper, or the holder of a signed link. */
 
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
+import { ignoreNotFound } from '../../../node/util/errors.ts'
 import { requireOrder } from '../../api/store/orders.ts'
 import { pathOrder } from '../../common/input.ts'
-import { ignoreNotFound } from '../../common/problems.ts'
 import { isLinkable, type LinkScope } from '../../security/order-links.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { View } from '../../ui/layout.ts'

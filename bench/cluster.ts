@@ -31,6 +31,12 @@ export type Limit = ({ readonly count: number } | { readonly durationMs: number 
 /** proc(5) counts CPU time in ticks of this length. */
 const tickMs = 10
 
+/** Older commits need the global Temporal, which some builds of Node.js lack. Both trees then load the polyfill. */
+const preload =
+  'Temporal' in globalThis
+    ? {}
+    : { NODE_OPTIONS: `--import=${import.meta.resolve('temporal-polyfill/global')}` }
+
 /** The nodes of one commit, and a client for them. */
 export class Cluster {
   readonly http = new HttpClient()
@@ -46,7 +52,9 @@ export class Cluster {
 
   /** Reserves ports and a directory for the Souk in `root`. A watchdog kills the nodes if this process dies. */
   static async prepare(root: string, { disablesBudgets = false, env }: ClusterOptions): Promise<Cluster> {
-    const prepared = await prepareCluster({ env: { ...env, SOUK_DISABLE_BUDGETS: String(disablesBudgets) } })
+    const prepared = await prepareCluster({
+      env: { ...preload, ...env, SOUK_DISABLE_BUDGETS: String(disablesBudgets) },
+    })
     prepared.cluster.release = root
     return new Cluster(prepared)
   }

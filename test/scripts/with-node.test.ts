@@ -35,6 +35,7 @@ function createMachine(programs: { readonly [name: string]: string }) {
   for (const path of ['node', 'with-node', 'souk', 'launch-cluster.sh', 'cluster/usage.txt'])
     fs.cpSync(join(root, 'scripts', path), join(checkout, 'scripts', path), { recursive: true })
   fs.mkdirSync(bin)
+  fs.mkdirSync(join(checkout, 'node_modules'))
   for (const path of toolPaths.trim().split('\n')) fs.symlinkSync(path, join(bin, path.split('/').at(-1)!))
   const add = (name: string, body: string): void =>
     writeProgram(join(bin, name), name === 'node' ? body : `echo "${name} $*" >>"$FAKES/calls"\n${body}`)
@@ -174,6 +175,13 @@ describe('an installation', () => {
     writeProgram(join(home, fs.globSync('*/conda/bin/node', { cwd: home })[0]!), unusableNode)
     expect(await run(script, 'status')).toEqual({ code: 1, stdout: '', stderr: 'unusable\n' })
   })
+})
+
+test('without packages, souk says how to install them', async () => {
+  const { run, checkout, calls } = createMachine({ conda })
+  fs.rmdirSync(join(checkout, 'node_modules'))
+  const stderr = `souk: the packages are not installed. Run npm ci in ${checkout}.\n`
+  expect([await run('souk', 'status'), calls()]).toEqual([{ code: 1, stdout: '', stderr }, []])
 })
 
 describe('the check', () => {

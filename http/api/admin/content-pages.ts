@@ -24,7 +24,7 @@ export const contentPageRoutes = [
   administrator('catalog:write').put('/api/admin/pages', {
     ...replaceSpec,
     summary: 'Replace all content pages. The footer lists them in this order',
-    body: pagesBodySchema.partial({ revision: true }),
+    body: pagesBodySchema.partial({ revision: true }).openapi('OwnPagesInput'),
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: pagesBodySchema },
     handler: (request) => replaceSetting(request, contentPagesSetting, request.body.pages),

@@ -33,8 +33,8 @@ const upload = administrator('catalog:write').post('/api/admin/images', {
   },
 })
 
-/** The endpoint that uploads a product image, at its current and its former URL. */
+/** The endpoint that uploads a product image, and its alias. */
 export const imageUploadRoutes = [
   upload,
-  { ...upload, path: '/api/admin/pictures', summary: 'Former URL of `POST /api/admin/images`' },
+  { ...upload, path: '/api/admin/pictures', summary: 'Alias of `POST /api/admin/images`' },
 ]

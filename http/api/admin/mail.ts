@@ -140,7 +140,7 @@ export const mailRoutes = [
   administrator('system').put('/api/admin/mail/settings', {
     summary: 'Set the sender’s and the merchant’s email address',
     headers: ifMatchHeader,
-    body: settingsBody.partial({ revision: true }),
+    body: settingsBody.partial({ revision: true }).openapi('MailSettingsInput'),
     responses: { 200: settingsBody },
     problems: ['precondition-failed', ...writeProblems],
     handler: (request) => replaceSetting(request, mailSetting, request.body),

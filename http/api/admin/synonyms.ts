@@ -32,7 +32,7 @@ export const synonymRoutes = [
   administrator('catalog:write').put('/api/admin/synonyms', {
     ...replaceSpec,
     summary: 'Replace all search synonyms',
-    body: synonymsBodySchema.partial({ revision: true }),
+    body: synonymsBodySchema.partial({ revision: true }).openapi('SynonymsInput'),
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: synonymsBodySchema },
     handler: (request) => replaceSetting(request, synonyms, request.body.groups),

@@ -181,7 +181,7 @@ export const adminWithdrawalRoutes = [
   administrator('catalog:write').put('/api/admin/legal', {
     ...replaceSpec,
     summary: 'Replace the legal settings',
-    body: legalBody.partial({ revision: true }),
+    body: legalBody.partial({ revision: true }).openapi('LegalSettingsInput'),
     responses: { 200: legalBody },
     handler: async (request) => {
       const { shop, body } = request

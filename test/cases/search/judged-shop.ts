@@ -32,7 +32,6 @@ export function toProduct(sample: SampleProduct, position: number): Product {
   const { title, description = '', category = '', tags = [], values = [], skus = [], barcodes = [] } = sample
   const variants = Array.from({ length: Math.max(1, values.length, skus.length) }, (_, number) => ({
     id: `v${position}_${number}`,
-    // Older releases need a SKU.
     sku: skus[number] ?? `v${position}_${number}`,
     title: '',
     options: values[number] === undefined ? {} : { Choice: values[number] },

@@ -4,12 +4,11 @@ import { loadLanguage, toLanguageCode } from '../../../node/shop/catalog/search/
 import type { ShopDatabase } from '../../fixtures/stores.ts'
 import { resultsMax, toPositions, toProduct, type Engine } from './judged-shop.ts'
 
-/** Returns an engine on the empty databases that `open` creates. They may be of release 0.9, which has no language. */
+/** Returns an engine on the empty databases that `open` creates. */
 export function createSoukEngine(open: () => ShopDatabase, nearest = true): Engine {
   return async ({ locale, products }) => {
     const shop = open()
-    if (Object.hasOwn(shop, 'textIndex'))
-      shop.textIndex.setLanguage(await loadLanguage(toLanguageCode(locale)))
+    shop.textIndex.setLanguage(await loadLanguage(toLanguageCode(locale)))
     shop.transaction((tables) =>
       products.forEach((one, position) => tables.products.put(toProduct(one, position))),
     )

@@ -32,10 +32,10 @@ export class RecoveryFence {
     const own = stores.log.identity().clusterId
     const members = stores.shop.members.all()
     const record = recoveryRecords.find(
-      (succession) =>
-        succession.from === own &&
-        members.some(({ id }) => id === succession.by) &&
-        isSignedBy(succession.by, toSignedText(succession), succession.signature),
+      (candidate) =>
+        candidate.from === own &&
+        members.some(({ id }) => id === candidate.by) &&
+        isSignedBy(candidate.by, toSignedText(candidate), candidate.signature),
     )
     if (own === null || record === undefined) return
     onFenced(formatFencedReason(own, record, members.find(({ id }) => id === record.by)?.node), record)

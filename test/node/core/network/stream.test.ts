@@ -1,4 +1,4 @@
-/** Release 0.10.0 reported a closed stream as a full queue, and so warned of an overload when a peer had only stopped. */
+/** A closed stream is not reported as a full queue, which would warn of an overload when a peer has only stopped. */
 
 import type { Stream } from '@libp2p/interface'
 import { expect, test } from 'vitest'

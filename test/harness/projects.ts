@@ -47,6 +47,24 @@ const projects: readonly Project[] = [
     isIsolated: true,
     ...inProcess,
   },
+  // Most tests in these files take a cluster through failures, or start programs, and need half a second or more.
+  {
+    name: 'scenarios',
+    globs: [
+      'node/core/cluster/{leases,removed-members,voters-cluster,incarnations/{fencing,incarnations}}.test.ts',
+      'node/core/homes/{balance,scale-out}.test.ts',
+      'node/core/log/wrong-clocks.test.ts',
+      'node/core/state/{consistency-check,damage,snapshot-crashes,snapshots}.test.ts',
+      'node/shop/carts/{complete,corruption,peers,slow-disk,stream}.test.ts',
+      'node/shop/catalog/{large-products,pull}.test.ts',
+      'node/shop/monitoring/{events,health-monitor}.test.ts',
+      'node/shop/orders/late-refusals.test.ts',
+      '{cli/commands,formats/older,scripts/sample-catalog}.test.ts',
+    ],
+    isQuick: false,
+    isIsolated: false,
+    ...inProcess,
+  },
   // The simulator starts one process per core.
   {
     name: 'simulator',

@@ -38,6 +38,8 @@ test('a primary that was paused with requests in flight serves none of them from
       const made = await api.request(primary, product, { method: 'PUT', token, json })
       expect(made.status).toBe(200)
       const etag = made.headers.get('etag') as string
+      // The guest's home server may not have received the product yet.
+      await waitForConvergence(cluster, nodes)
       const guest = await api.guest(other)
       expect((await api.add(guest.home, guest.token, sku)).status).toBe(200)
       const placed = await api.order(guest.home, guest.token, randomUUID(), { hash: '*' })

@@ -124,6 +124,9 @@ function toSessionParams(session: NewSession): Stripe.Checkout.SessionCreatePara
   return {
     mode: 'payment',
     line_items: [{ quantity: 1, price_data: price }],
+    // An account may default to either. The first makes Stripe the seller, and the second converts the price for a fee.
+    managed_payments: { enabled: false },
+    adaptive_pricing: { enabled: false },
     client_reference_id: order,
     metadata,
     payment_intent_data: { description: title, metadata },

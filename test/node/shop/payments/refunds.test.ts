@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { getLedger } from '../../../../node/shop/orders/ledger.ts'
 import { requestRefund } from '../../../../node/shop/payments/commands.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
-import { StripeShop } from './stripe-shop.ts'
+import { StripeShop, page } from './stripe-shop.ts'
 
 const oneLamp = { lines: [{ line: 0, quantity: 1 }] }
 
@@ -84,7 +84,6 @@ test('a refund spans several payments, and leaves the part of a transfer due', a
     amount: 100,
     currency: 'USD',
   }
-  const page = { title: '', email: null, locale: 'en', paidUrl: '', unpaidUrl: '' }
   shop.account.pay((await shop.gateway.createSession({ ...fields, ...page }, 'second')).id)
   await shop.deliver(shop.account.events.at(-1)!)
   await shop.change({ to: 'cancelled' })

@@ -6,6 +6,7 @@ import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulat
 import type { Event } from '../../../fixtures/stripe/account.ts'
 import { StripeConnection, signEvent } from '../../../fixtures/stripe/connection.ts'
 import type { Host } from '../../../sim/machines/host.ts'
+import { wallStartMs } from '../../../sim/machines/scheduler.ts'
 import { Customer } from '../orders/customer.ts'
 
 /** The page of every session in these tests. */
@@ -25,6 +26,7 @@ export class StripeShop extends StripeConnection {
   async start(): Promise<this> {
     await this.gateway.load()
     this.cluster = await stockedCluster(1, { hasOwnVoters: true, stripe: this.gateway })
+    this.account.nowMs = () => wallStartMs + this.cluster.scheduler.nowMs
     await this.cluster.run(this.node.api.quotes.configure({ ...initialCheckoutSettings, payWithinHours: 1 }))
     this.id = await this.place()
     return this

@@ -1,0 +1,36 @@
+/** No default of a Stripe account breaks or alters a session, and the fake refuses what Stripe does. */
+
+import { expect, test } from 'vitest'
+import { StripeConnection } from '../../../fixtures/stripe/connection.ts'
+import { StripeShop } from './stripe-shop.ts'
+
+test('on an account with Managed Payments and Adaptive Pricing, the merchant sells, in the shop’s currency', async () => {
+  const shop = await new StripeShop().start()
+  await shop.checkOut()
+  expect(shop.account.sessions).toMatchObject([{ adaptive_pricing: { enabled: false } }])
+})
+
+test.for<[object, string]>([
+  [{ managed_payments: undefined }, 'tax code'],
+  [{ payment_method_types: ['card'] }, 'unknown parameter: payment_method_types'],
+  [{ payment_intent_data: { title: 'x' } }, 'unknown parameter: payment_intent_data.title'],
+  [{ locale: 'de-AT' }, 'Invalid locale'],
+  [{ success_url: '/paid' }, 'Invalid success_url'],
+  [{ metadata: { note: 'x'.repeat(501) } }, 'Invalid metadata.note'],
+  [{ expires_at: 29 * 60 }, 'expires_at'],
+  [{ expires_at: 24 * 3_600 + 1 }, 'expires_at'],
+])('the fake refuses %j', async ([change, message]) => {
+  const { gateway, account } = new StripeConnection()
+  account.nowMs = () => 0
+  const { sessions } = (await gateway.load()).checkout
+  const price = { currency: 'usd', unit_amount: 100, product_data: { name: 'Order' } }
+  const valid = {
+    mode: 'payment',
+    line_items: [{ quantity: 1, price_data: price }],
+    managed_payments: { enabled: false },
+    success_url: 'https://shop.example',
+    expires_at: 30 * 60,
+  }
+  await sessions.create(valid)
+  await expect(sessions.create({ ...valid, ...change })).rejects.toThrow(message)
+})

@@ -161,6 +161,7 @@ export const pureFiles = [
   'shop/catalog/unit-price',
   'shop/catalog/validation',
   'shop/catalog/variant-matching',
+  'shop/events/delivery/deferred',
   'shop/events/delivery/queue',
   'shop/mail/classify',
   'shop/monitoring/event-messages',

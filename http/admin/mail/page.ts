@@ -97,7 +97,8 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
       audienceNames[audience],
       html`<a href="${mailHref(event, audience)}">View and resend</a>`,
     ])
-  const intro = 'The SMTP server refused these emails. Correct the address in the order, then resend.'
+  const intro =
+    'These emails were refused, or deferred for three days. Check the address in the order, then resend.'
   return rows.length === 0 ? '' : section('Undeliverable', table('list', [], rows), intro)
 }
 

@@ -32,8 +32,14 @@ export function listMailProblems({ isOn, nodes, queues, problem }: MailStatus, n
   if (!isOn) return []
   const findings: Finding[] = []
   const ageMs = (at: string | null): number => (at === null ? 0 : nowMs - Date.parse(at))
+  const late = queues.filter(({ state }) => ageMs(state.oldestAt) > slowMs)
   if (problem !== null) findings.push({ title: 'Emails are waiting', remedy: remedies[problem] })
-  else if (queues.some(({ state }) => ageMs(state.oldestAt) > slowMs))
+  else if (late.some(({ state }) => state.deferred > 0))
+    findings.push({
+      title: 'Some emails are deferred',
+      remedy: 'They are retried for three days, and delay no others. The Email page shows the reason.',
+    })
+  else if (late.length > 0)
     findings.push({
       title: 'Emails are delayed',
       remedy: 'The SMTP server is slow to accept them. Check its responses, and your provider’s status.',

@@ -85,6 +85,15 @@ export class LogClient {
   }
 
   /**
+   * Returns the term in which this node is the primary, with or without a lease, or null. What only the primary remembers lasts
+   * as long as this term. Only what it does to the outside needs `isPrimary`.
+   */
+  primaryTerm(): Term | null {
+    const { raft, halted } = this.#options.raftDriver
+    return raft.role === 'primary' && halted === null ? raft.term : null
+  }
+
+  /**
    * Returns whether every member's release has the feature level of a command or query. A node without a member list
    * assumes so, and leaves the decision to the primary.
    */

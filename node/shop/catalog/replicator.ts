@@ -117,7 +117,7 @@ export class CatalogReplicator {
       changed = true
       this.#options.metrics.add('catalog_versions_applied_total')
       this.#checkPendingDigest(record.version, record.digest)
-      if (this.#options.raftDriver.isPrimary()) {
+      if (this.#options.raftDriver.raft.role === 'primary') {
         this.#options.metrics.add('catalog_broadcasts_total')
         this.#options.rpc.publish(catalogTopic, record)
         // A newly connected member may miss the broadcast, so also announce the version number, which makes it pull.

@@ -7,7 +7,7 @@ import type { ShopTimeline } from './timeline.ts'
 /** The event feed: every change of the shop, once and in log order. */
 export const eventsModule = defineModule({
   name: 'events',
-  tables: { shop_events: 'voters' },
+  tables: { shop_events: 'voters', deferred_events: 'voters' },
   migrations: {
     shop: [
       `CREATE TABLE shop_events (
@@ -16,7 +16,20 @@ export const eventsModule = defineModule({
         type TEXT NOT NULL,
         subject TEXT NOT NULL,
         subject_version INTEGER NOT NULL
-      );`,
+      );
+      -- The events that wait for a retry. queue names a channel, a reader and its run. due_ms is null for an event that waits
+      -- for an earlier one of its subject.
+      CREATE TABLE deferred_events (
+        queue TEXT NOT NULL,
+        number INTEGER NOT NULL,
+        subject TEXT NOT NULL,
+        since_ms INTEGER NOT NULL,
+        due_ms INTEGER,
+        PRIMARY KEY (queue, number)
+      ) WITHOUT ROWID;
+      CREATE INDEX deferred_by_subject ON deferred_events (queue, subject, number);
+      CREATE INDEX scheduled_by_number ON deferred_events (queue, number) WHERE due_ms IS NOT NULL;
+      CREATE INDEX scheduled_by_due ON deferred_events (queue, due_ms) WHERE due_ms IS NOT NULL;`,
     ],
   },
   rows: ({ connection }, rows) => ({ events: new EventTable(connection, rows, rows.application.events) }),

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { runSchema, type Progress, type Run } from '../events/delivery/delivery.ts'
+import { runSchema, type Checkpoint, type Run } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
@@ -31,6 +31,8 @@ export const mailPolicy: QueuePolicy = {
   receiverBackoff: { minMs: 200, maxMs: 200_000 },
   droppedEventsMax: failedMailsMax,
   outlastsOutages: true,
+  // A password reset must not wait for a notice to the account's previous address.
+  isOrdered: (type) => type.startsWith('order.'),
 }
 
 /** The dependencies of the mail services. */
@@ -60,12 +62,12 @@ export class MailChannel implements Channel<Attempt> {
     return run === null ? [] : audiences.map((name) => ({ name, run, types: mailedEvents[name], mode: 'on' }))
   }
 
-  loadProgress(): readonly Progress[] {
-    return this.#context.stores.shop.mail.all()
+  table(): ProgressTable {
+    return this.#context.stores.shop.mail
   }
 
-  async saveProgress(progress: Progress[]): Promise<void> {
-    await this.#context.log.submit(saveMailProgress, { progress })
+  saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {
+    return this.#context.log.submit(saveMailProgress, checkpoint, { waitLocal: true })
   }
 
   async send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }> {

@@ -12,7 +12,7 @@ export const mailModule = defineModule({
   name: 'mail',
   needs: [settingsModule, eventsModule],
   meta: { mail_progress: 'voters' },
-  rows: ({ meta }) => ({ mail: new ProgressTable(meta, 'mail_progress') }),
+  rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
   rpcs: [mailReportRpc, resendMailRpc],
   commands: [saveMailProgress],
   digest: null,

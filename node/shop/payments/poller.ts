@@ -26,8 +26,8 @@ const eventsIntervalMinMs = 60_000
 /** Stripe may list an event some time after its creation, so each pass starts this long before the newest known one. */
 const eventsOverlapSeconds = 300
 
-/** A pass through Stripe's events, newest first. `queue` is the rest of the current page. */
-type Pass = { cursor: string | null; newestSeconds: number; queue: Notice[] }
+/** A pass through Stripe's events, newest first. `queue` is the rest of the current page. After a failure, it is repeated. */
+type Pass = { cursor: string | null; newestSeconds: number; queue: Notice[]; hasFailed: boolean }
 
 /** While this node is the primary, makes requested refunds, and asks Stripe for everything that a webhook would tell. */
 export class StripePoller {
@@ -51,7 +51,7 @@ export class StripePoller {
   start(): void {
     const { clock, raftDriver, shop } = this.#context
     raftDriver.applied.on((batch) => {
-      if (!this.#context.log.isPrimary()) return
+      if (this.#context.log.primaryTerm() === null) return
       for (const { id } of collectEffects(batch, orderChanged))
         if (this.#changed.size < rememberedMax && shop.stripe.isOpen(id)) this.#changed.add(id)
       if (this.#changed.size > 0) clock.defer(() => this.#startChanged())
@@ -61,7 +61,7 @@ export class StripePoller {
   }
 
   #hasRoom(): boolean {
-    return this.#startsLeft > 0 && this.#running.size < ordersMax
+    return this.#startsLeft > 0 && this.#running.size < ordersMax && this.#context.log.isPrimary()
   }
 
   #startChanged(): void {
@@ -72,7 +72,7 @@ export class StripePoller {
   }
 
   #tick(): void {
-    if (!this.#context.log.isPrimary()) return this.#changed.clear()
+    if (this.#context.log.primaryTerm() === null) return this.#changed.clear()
     const { clock, shop } = this.#context
     this.#startsLeft = ordersMax
     this.#startChanged()
@@ -120,10 +120,10 @@ export class StripePoller {
     if (clock.monotonicMs() < events.dueMs) return
     try {
       const pass = (events.pass = await this.#fill(events.pass, events.sinceSeconds))
-      await this.#handleSome(pass.queue)
+      await this.#handleSome(pass)
       if (pass.queue.length > 0 || pass.cursor !== null) return
       const sinceSeconds = pass.newestSeconds - eventsOverlapSeconds
-      if (sinceSeconds > events.sinceSeconds) {
+      if (!pass.hasFailed && sinceSeconds > events.sinceSeconds) {
         events.sinceSeconds = sinceSeconds
         events.changedMs = clusterTime.nowMs()
       }
@@ -144,16 +144,19 @@ export class StripePoller {
       cursor: next,
       newestSeconds: Math.max(newestSeconds, pass?.newestSeconds ?? 0),
       queue: [...notices],
+      hasFailed: pass?.hasFailed ?? false,
     }
   }
 
-  async #handleSome(queue: Notice[]): Promise<void> {
+  async #handleSome(pass: Pass): Promise<void> {
+    const { queue } = pass
     for (let asked = 0; asked < ordersMax && queue.length > 0; queue.shift()) {
       if (!this.#isNews(queue[0]!)) continue
       asked += 1
       await this.#reconciler.handle(queue[0]!).catch((error: unknown) => {
-        // An object that Stripe no longer has must not block the events behind it.
-        if (getFailure(error) !== 'missing') throw error
+        // An event that fails must not block those behind it. The next pass finds it again, unless Stripe has lost its object.
+        if (!isSoukError(error)) throw error
+        if (getFailure(error) !== 'missing') pass.hasFailed = true
       })
     }
   }

@@ -1,6 +1,6 @@
 import type { Core } from '../../core/wiring.ts'
 import { ignoreExpected } from '../../util/errors.ts'
-import type { Delivery, Progress } from '../events/delivery/delivery.ts'
+import type { Checkpoint, Delivery } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import type { ProgressTable } from '../events/delivery/progress-table.ts'
 import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/queue.ts'
@@ -19,6 +19,7 @@ export const webhookPolicy: QueuePolicy = {
   receiverBackoff: { minMs: 1_000, maxMs: 300_000 },
   droppedEventsMax,
   outlastsOutages: false,
+  isOrdered: () => true,
 }
 
 /** The dependencies of the webhook services. */
@@ -56,12 +57,12 @@ export class WebhookChannel implements Channel<Delivery> {
     })
   }
 
-  loadProgress(): readonly Progress[] {
-    return this.#context.stores.shop.webhooks.all()
+  table(): ProgressTable {
+    return this.#context.stores.shop.webhooks
   }
 
-  async saveProgress(progress: Progress[]): Promise<void> {
-    await this.#context.log.submit(saveProgress, { progress })
+  saveCheckpoint(checkpoint: Checkpoint): Promise<boolean> {
+    return this.#context.log.submit(saveProgress, checkpoint, { waitLocal: true })
   }
 
   async send(name: string, event: FeedEvent): Promise<Delivery & { readonly outcome: DeliveryOutcome }> {

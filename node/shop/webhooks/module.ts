@@ -12,7 +12,7 @@ export const webhooksModule = defineModule({
   name: 'webhooks',
   needs: [settingsModule, eventsModule],
   meta: { webhook_progress: 'voters' },
-  rows: ({ meta }) => ({ webhooks: new ProgressTable(meta, 'webhook_progress') }),
+  rows: ({ connection, meta }) => ({ webhooks: new ProgressTable(connection, meta, 'webhook_progress') }),
   rpcs: [webhookReportRpc],
   commands: [saveProgress],
   digest: null,

@@ -1,5 +1,6 @@
-/** The customers' e-mail, through an SMTP server that fails every third message. */
+/** The customers' e-mail, through an SMTP server that fails every third message, and keeps deferring some addresses. */
 
+import { crc32 } from 'node:zlib'
 import { TestSmtpServer } from '../../fixtures/smtp-server.ts'
 import { compareWithMailbox } from '../checkers/mail.ts'
 import { noteStuck, readPlacedOrders } from '../final.ts'
@@ -8,6 +9,11 @@ import type { MailRecord } from '../provider-records.ts'
 
 const failsEvery = 3
 const confirmationSubject = /^Subject: Order (\S+) confirmed\r$/m
+
+/** Returns whether the server defers an address until all others have their confirmations. It does so for a quarter. */
+function isDeferred(address: string): boolean {
+  return crc32(address) % 4 === 0
+}
 
 /** Runs the SMTP server, and records the confirmations that it gets. */
 export class Mailboxes {
@@ -23,17 +29,22 @@ export class Mailboxes {
     const host = this.#cluster.network.clients
     const server = await this.#server.listen(host)
     server.failsEvery = failsEvery
+    server.defers = isDeferred
     return { SOUK_SMTP_URL: `smtp://${host}:${server.port}?tls=off` }
   }
 
   /** Sets the sender, and waits until e-mail is on. Call it before any order is placed. */
   async open(): Promise<void> {
-    const json = { senderAddress: 'shop@chaos.test', merchantAddress: null, revision: 0 }
-    await this.#cluster.administer('/api/admin/mail/settings', { method: 'PUT', json })
+    await this.#setSender('shop@chaos.test', 0)
     await until('e-mail is on', async () => {
       const status = await this.#cluster.administer('/api/admin/mail', { method: 'GET' })
       return (status.json as { enabled: boolean }).enabled ? null : 'it is off'
     })
+  }
+
+  async #setSender(senderAddress: string, revision: number): Promise<void> {
+    const json = { senderAddress, merchantAddress: null, revision }
+    await this.#cluster.administer('/api/admin/mail/settings', { method: 'PUT', json })
   }
 
   /** Ends the failures, because each one doubles the wait for an e-mail. */
@@ -57,6 +68,16 @@ export class Mailboxes {
       }),
       failures: this.#server.failureCount,
     })
+    const findMissing = (): string | null => {
+      const confirmed = new Set(read().confirmations.map(({ number }) => number))
+      return orders.find(({ number, email }) => !isDeferred(email) && !confirmed.has(number))?.number ?? null
+    }
+    await noteStuck(this.#cluster, () =>
+      until('every order is confirmed, except the deferred ones', async () => findMissing()),
+    )
+    this.#server.defers = () => false
+    // A changed setting ends the backoff.
+    await this.#setSender('orders@chaos.test', 1)
     await noteStuck(this.#cluster, () =>
       until('every order is confirmed', async () => [...compareWithMailbox(read())][0] ?? null),
     )

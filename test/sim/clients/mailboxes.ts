@@ -9,7 +9,15 @@ const setupAttemptsMax = 20
 const setupPauseMs = 500
 const merchantAddress = 'merchant@sim.test'
 
-/** The shop's e-mails, through an SMTP server that fails every third time and has outages. Every order has its confirmation (P22). */
+/** Returns whether the SMTP server defers this e-mail until the end of the run. It does so for a quarter of the orders. */
+function isDeferred(subject: string): boolean {
+  return /[0-3]$/.test(subject)
+}
+
+/**
+ * The shop's e-mails, through an SMTP server that fails every third time, has outages, and keeps deferring some of them. Every
+ * order has its confirmation (P22).
+ */
 export class Mailboxes {
   readonly #cluster: Cluster
   readonly #client: Client
@@ -26,9 +34,15 @@ export class Mailboxes {
     const { network } = this.#cluster
     network.hasSmtp = () => true
     network.mailServer.failsEvery = 3
+    network.mailServer.refuse = ({ subject }) =>
+      isDeferred(subject) ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 try again later' } : null
+    return await this.#setSender('shop@sim.test')
+  }
+
+  async #setSender(senderAddress: string): Promise<boolean> {
     for (let attempt = 0; attempt < setupAttemptsMax; attempt += 1) {
       const { outcome } = await this.#client.callAnyNode(async ({ settings, mail }) => {
-        await settings.update(mailSetting, () => ({ senderAddress: 'shop@sim.test', merchantAddress }))
+        await settings.update(mailSetting, () => ({ senderAddress, merchantAddress }))
         return mail.isConfigured()
       })
       if (outcome.kind === 'done' && outcome.value) return true
@@ -58,20 +72,36 @@ export class Mailboxes {
     return ids
   }
 
-  /** Waits for the confirmation and the merchant's copy of every placed order, and checks that each has one Message-ID. */
+  /** Waits for these e-mails. */
+  async #expect(names: readonly string[], limitMs: number): Promise<void> {
+    const findMissing = (): string | undefined => {
+      const ids = this.#messageIds()
+      return names.find((name) => !ids.has(name))
+    }
+    for (let waitedMs = 0; findMissing() !== undefined && waitedMs < limitMs; waitedMs += setupPauseMs)
+      await this.#cluster.runFor(setupPauseMs)
+    if (findMissing() !== undefined)
+      this.#cluster.violation(`P22: the e-mail ${findMissing()} was never sent`)
+  }
+
+  /**
+   * Waits for the confirmation and the merchant's copy of every placed order, and checks that each has one Message-ID. The
+   * others must arrive while the deferred ones still wait.
+   */
   async check(limitMs: number): Promise<void> {
     const cluster = this.#cluster
     const incarnation = voters(cluster.incarnations())[0]?.incarnation
     const expected = [...(incarnation === undefined ? [] : allOrders(incarnation).values())]
       .filter(({ number }) => number !== null)
       .flatMap(({ id }) => [`customer order.placed ${id}`, `merchant order.placed ${id}`])
-    const findMissing = (): string | undefined => {
-      const ids = this.#messageIds()
-      return expected.find((name) => !ids.has(name))
-    }
-    for (let waitedMs = 0; findMissing() !== undefined && waitedMs < limitMs; waitedMs += setupPauseMs)
-      await cluster.runFor(setupPauseMs)
-    if (findMissing() !== undefined) cluster.violation(`P22: the e-mail ${findMissing()} was never sent`)
+    await this.#expect(
+      expected.filter((name) => !isDeferred(name)),
+      limitMs,
+    )
+    cluster.network.mailServer.refuse = () => null
+    // A changed setting ends the backoff.
+    await cluster.finish(this.#setSender('orders@sim.test'), limitMs)
+    await this.#expect(expected, limitMs)
     const confirmations = [...this.#messageIds()].filter(([name]) => expected.includes(name))
     const ids = new Set(confirmations.flatMap(([, own]) => [...own]))
     if (ids.size !== confirmations.length || confirmations.some(([, own]) => own.size > 1))

@@ -3,8 +3,10 @@ import { text } from '../../../util/id-schemas.ts'
 
 /** The valid names of a reader. */
 export const readerNamePattern = /^[a-z0-9][a-z0-9-]{0,39}$/
-/** The most undelivered events queued per reader, so that the queues fit in a log entry. Others wait in the feed. */
-export const pendingEventsMax = 500
+/** The most events per reader that are in flight or about to be sent. It keeps a checkpoint small enough for a log entry. */
+export const activeEventsMax = 200
+/** The most changes to a reader's deferred queue in one checkpoint. */
+export const deferredChangesMax = 400
 /** Delivery attempts that a node retains in memory per reader. */
 export const recentDeliveriesMax = 30
 
@@ -15,24 +17,47 @@ export type Run = z.infer<typeof runSchema>
 
 const time = z.int().min(0)
 
-/** Returns the schema of a reader's checkpoint that remembers up to `droppedEventsMax` dropped events. */
-export function createProgressSchema(droppedEventsMax: number) {
-  return z.object({
+const eventNumber = z.int().min(1)
+
+/** Returns the schema of a channel's checkpoint that remembers up to `droppedEventsMax` dropped events per reader. */
+export function createCheckpointSchema(readersMax: number, droppedEventsMax: number) {
+  const progress = z.object({
     name: text().regex(readerNamePattern),
     /** The id of the reader's run when this progress was saved. Progress with another id is ignored. */
     run: text().max(40),
-    /** The feed cursor. All events up to it were delivered or dropped, except those in `pending`. */
+    /** The feed cursor. All events up to it were delivered or dropped, except the active and the deferred ones. */
     cursor: z.int().min(0),
-    /** Pending events, as the event number and the cluster time of its first failure (0 if none). */
-    pending: z.array(z.tuple([z.int().min(1), time])).max(pendingEventsMax),
+    /** Active events, as the event number and the cluster time of its first failure (0 if none). */
+    active: z.array(z.tuple([eventNumber, time])).max(activeEventsMax),
+    deferredCount: z.int().min(0),
     /** The cluster time of the first failure since the last success, or 0. */
     failingSinceMs: time,
+    /** Failures before this cluster time count toward no retry window. It is 0 while the reader is off. */
+    windowStartMs: time,
     /** Recently dropped events, newest last. */
-    dropped: z.array(z.object({ event: z.int().min(1), atMs: time })).max(droppedEventsMax),
+    dropped: z.array(z.object({ event: eventNumber, atMs: time })).max(droppedEventsMax),
+  })
+  const reader = z.object({
+    progress,
+    /** The events that were deferred since the last checkpoint: number, `sinceMs` and `dueMs`. */
+    deferred: z.array(z.tuple([eventNumber, time, time.nullable()])).max(deferredChangesMax),
+    /** The events that have left the deferred queue since then. */
+    removed: z.array(eventNumber).max(deferredChangesMax),
+  })
+  return z.object({
+    /** Precondition: the number of earlier checkpoints. The changes make sense only on top of the last one. */
+    revision: z.int().min(0),
+    /** The random id of the dispatcher that proposes it. */
+    writer: text().max(40),
+    readers: z.array(reader).max(readersMax),
   })
 }
-/** A reader's checkpoint. It is committed to the log, so that the next primary resumes from it. */
-export type Progress = z.infer<ReturnType<typeof createProgressSchema>>
+/** A channel's checkpoint. It is committed to the log, so that the next primary resumes from it. */
+export type Checkpoint = z.infer<ReturnType<typeof createCheckpointSchema>>
+/** One reader's part of a checkpoint. */
+export type ReaderCheckpoint = Checkpoint['readers'][number]
+/** How far a reader has come. */
+export type Progress = ReaderCheckpoint['progress']
 
 /** One delivery attempt and its response. */
 export const deliverySchema = z.object({
@@ -55,6 +80,8 @@ export type Delivery = z.infer<typeof deliverySchema>
 export const readerStateSchema = z.object({
   /** The number of queued events that are not delivered yet. */
   waiting: z.int().min(0),
+  /** How many of them are in the deferred queue. */
+  deferred: z.int().min(0),
   /** True if the feed has later events that are not queued yet. */
   hasMore: z.boolean(),
   /** The time of the oldest queued event. */

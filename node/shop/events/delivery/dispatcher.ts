@@ -5,7 +5,8 @@ import { CoalescedTask, noPrimary, overloaded } from '../../../util/timing.ts'
 import { matchesTypeFilter, type FeedEvent } from '../event.ts'
 import type { EventRow, FeedRows } from '../events-table.ts'
 import type { EventFeed } from '../feed.ts'
-import type { Progress, ReaderState, Run } from './delivery.ts'
+import type { Checkpoint, Progress, ReaderState, Run } from './delivery.ts'
+import type { ProgressTable } from './progress-table.ts'
 import { DeliveryQueue, type DeliveryOutcome, type NextStep, type QueuePolicy } from './queue.ts'
 
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
@@ -30,12 +31,12 @@ export type Channel<Attempt> = {
   /** The most delivery attempts per `tickIntervalMs`, for all readers together. */
   readonly attemptsPerTick: number
   readers(): readonly Reader[]
-  loadProgress(): readonly Progress[]
-  /** Commits the progress of all readers to the log. */
-  saveProgress(progress: Progress[]): Promise<unknown>
+  table(): ProgressTable
+  /** Commits a checkpoint to the log, and waits until this node has applied it. Returns the result of `ProgressTable.put`. */
+  saveCheckpoint(checkpoint: Checkpoint): Promise<boolean>
   /** Makes one attempt. Never rejects, and resolves within a bounded time. */
   send(reader: string, event: FeedEvent): Promise<Attempt & { readonly outcome: DeliveryOutcome }>
-  /** Called after each attempt, unless the reader's run or the primary has changed meanwhile. */
+  /** Called after each attempt, unless the reader's run has ended or another primary has taken over meanwhile. */
   onAttempt(reader: string, attempt: Attempt, next: NextStep): void
 }
 
@@ -48,17 +49,22 @@ type Subscription = { readonly run: string; readonly queue: DeliveryQueue; attem
 export class Dispatcher<Attempt> {
   readonly #context: DispatcherContext
   readonly #channel: Channel<Attempt>
-  /** Empty unless this node is the primary. */
+  /** They outlast a pause, and even a term: until another node saves a checkpoint, they are newer than the saved progress. */
   readonly #subscriptions = new Map<string, Subscription>()
   readonly #dispatchTask: CoalescedTask
   /** The Raft term in which this node began dispatching. Null until it has the latest saved progress. */
   #term: number | null = null
+  /** Marks the checkpoints of this dispatcher. */
+  readonly #writer: string
+  /** The newest checkpoint that the queues have seen. */
+  #revision = 0
   #isTakingOver = false
-  #isCheckpointing = false
+  #checkpointing: Promise<void> | null = null
 
   constructor(context: DispatcherContext, channel: Channel<Attempt>) {
     this.#context = context
     this.#channel = channel
+    this.#writer = Buffer.from(context.random.bytes(8)).toString('hex')
     this.#dispatchTask = new CoalescedTask(context.clock, async () => this.#dispatch())
     context.raftDriver.applied.on(() => this.#scheduleDispatch())
   }
@@ -68,7 +74,10 @@ export class Dispatcher<Attempt> {
     for (const subscription of this.#subscriptions.values())
       subscription.attemptsLeft = Math.ceil(this.#channel.attemptsPerTick / this.#subscriptions.size)
     this.#dispatch()
-    this.#checkpoint()
+    this.#checkpoint().catch((error: unknown) => {
+      const data = { channel: this.#channel.name, reason: String(error) }
+      this.#context.logger.debug(data, 'failed to checkpoint deliveries')
+    })
   }
 
   /** Ends every backoff, because the cause of the failures may be gone. */
@@ -83,10 +92,13 @@ export class Dispatcher<Attempt> {
   async redeliver(name: string, number: number): Promise<void> {
     this.#dispatch()
     const queue = this.#subscriptions.get(name)?.queue
-    if (queue === undefined) throw noPrimary('the primary is not delivering yet')
+    if (queue === undefined || this.#term === null) throw noPrimary('the primary is not delivering yet')
     const row = this.#findEventRow(number)
     if (row !== undefined && !queue.requeue(row)) throw overloaded('too many deliveries are waiting')
-    await this.#channel.saveProgress(this.#progress())
+    // A checkpoint that is already in flight lacks the event.
+    await this.#checkpointing?.catch(ignoreExpected)
+    this.#dispatch()
+    await this.#checkpoint()
   }
 
   /** Returns each reader's delivery state, or null if this node is not dispatching. */
@@ -97,7 +109,7 @@ export class Dispatcher<Attempt> {
 
   /** Returns the metrics: the number of pending events, and the longest current failure duration. */
   counts(): { readonly waiting: number; readonly failingMs: number } {
-    const queues = [...this.#subscriptions.values()].map(({ queue }) => queue)
+    const queues = this.#term === null ? [] : [...this.#subscriptions.values()].map(({ queue }) => queue)
     const nowMs = this.#context.clusterTime.nowMs()
     const failing = queues.map(({ failingSinceMs }) => (failingSinceMs === 0 ? 0 : nowMs - failingSinceMs))
     return {
@@ -112,6 +124,7 @@ export class Dispatcher<Attempt> {
     const { failingSinceMs, dropped } = queue.progress()
     return {
       waiting: queue.pendingCount,
+      deferred: queue.deferred.size,
       hasMore: queue.cursor < events.newest(),
       oldestAt: oldest === undefined ? null : formatInstant(oldest.atMs),
       failingSince: failingSinceMs === 0 ? null : this.#toWallTime(failingSinceMs),
@@ -126,26 +139,35 @@ export class Dispatcher<Attempt> {
   }
 
   #scheduleDispatch(): void {
-    if (this.#subscriptions.size > 0) this.#dispatchTask.schedule()
+    if (this.#term !== null && this.#subscriptions.size > 0) this.#dispatchTask.schedule()
   }
 
   #dispatch(): void {
     const { log } = this.#context
     const readers = this.#channel.readers()
-    const term = log.isPrimary() ? (log.primary()?.term ?? null) : null
+    const term = log.primaryTerm()
+    this.#dropOutdatedQueues()
     if (term !== this.#term) {
       this.#term = null
-      this.#subscriptions.clear()
       if (term !== null && readers.length > 0) this.#takeOver(term)
     }
     if (this.#term === null) return
     this.#syncSubscriptions(readers)
+    // Without the lease, another node may be sending already.
+    if (!log.isPrimary()) return
     for (const reader of readers) {
       const subscription = this.#subscriptions.get(reader.name)
       if (subscription === undefined) continue
       if (reader.mode === 'on') this.#deliverDue(reader, subscription)
       else if (reader.mode === 'off') subscription.queue.resetFailures()
     }
+  }
+
+  /** Drops the queues if another dispatcher has saved a checkpoint. They are then loaded from it. */
+  #dropOutdatedQueues(): void {
+    const { revision, writer } = this.#channel.table().get()
+    if (revision !== this.#revision && writer !== this.#writer) this.#subscriptions.clear()
+    this.#revision = revision
   }
 
   /** Starts dispatching as the new primary, after a linearizable read brings the saved progress up to date. */
@@ -174,16 +196,19 @@ export class Dispatcher<Attempt> {
     for (const { name, run } of readers) {
       if (this.#subscriptions.get(name)?.run === run.id) continue
       const findSubject = (number: number): string | null => this.#findEventRow(number)?.subject ?? null
-      const queue = new DeliveryQueue(policy, this.#loadProgress(name, run), findSubject)
+      const progress = this.#loadProgress(name, run)
+      const rows = this.#channel.table().deferredRows(progress)
+      const queue = new DeliveryQueue(policy, progress, rows, findSubject)
       const attemptsLeft = Math.ceil(attemptsPerTick / names.size)
       this.#subscriptions.set(name, { run: run.id, queue, attemptsLeft })
     }
   }
 
   #loadProgress(name: string, { id, after }: Run): Progress {
-    const checkpoints = this.#channel.loadProgress()
-    const initial = { name, run: id, cursor: after, pending: [], failingSinceMs: 0, dropped: [] }
-    return checkpoints.find((checkpoint) => checkpoint.name === name && checkpoint.run === id) ?? initial
+    const { progress } = this.#channel.table().get()
+    const empty = { active: [], deferredCount: 0, failingSinceMs: 0, windowStartMs: 0, dropped: [] }
+    const saved = progress.find((reader) => reader.name === name && reader.run === id)
+    return saved ?? { name, run: id, cursor: after, ...empty }
   }
 
   #findEventRow(number: number): EventRow | undefined {
@@ -221,44 +246,52 @@ export class Dispatcher<Attempt> {
       if (matchesTypeFilter(types, row.type)) wanted.push(row)
     }
     queue.enqueue(wanted, cursor)
-    if (wanted.length < capacity) this.#scheduleDispatch()
+    if (queue.capacity > 0) this.#scheduleDispatch()
   }
 
   #send(name: string, queue: DeliveryQueue, number: number): void {
-    const { feed, clusterTime, random, clock } = this.#context
+    const { feed, clusterTime, random, clock, logger } = this.#context
     const row = this.#findEventRow(number)
-    // The event has expired from the feed, which retains two million.
-    if (row === undefined) return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
+    if (row === undefined) {
+      const data = { channel: this.#channel.name, reader: name, event: number }
+      logger.error(data, 'an event expired from the feed before it was delivered')
+      return void queue.recordOutcome(number, 'skipped', clusterTime.nowMs(), 0)
+    }
     void this.#channel.send(name, feed.toEvent(row)).then((attempt) => {
-      if (clock.isStopped || this.#subscriptions.get(name)?.queue !== queue) return
+      if (clock.isStopped) return
+      this.#dropOutdatedQueues()
+      if (this.#subscriptions.get(name)?.queue !== queue) return
       const next = queue.recordOutcome(number, attempt.outcome, clusterTime.nowMs(), random.next())
       this.#channel.onAttempt(name, attempt, next)
       this.#scheduleDispatch()
     })
   }
 
-  #progress(): Progress[] {
-    return [...this.#subscriptions.values()].map(({ queue }) => queue.progress())
+  /** Commits the progress of all readers, unless a checkpoint is in flight. Call `#dispatch` first, which updates the queues. */
+  #checkpoint(): Promise<void> {
+    this.#checkpointing ??= this.#saveChanges().finally(() => {
+      this.#checkpointing = null
+    })
+    return this.#checkpointing
   }
 
-  /** Commits the progress of all readers to the log, if it has changed. */
-  #checkpoint(): void {
-    const { log, logger } = this.#context
-    // `#term` is null until a new primary has applied the last checkpoint. Saving earlier could overwrite newer progress.
-    if (this.#isCheckpointing || this.#term === null || !log.isPrimary()) return
-    const progress = this.#progress()
-    if (JSON.stringify(progress) === JSON.stringify(this.#channel.loadProgress())) return
-    this.#isCheckpointing = true
-    this.#channel
-      .saveProgress(progress)
-      .catch((error: unknown) =>
-        logger.debug(
-          { channel: this.#channel.name, reason: String(error) },
-          'failed to checkpoint deliveries',
-        ),
-      )
-      .finally(() => {
-        this.#isCheckpointing = false
-      })
+  async #saveChanges(): Promise<void> {
+    const table = this.#channel.table()
+    if (this.#term === null) return
+    const confirmations: (() => void)[] = []
+    const readers = [...this.#subscriptions.values()].map(({ queue }) => {
+      const { confirm, ...changes } = queue.deferred.listChanges()
+      confirmations.push(confirm)
+      return { progress: queue.progress(), ...changes }
+    })
+    const hasChanged =
+      readers.some(({ deferred, removed }) => deferred.length + removed.length > 0) ||
+      JSON.stringify(readers.map(({ progress }) => progress)) !== JSON.stringify(table.get().progress)
+    if (!hasChanged && table.findEndedQueue() === null) return
+    const revision = this.#revision
+    const isSaved = await this.#channel.saveCheckpoint({ revision, writer: this.#writer, readers })
+    if (!isSaved) throw noPrimary('another checkpoint was committed first')
+    if (!this.#context.clock.isStopped && table.get().revision > revision)
+      for (const confirm of confirmations) confirm()
   }
 }

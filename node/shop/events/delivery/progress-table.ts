@@ -1,21 +1,92 @@
+import type { Connection } from '../../../core/sqlite/connection.ts'
 import type { Meta } from '../../../core/sqlite/meta.ts'
-import type { Progress } from './delivery.ts'
+import type { DeferredEvent, DeferredRows } from './deferred.ts'
+import type { Checkpoint, Progress } from './delivery.ts'
 
-/** Stores the progress of a channel's readers on voters, as one small value in the `meta` table. */
+/** The most rows of ended runs that one checkpoint deletes, which takes a few milliseconds. */
+const purgeBatchSize = 1_000
+
+/** The last checkpoint of a channel. `revision` counts the checkpoints. */
+type Saved = Pick<Checkpoint, 'revision' | 'writer'> & { readonly progress: readonly Progress[] }
+const nothingSaved: Saved = { revision: 0, writer: '', progress: [] }
+
+const select = 'SELECT number, subject, since_ms AS sinceMs, due_ms AS dueMs FROM deferred_events'
+
+/** Stores the progress of a channel's readers on voters: one small value in `meta`, and their rows of `deferred_events`. */
 export class ProgressTable {
+  readonly #connection: Connection
   readonly #meta: Meta
   readonly #key: string
 
-  constructor(meta: Meta, key: string) {
+  constructor(connection: Connection, meta: Meta, key: string) {
+    this.#connection = connection
     this.#meta = meta
     this.#key = key
   }
 
-  all(): readonly Progress[] {
-    return this.#meta.get<readonly Progress[]>(this.#key, [])
+  get(): Saved {
+    return this.#meta.get(this.#key, nothingSaved)
   }
 
-  put(progress: readonly Progress[]): void {
-    this.#meta.set(this.#key, progress)
+  /** Applies a checkpoint. Returns false, and changes nothing, if another was applied since its proposer read `revision`. */
+  put({ revision, writer, readers }: Checkpoint): boolean {
+    if (revision !== this.get().revision) return false
+    const progress = readers.map((reader) => reader.progress)
+    this.#meta.set(this.#key, { revision: revision + 1, writer, progress })
+    const connection = this.#connection
+    const insertSql = `INSERT OR REPLACE INTO deferred_events
+      VALUES (?, ?, ifnull((SELECT subject FROM shop_events WHERE number = ?), ''), ?, ?)`
+    for (const reader of readers) {
+      const queue = this.#toQueue(reader.progress)
+      for (const number of reader.removed)
+        connection.run('DELETE FROM deferred_events WHERE queue = ? AND number = ?', queue, number)
+      for (const [number, sinceMs, dueMs] of reader.deferred)
+        connection.run(insertSql, queue, number, number, sinceMs, dueMs)
+    }
+    const ended = this.findEndedQueue()
+    const purgeSql = `DELETE FROM deferred_events WHERE queue = ?
+      AND number IN (SELECT number FROM deferred_events WHERE queue = ? ORDER BY number LIMIT ?)`
+    if (ended !== null) connection.run(purgeSql, ended, ended, purgeBatchSize)
+    return true
+  }
+
+  /** Returns a queue of this channel that still has rows although its run has ended, or null. */
+  findEndedQueue(): string | null {
+    const current = new Set(this.get().progress.map((progress) => this.#toQueue(progress)))
+    const sql = 'SELECT queue FROM deferred_events WHERE queue > ? ORDER BY queue LIMIT 1'
+    let queue: string | undefined = `${this.#key} `
+    do queue = this.#connection.one<{ queue: string }>(sql, queue)?.queue
+    while (queue !== undefined && current.has(queue))
+    return queue?.startsWith(`${this.#key} `) === true ? queue : null
+  }
+
+  /** Returns the reads of one run's deferred events. */
+  deferredRows(run: Pick<Progress, 'name' | 'run'>): DeferredRows {
+    const queue = this.#toQueue(run)
+    const all = (sql: string, value: string | number, limit: number): DeferredEvent[] =>
+      this.#connection.all<DeferredEvent>(sql, queue, value, limit)
+    return {
+      after: (number, limit) =>
+        all(`${select} WHERE queue = ? AND number > ? ORDER BY number LIMIT ?`, number, limit),
+      ofSubject: (subject, limit) =>
+        all(
+          `${select} INDEXED BY deferred_by_subject WHERE queue = ? AND subject = ? ORDER BY number LIMIT ?`,
+          subject,
+          limit,
+        ),
+      scheduledAfter: (number, limit) =>
+        all(
+          `${select} INDEXED BY scheduled_by_number WHERE queue = ? AND due_ms IS NOT NULL AND number > ?
+            ORDER BY number LIMIT ?`,
+          number,
+          limit,
+        ),
+      due: (nowMs, limit) =>
+        all(`${select} WHERE queue = ? AND due_ms <= ? ORDER BY due_ms LIMIT ?`, nowMs, limit),
+    }
+  }
+
+  #toQueue({ name, run }: Pick<Progress, 'name' | 'run'>): string {
+    return `${this.#key} ${name} ${run}`
   }
 }

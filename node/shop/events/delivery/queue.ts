@@ -1,39 +1,50 @@
+import { dayMs } from '../../../util/ids.ts'
 import { backoffMs } from '../../../util/timing.ts'
-import { pendingEventsMax, type Progress } from './delivery.ts'
+import { DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
+import { activeEventsMax, type Progress } from './delivery.ts'
 
 /** How a queue treats its receiver. */
 export type QueuePolicy = {
-  /** Maximum concurrent deliveries. */
+  /** Maximum concurrent first attempts, not counting slow ones. Retries have a third as many connections of their own. */
   readonly connectionsMax: number
-  /** The backoff for an unavailable receiver. */
+  /** The backoff of retries while the receiver is unavailable. */
   readonly receiverBackoff: { readonly minMs: number; readonly maxMs: number }
   /** How many dropped events are remembered, for display to administrators. */
   readonly droppedEventsMax: number
-  /** If true, the reader is never disabled, and a rejected event is dropped only after the receiver has accepted another. */
+  /** If true, the reader is never disabled, and a long outage does not count toward an event's retry window. */
   readonly outlastsOutages: boolean
+  /** Returns whether an event of this type waits for the earlier events of its subject. */
+  readonly isOrdered: (type: string) => boolean
 }
 
 /** The shortest and longest delay before resending an event that the receiver rejected. */
 const [retryDelayMinMs, retryDelayMaxMs] = [5_000, 3_600_000]
 /** How long failures may last before the event is dropped or the reader is disabled. */
-export const retryWindowMs = 3 * 86_400_000
+export const retryWindowMs = 3 * dayMs
+/** The window of a receiver that outlasts outages, while it accepts nothing. The fault may then be the shop's own. */
+export const longRetryWindowMs = 14 * dayMs
+/** An attempt that takes longer than this no longer counts toward `connectionsMax`, so that it delays no other. */
+const slowAttemptMs = 2_000
+/** Maximum concurrent first attempts, and as many retries, with the slow ones. Postfix allows a client 50 connections. */
+const slowConnectionsMax = 20
+/** The time between first attempts while the receiver is unavailable. It is just below the dispatcher's tick. */
+const outageIntervalMs = 900
 
-type PendingEvent = {
-  readonly number: number
-  readonly subject: string
-  /** The time of the first failure, or 0 if there was none. */
-  sinceMs: number
-  dueMs: number
-  isSending: boolean
-  /** True if this event was sent while the receiver was unavailable, to test whether the receiver has recovered. */
-  isProbe: boolean
+type QueuedEvent = { readonly number: number; readonly subject: string; readonly type: string }
+
+/** An event that is about to be sent, or in flight. */
+type ActiveEvent = Omit<DeferredEvent, 'dueMs'> & {
+  readonly isRetry: boolean
+  /** When its attempt began, or null before that. */
+  startedAtMs: number | null
 }
 
 /**
- * The outcome of an attempt. `rejected` concerns this event only, and `unavailable` the receiver as a whole. `undeliverable`
- * is a rejection that no retry can change. `skipped` means that there was nothing to send.
+ * The outcome of an attempt. `rejected` concerns this event only, and `unavailable` probably the receiver as a whole.
+ * `undeliverable` is a rejection that no retry can change. `skipped` means that there was nothing to send, and `held` that the
+ * channel may not send it yet.
  */
-export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable' | 'undeliverable' | 'skipped'
+export type DeliveryOutcome = 'accepted' | 'rejected' | 'unavailable' | 'undeliverable' | 'skipped' | 'held'
 /** What follows an attempt: nothing, a retry, dropping the event, or disabling the reader. */
 export type NextStep = 'done' | 'retry' | 'drop' | 'disable'
 
@@ -46,37 +57,45 @@ function computeRetryDelayMs(failingMs: number, jitter: number): number {
 }
 
 /**
- * Schedules one reader's deliveries: in order per subject (such as an order), concurrently across subjects. All times are
- * cluster time, so that the next primary can resume from a checkpoint.
+ * Schedules one reader's deliveries: in order per subject (such as an order), concurrently across subjects. As in Postfix, new
+ * events pass through a small active queue, and every event that fails moves to the deferred queue. All times are cluster
+ * time, so that the next primary can resume from a checkpoint.
  */
 export class DeliveryQueue {
+  readonly deferred: DeferredQueue
   readonly #policy: QueuePolicy
   readonly #run: Pick<Progress, 'name' | 'run'>
   #cursor: number
-  /** The undelivered events by event number, in the order in which they were queued. */
-  readonly #pending = new Map<number, PendingEvent>()
+  /** By event number, in the order in which they were queued. */
+  readonly #active = new Map<number, ActiveEvent>()
   #dropped: Progress['dropped']
   #failingSinceMs: number
-  /** How many attempts in a row found the receiver unavailable. Sending then pauses until `#backoffUntilMs`. */
+  #windowStartMs: number
+  /** How many retries in a row found the receiver unavailable. Retries then pause until `#backoffUntilMs`. */
   #unavailableCount = 0
   #backoffUntilMs = 0
+  #firstAttemptAtMs = Number.NEGATIVE_INFINITY
+  /** The deferred events after this number are retried once before they are due. A new primary retries all. */
+  #sweepAfter = 0
+  /** The first event whose first attempt has failed since the last success. */
+  #firstFailed = Number.POSITIVE_INFINITY
 
   /** Resumes from a checkpoint. `findSubject` returns null for an event that has expired from the feed. */
   constructor(
     policy: QueuePolicy,
-    { name, run, cursor, pending, dropped, failingSinceMs }: Progress,
+    progress: Progress,
+    rows: DeferredRows,
     findSubject: (number: number) => string | null,
   ) {
     this.#policy = policy
-    this.#run = { name, run }
-    this.#cursor = cursor
-    this.#dropped = dropped
-    this.#failingSinceMs = failingSinceMs
-    for (const [number, sinceMs] of pending) {
-      const subject = findSubject(number)
-      // The checkpoint stores no retry times, so its undelivered events are due immediately.
-      if (subject !== null) this.#add({ number, subject }, sinceMs)
-    }
+    this.#run = { name: progress.name, run: progress.run }
+    this.#cursor = progress.cursor
+    this.#dropped = progress.dropped
+    this.#failingSinceMs = progress.failingSinceMs
+    this.#windowStartMs = progress.windowStartMs
+    this.deferred = new DeferredQueue(rows, progress.deferredCount)
+    for (const [number, sinceMs] of progress.active)
+      this.#activate({ number, subject: findSubject(number) ?? '', sinceMs }, false)
   }
 
   get cursor(): number {
@@ -84,7 +103,7 @@ export class DeliveryQueue {
   }
 
   get pendingCount(): number {
-    return this.#pending.size
+    return this.#active.size + this.deferred.size
   }
 
   get failingSinceMs(): number {
@@ -93,145 +112,195 @@ export class DeliveryQueue {
 
   /** The number of the oldest pending event, or null if there is none. */
   get oldest(): number | null {
-    return this.#pending.keys().next().value ?? null
+    const oldest = Math.min(...this.#active.keys(), this.deferred.findAfter(0)?.number ?? Infinity)
+    return Number.isFinite(oldest) ? oldest : null
   }
 
-  /** How many more events can be enqueued now. Those behind a failed event don't count, or they would block other subjects. */
+  /** How many more events can be enqueued now. Deferred events take no room. */
   get capacity(): number {
-    const failedSubjects = new Set<string>()
-    let untried = 0
-    for (const { subject, sinceMs } of this.#pending.values()) {
-      if (sinceMs > 0) failedSubjects.add(subject)
-      else if (!failedSubjects.has(subject)) untried += 1
-    }
-    return Math.max(
-      0,
-      Math.min(this.#policy.connectionsMax * 2 - untried, pendingEventsMax - this.#pending.size),
-    )
+    const waiting = [...this.#active.values()].filter(({ startedAtMs }) => startedAtMs === null)
+    return this.deferred.hasRoom ? Math.max(0, this.#policy.connectionsMax * 2 - waiting.length) : 0
   }
 
   /** Enqueues feed events, and records `cursor` as the position up to which the event feed has been read. */
-  enqueue(events: readonly { readonly number: number; readonly subject: string }[], cursor: number): void {
-    for (const event of events) this.#add(event, 0)
+  enqueue(events: readonly QueuedEvent[], cursor: number): void {
+    for (const event of events) this.#add(event)
     this.#cursor = cursor
   }
 
   /** Queues an event again, or ends its backoff if it is still waiting. Returns false if the queue is full. */
-  requeue(event: Pick<PendingEvent, 'number' | 'subject'>): boolean {
-    const waiting = this.#pending.get(event.number)
-    if (waiting !== undefined) waiting.dueMs = 0
-    if (waiting !== undefined || event.number > this.#cursor) return true
-    if (this.#pending.size >= pendingEventsMax) return false
-    this.#add(event, 0)
-    this.#dropped = this.#dropped.filter((dropped) => dropped.event !== event.number)
+  requeue(event: QueuedEvent): boolean {
+    const { number, subject } = event
+    if (this.#active.has(number) || number > this.#cursor) return true
+    if (!this.deferred.hasRoom || this.#active.size >= activeEventsMax / 2) return false
+    const deferred = this.deferred.findAfter(number - 1)
+    if (deferred?.number !== number) this.#add(event)
+    else this.#makeDue(deferred.dueMs === null ? this.deferred.findOfSubject(subject) : deferred)
+    this.#dropped = this.#dropped.filter((dropped) => dropped.event !== number)
     return true
   }
 
-  #add({ number, subject }: Pick<PendingEvent, 'number' | 'subject'>, sinceMs: number): void {
-    this.#pending.set(number, { number, subject, sinceMs, dueMs: 0, isSending: false, isProbe: false })
+  #add({ number, subject, type }: QueuedEvent): void {
+    const event = { number, subject, sinceMs: 0 }
+    if (!this.#policy.isOrdered(type)) return this.#activate(event, false)
+    const earlier = this.deferred.findOfSubject(subject)
+    const isBehind = earlier !== null || this.#active.values().some((other) => other.subject === subject)
+    if (!isBehind) return this.#activate(event, false)
+    this.deferred.add({ ...event, dueMs: null })
+    // The new event may have removed the cause of the failure, as a corrected address does.
+    this.#makeDue(earlier)
+  }
+
+  #activate({ number, subject, sinceMs }: Omit<DeferredEvent, 'dueMs'>, isRetry: boolean): void {
+    this.#active.set(number, { number, subject, sinceMs, isRetry, startedAtMs: null })
+  }
+
+  #makeDue(event: DeferredEvent | null): void {
+    if (event === null || event.dueMs === null || event.dueMs === 0) return
+    this.deferred.remove(event)
+    this.deferred.add({ ...event, dueMs: 0 })
   }
 
   /** Returns the next due event and marks it as in flight. Returns null if none is due. */
   next(nowMs: number): number | null {
-    const isUnavailable = this.#unavailableCount > 0
-    const pending = [...this.#pending.values()]
-    const sending = pending.filter(({ isSending }) => isSending).length
-    if (sending >= (isUnavailable ? 1 : this.#policy.connectionsMax) || nowMs < this.#backoffUntilMs)
-      return null
-    const subjects = new Set<string>()
-    let found: PendingEvent | null = null
-    for (const event of pending) {
-      if (subjects.has(event.subject)) continue
-      subjects.add(event.subject)
-      if (event.isSending || (!isUnavailable && event.dueMs > nowMs)) continue
-      // While the receiver is unavailable, pick the event that has waited longest for a retry. This rotates through the
-      // events, in case a single one is what makes the receiver fail.
-      if (found === null || (isUnavailable && event.dueMs < found.dueMs)) found = event
-    }
-    if (found !== null) Object.assign(found, { isSending: true, isProbe: isUnavailable })
-    return found?.number ?? null
+    this.#windowStartMs ||= Math.floor(nowMs)
+    if (!this.deferred.hasRoom) return null
+    const event = this.#takeNew(nowMs) ?? this.#takeRetry(nowMs)
+    if (event !== undefined) event.startedAtMs = nowMs
+    return event?.number ?? null
+  }
+
+  /** Returns whether a first attempt or a retry has a free connection. */
+  #canStart(isRetry: boolean, connectionsMax: number, nowMs: number): boolean {
+    const startTimes = [...this.#active.values()].flatMap((event) =>
+      event.isRetry === isRetry && event.startedAtMs !== null ? [event.startedAtMs] : [],
+    )
+    const recent = startTimes.filter((startedAtMs) => nowMs - startedAtMs < slowAttemptMs)
+    return recent.length < connectionsMax && startTimes.length < slowConnectionsMax
+  }
+
+  /** New events ignore the receiver's backoff, because the failures may have been caused by the events that met them. */
+  #takeNew(nowMs: number): ActiveEvent | undefined {
+    if (this.#unavailableCount > 0 && nowMs - this.#firstAttemptAtMs < outageIntervalMs) return undefined
+    if (!this.#canStart(false, this.#policy.connectionsMax, nowMs)) return undefined
+    const event = this.#active.values().find(({ startedAtMs }) => startedAtMs === null)
+    if (event !== undefined) this.#firstAttemptAtMs = nowMs
+    return event
+  }
+
+  #takeRetry(nowMs: number): ActiveEvent | undefined {
+    const isProbing = this.#unavailableCount > 0 && this.#active.values().some(({ isRetry }) => isRetry)
+    if (isProbing || nowMs < this.#backoffUntilMs) return undefined
+    if (!this.#canStart(true, Math.ceil(this.#policy.connectionsMax / 3), nowMs)) return undefined
+    const event = this.deferred.findDue(nowMs) ?? this.#sweep()
+    if (event === null) return undefined
+    this.deferred.remove(event)
+    this.#activate(event, true)
+    return this.#active.get(event.number)
+  }
+
+  #sweep(): DeferredEvent | null {
+    if (this.#sweepAfter === Infinity) return null
+    const event = this.deferred.findScheduledAfter(this.#sweepAfter)
+    this.#sweepAfter = event?.number ?? Infinity
+    return event
   }
 
   /** Records an attempt's outcome and returns the next step. */
-  recordOutcome(number: number, outcome: DeliveryOutcome, nowMs: number, jitter: number): NextStep {
-    const event = this.#pending.get(number)
+  recordOutcome(number: number, outcome: DeliveryOutcome, timeMs: number, jitter: number): NextStep {
+    const event = this.#active.get(number)
     if (event === undefined) return 'done'
-    event.isSending = false
-    if (outcome !== 'unavailable' && outcome !== 'skipped') {
+    this.#active.delete(number)
+    const nowMs = Math.floor(timeMs)
+    const wasUnavailable = this.#unavailableCount > 0
+    this.#recordReceiver(event, outcome, nowMs, jitter)
+    if (outcome === 'accepted' || outcome === 'skipped') return this.#finish(event, 'done', nowMs)
+    const sinceMs = event.sinceMs || nowMs
+    const next = outcome === 'undeliverable' ? 'drop' : this.#judge(outcome, sinceMs, nowMs)
+    if (next === 'drop') return this.#finish(event, next, nowMs)
+    let delayMs = computeRetryDelayMs(nowMs - sinceMs, jitter)
+    // During an outage the receiver's backoff paces the retries, which take turns.
+    if (outcome === 'unavailable')
+      delayMs = wasUnavailable ? 0 : Math.min(delayMs, this.#policy.receiverBackoff.maxMs)
+    this.deferred.add({ number, subject: event.subject, sinceMs, dueMs: Math.ceil(nowMs + delayMs) })
+    return next
+  }
+
+  /** Records what an outcome says about the receiver as a whole. */
+  #recordReceiver(event: ActiveEvent, outcome: DeliveryOutcome, nowMs: number, jitter: number): void {
+    if (outcome === 'skipped' || outcome === 'held') return
+    const { receiverBackoff, outlastsOutages } = this.#policy
+    if (outcome !== 'unavailable') {
       this.#unavailableCount = 0
       this.#backoffUntilMs = 0
-    }
-    if (outcome === 'undeliverable') return this.#drop(number, nowMs)
-    if (outcome === 'accepted') this.#markRecovered()
-    if (outcome === 'accepted' || outcome === 'skipped') {
-      this.#remove(number)
-      return 'done'
-    }
-    const { receiverBackoff, outlastsOutages } = this.#policy
-    if (outcome === 'rejected' || !outlastsOutages) event.sinceMs ||= nowMs
-    this.#failingSinceMs ||= nowMs
-    // While the whole receiver is unavailable, the event gets no retry delay of its own, because it is not at fault.
-    const failingMs = nowMs - (event.sinceMs || nowMs)
-    event.dueMs = nowMs + (this.#unavailableCount > 0 ? 0 : computeRetryDelayMs(failingMs, jitter))
-    // Lengthen the backoff only for the first failure of an outage, or for a delivery started during the outage. Other
-    // deliveries that were in flight when the outage began must not count as further failures.
-    if (outcome === 'unavailable' && (event.isProbe || this.#unavailableCount === 0)) {
+    } else if (this.#unavailableCount === 0 || (event.isRetry && nowMs >= this.#backoffUntilMs)) {
+      // The other attempts that were in flight when the outage began must not lengthen the backoff.
       this.#unavailableCount += 1
       this.#backoffUntilMs = nowMs + backoffMs(this.#unavailableCount, jitter, receiverBackoff)
     }
-    if (outlastsOutages) {
-      // `#failingSinceMs` restarts at each success, so the receiver has accepted another event if it is later.
-      const isAtFault = outcome === 'rejected' && event.sinceMs < this.#failingSinceMs
-      return isAtFault && failingMs >= retryWindowMs ? this.#drop(number, nowMs) : 'retry'
+    if (outcome === 'accepted') {
+      // The receiver works again, so the events that began failing since its last success need not wait.
+      this.#sweepAfter = Math.min(this.#sweepAfter, this.#firstFailed - 1)
+      this.#firstFailed = Infinity
+      this.#failingSinceMs = 0
+    } else if (outcome !== 'undeliverable') {
+      this.#failingSinceMs ||= nowMs
+      if (!event.isRetry) this.#firstFailed = Math.min(this.#firstFailed, event.number)
+      if (outlastsOutages && outcome === 'unavailable' && nowMs - this.#failingSinceMs >= dayMs)
+        this.#windowStartMs = nowMs
     }
-    const failed = [...this.#pending.values()].filter(({ sinceMs }) => sinceMs > 0)
-    // The receiver counts as broken if it is unavailable or several events are failing. A single rejected event is not
-    // enough, because the fault may lie with that event, and the shop may have sent no other.
-    const isBroken = outcome === 'unavailable' || failed.length > 1
-    if (isBroken && nowMs - this.#failingSinceMs >= retryWindowMs) return 'disable'
-    return failingMs < retryWindowMs ? 'retry' : this.#drop(number, nowMs)
   }
 
-  #remove(number: number): void {
-    this.#pending.delete(number)
+  /** Decides what follows the failure of an event that has been failing since `sinceMs`. */
+  #judge(outcome: DeliveryOutcome, sinceMs: number, nowMs: number): NextStep {
+    const failingMs = nowMs - Math.max(sinceMs, this.#windowStartMs)
+    let windowMs = retryWindowMs
+    if (this.#policy.outlastsOutages) {
+      // `#failingSinceMs` restarts at each success, so the receiver has accepted another event if it is later.
+      if (outcome !== 'held' && sinceMs >= this.#failingSinceMs) windowMs = longRetryWindowMs
+    } else if (nowMs - this.#failingSinceMs >= retryWindowMs) {
+      // A single rejected event is not enough, because the fault may lie with that event, and the shop may have sent no other.
+      if (outcome === 'unavailable' || this.deferred.findScheduledAfter(0) !== null) return 'disable'
+    }
+    return failingMs < windowMs ? 'retry' : 'drop'
+  }
+
+  /** Ends an event, and releases the next one of its subject. */
+  #finish({ number, subject }: ActiveEvent, step: 'done' | 'drop', nowMs: number): NextStep {
+    if (step === 'drop')
+      this.#dropped = [...this.#dropped, { event: number, atMs: nowMs }].slice(-this.#policy.droppedEventsMax)
+    const follower = this.deferred.findOfSubject(subject)
+    if (follower?.dueMs === null) {
+      this.deferred.remove(follower)
+      this.#activate(follower, false)
+    }
     // Otherwise a shop with few e-mails would count as failing until its next order.
-    if (this.#policy.outlastsOutages && this.#pending.size === 0) this.#failingSinceMs = 0
-  }
-
-  #drop(number: number, nowMs: number): 'drop' {
-    this.#remove(number)
-    this.#dropped = [...this.#dropped, { event: number, atMs: nowMs }].slice(-this.#policy.droppedEventsMax)
-    return 'drop'
+    if (this.#policy.outlastsOutages && this.pendingCount === 0) this.#failingSinceMs = 0
+    return step
   }
 
   /** Ends the backoff of the receiver and of every event. */
   retryNow(): void {
     this.#backoffUntilMs = 0
-    for (const event of this.#pending.values()) event.dueMs = 0
-  }
-
-  /** Records that the receiver works again, and makes the events that began failing during its outage due at once. */
-  #markRecovered(): void {
-    if (this.#failingSinceMs === 0) return
-    for (const event of this.#pending.values())
-      if (event.sinceMs === 0 || event.sinceMs >= this.#failingSinceMs) event.dueMs = 0
-    this.#failingSinceMs = 0
+    this.#sweepAfter = 0
   }
 
   /** Clears all failure state, so that a re-enabled reader gets a full retry window for each event. */
   resetFailures(): void {
+    this.retryNow()
     this.#unavailableCount = 0
-    this.#backoffUntilMs = 0
     this.#failingSinceMs = 0
-    for (const event of this.#pending.values()) Object.assign(event, { sinceMs: 0, dueMs: 0 })
+    this.#windowStartMs = 0
   }
 
   progress(): Progress {
     return {
       ...this.#run,
       cursor: this.#cursor,
-      pending: [...this.#pending.values()].map(({ number, sinceMs }) => [number, sinceMs]),
+      active: [...this.#active.values()].map(({ number, sinceMs }) => [number, sinceMs]),
+      deferredCount: this.deferred.size,
       failingSinceMs: this.#failingSinceMs,
+      windowStartMs: this.#windowStartMs,
       dropped: this.#dropped,
     }
   }

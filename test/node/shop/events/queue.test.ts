@@ -1,33 +1,81 @@
 /** Scheduling, backoff and checkpoints of the delivery queue. */
 
 import { expect, test } from 'vitest'
-import type { Progress } from '../../../../node/shop/events/delivery/delivery.ts'
+import { deferredChangesMax, type Progress } from '../../../../node/shop/events/delivery/delivery.ts'
+import type { ProgressTable } from '../../../../node/shop/events/delivery/progress-table.ts'
 import {
   DeliveryQueue,
+  longRetryWindowMs,
   retryWindowMs,
   type DeliveryOutcome,
+  type QueuePolicy,
 } from '../../../../node/shop/events/delivery/queue.ts'
 import { mailPolicy } from '../../../../node/shop/mail/channel.ts'
 import { webhookPolicy } from '../../../../node/shop/webhooks/channel.ts'
+import { memoryStores } from '../../../fixtures/stores.ts'
 
 const { connectionsMax } = webhookPolicy
+const policies = [
+  ['e-mails', mailPolicy],
+  ['webhooks', webhookPolicy],
+] as const
 
 const initialProgress: Progress = {
   name: 'books',
   run: '1',
   cursor: 0,
-  pending: [],
+  active: [],
+  deferredCount: 0,
   failingSinceMs: 0,
+  windowStartMs: 1,
   dropped: [],
 }
 
-/** Creates a queue of events 1, 2, …, with one letter of `subjects` as the subject of each. */
-function createQueue(subjects: string, progress = initialProgress, policy = webhookPolicy): DeliveryQueue {
-  const queue = new DeliveryQueue(policy, progress, (number) => subjects[number - 1] ?? null)
-  const events = subjects.split('').map((subject, index) => ({ number: index + 1, subject }))
-  queue.enqueue(events.slice(progress.cursor), subjects.length)
-  return queue
+/** A feed of events 1, 2, … with the given subjects, and the table that its checkpoints go to. */
+class Feed {
+  readonly table: ProgressTable
+  readonly #events: { number: number; subject: string; type: string }[]
+  readonly #policy: QueuePolicy
+
+  constructor(subjects: Iterable<string>, policy = webhookPolicy, type = 'order.placed') {
+    const { shop, connections } = memoryStores()
+    this.table = shop.webhooks
+    this.#policy = policy
+    this.#events = [...subjects].map((subject, index) => ({ number: index + 1, subject, type }))
+    for (const { number, subject } of this.#events)
+      connections.shop.run("INSERT INTO shop_events VALUES (?, 0, '', ?, 0)", number, subject)
+  }
+
+  /** Returns a queue that resumes from the last checkpoint. */
+  resume(): DeliveryQueue {
+    const [progress = initialProgress] = this.table.get().progress
+    const rows = this.table.deferredRows(progress)
+    return new DeliveryQueue(this.#policy, progress, rows, (number) => this.#events[number - 1]!.subject)
+  }
+
+  fill(queue: DeliveryQueue, count = queue.capacity): DeliveryQueue {
+    const events = this.#events.slice(queue.cursor, queue.cursor + count)
+    queue.enqueue(events, queue.cursor + events.length)
+    return queue
+  }
+
+  /** Saves a checkpoint, and returns how many events it names. */
+  checkpoint(queue: DeliveryQueue): number {
+    const { confirm, ...changes } = queue.deferred.listChanges()
+    const reader = { progress: queue.progress(), ...changes }
+    this.table.put({ revision: this.table.get().revision, writer: '', readers: [reader] })
+    confirm()
+    return reader.progress.active.length + changes.deferred.length + changes.removed.length
+  }
 }
+
+/** Creates a queue of events 1, 2, …, with one letter of `subjects` as the subject of each. */
+function createQueue(subjects: string, policy = webhookPolicy, type?: string): DeliveryQueue {
+  const feed = new Feed(subjects, policy, type)
+  return feed.fill(feed.resume(), subjects.length)
+}
+
+const distinct = (count: number): string[] => Array.from({ length: count }, (_, index) => `s${index}`)
 
 function due(queue: DeliveryQueue, nowMs: number): number[] {
   const found: number[] = []
@@ -46,26 +94,26 @@ test('sends one event per subject at a time, with limited concurrency', () => {
 test('a rejected event backs off without blocking other subjects', () => {
   const queue = createQueue('aab')
   const waits: number[] = []
-  for (let nowMs = 0, turn = 0; turn < 4; turn += 1) {
-    expect(due(queue, nowMs)[0]).toBe(1)
-    queue.recordOutcome(1, 'rejected', nowMs, 1)
+  expect(due(queue, 1)).toEqual([1, 3])
+  queue.recordOutcome(1, 'rejected', 1, 1)
+  for (let nowMs = 1; waits.length < 14;) {
     const from = nowMs
-    while (queue.next(nowMs) !== 1) nowMs += 1_000
+    while (queue.next(nowMs) !== 1) nowMs += 5_000
     queue.recordOutcome(1, 'rejected', nowMs, 1)
     waits.push(nowMs - from)
-    nowMs += 3_600_000
   }
-  expect(waits).toEqual(waits.toSorted((one, other) => one - other))
-  expect(waits[0]).toBe(5_000)
+  expect(waits.slice(0, 4)).toEqual([5_000, 5_000, 10_000, 20_000])
+  expect(waits.at(-1)).toBe(3_600_000)
 })
 
-test('after concurrent timeouts, probes the receiver after one second with a single event', () => {
+test('after concurrent timeouts, probes the receiver after one second with one new event and one retry', () => {
   const queue = createQueue('abcdefghijkl')
-  for (const number of due(queue, 0)) queue.recordOutcome(number, 'unavailable', 5, 1)
+  const sent = due(queue, 0)
+  for (const number of sent) queue.recordOutcome(number, 'unavailable', 5, 1)
   expect(due(queue, 500)).toEqual([])
-  expect(due(queue, 1_005)).toEqual([9])
+  expect(due(queue, 1_005)).toEqual([9, 2])
   queue.recordOutcome(9, 'accepted', 1_010, 1)
-  expect(due(queue, 1_010)).toHaveLength(connectionsMax)
+  expect(due(queue, 1_010)).toEqual([10, 11, 12, 3, 4])
 })
 
 test('an event that always times out does not block the others', () => {
@@ -80,61 +128,123 @@ test('an event that always times out does not block the others', () => {
   expect(new Set(accepted)).toEqual(new Set([2, 3, 4, 5, 6]))
 })
 
-test('a new primary resumes the pending events without extending their retry window', () => {
-  const queue = createQueue('abcd')
+test('a new primary resumes the active and the deferred events without extending their retry window', () => {
+  const feed = new Feed('abcda')
+  const queue = feed.fill(feed.resume())
   due(queue, 1)
   queue.recordOutcome(1, 'rejected', 1, 0)
   for (const number of [2, 4]) queue.recordOutcome(number, 'accepted', 2, 0)
-  const next = createQueue('abcd', queue.progress())
-  expect(due(next, 3)).toEqual([1, 3])
+  feed.checkpoint(queue)
+  const next = feed.resume()
+  expect([next.pendingCount, next.oldest, due(next, 3)]).toEqual([3, 1, [3, 1]])
   next.recordOutcome(3, 'accepted', 3, 0)
   expect(next.recordOutcome(1, 'rejected', retryWindowMs + 1, 0)).toBe('drop')
-  expect(next.progress()).toMatchObject({ cursor: 4, pending: [], dropped: [{ event: 1 }] })
+  expect(due(next, retryWindowMs + 1)).toEqual([5])
+  expect(next.progress()).toMatchObject({ cursor: 5, deferredCount: 0, dropped: [{ event: 1 }] })
 })
 
-test.each(['unavailable', 'rejected'] as const)('no e-mail is dropped while all are %s', (outcome) => {
-  const queue = createQueue('ab', initialProgress, mailPolicy)
-  for (let nowMs = 1; nowMs < 3 * retryWindowMs; nowMs += retryWindowMs / 4)
+test('a checkpoint that is not based on the last one changes nothing, and those of a new run delete the old rows', () => {
+  const feed = new Feed('aa')
+  feed.checkpoint(feed.fill(feed.resume()))
+  const rows = feed.table.deferredRows(initialProgress)
+  const readers = [{ progress: { ...initialProgress, run: '2' }, deferred: [], removed: [] }]
+  expect([feed.table.put({ revision: 0, writer: '', readers }), rows.after(0, 9).length]).toEqual([false, 1])
+  expect([feed.table.put({ revision: 1, writer: '', readers }), rows.after(0, 9).length]).toEqual([true, 0])
+})
+
+/** Returns when an e-mail is first dropped while every attempt has this outcome, or null. */
+function findDropTimeMs(outcome: DeliveryOutcome): number | null {
+  const queue = createQueue('ab', mailPolicy)
+  for (let nowMs = 1; nowMs < 2 * longRetryWindowMs; nowMs += retryWindowMs / 6)
     for (const number of due(queue, nowMs))
-      expect(queue.recordOutcome(number, outcome, nowMs, 0)).toBe('retry')
-  expect(queue.pendingCount).toBe(2)
+      if (queue.recordOutcome(number, outcome, nowMs, 0) === 'drop') return nowMs - 1
+  return null
+}
+
+test('no e-mail is dropped in an outage, and only after two weeks while all are rejected', () => {
+  const times = (['unavailable', 'rejected', 'held'] as const).map(findDropTimeMs)
+  expect(times).toEqual([null, longRetryWindowMs, retryWindowMs])
 })
 
 test('an e-mail is dropped after three days of rejections of its own, not of an outage', () => {
-  const queue = createQueue('ab', initialProgress, mailPolicy)
-  for (const number of due(queue, 1)) queue.recordOutcome(number, 'unavailable', 1, 0)
-  queue.recordOutcome(2, 'accepted', 2 * retryWindowMs, 0)
-  expect(queue.recordOutcome(1, 'rejected', 2 * retryWindowMs, 0)).toBe('retry')
-  queue.enqueue([{ number: 3, subject: 'c' }], 3)
-  queue.recordOutcome(3, 'accepted', 2 * retryWindowMs + 1, 0)
-  expect(queue.recordOutcome(1, 'rejected', 3 * retryWindowMs, 0)).toBe('drop')
-  expect(queue.progress()).toMatchObject({ pending: [], failingSinceMs: 0, dropped: [{ event: 1 }] })
+  const queue = createQueue('a', mailPolicy)
+  const attempt = (outcome: DeliveryOutcome, nowMs: number) =>
+    queue.recordOutcome(queue.next(nowMs)!, outcome, nowMs, 0)
+  attempt('unavailable', 1)
+  attempt('unavailable', 2 * retryWindowMs)
+  queue.enqueue([{ number: 2, subject: 'b', type: 'order.placed' }], 2)
+  attempt('accepted', 2 * retryWindowMs + 1_000)
+  expect(attempt('rejected', 2 * retryWindowMs + 1_000)).toBe('retry')
+  expect(attempt('rejected', 3 * retryWindowMs)).toBe('drop')
+  expect(queue.progress()).toMatchObject({ deferredCount: 0, failingSinceMs: 0, dropped: [{ event: 1 }] })
 })
 
 test('an event without an e-mail does not end an outage', () => {
-  const queue = createQueue('ab', initialProgress, mailPolicy)
+  const queue = createQueue('ab', mailPolicy)
   due(queue, 1)
   queue.recordOutcome(1, 'unavailable', 1, 0)
   queue.recordOutcome(2, 'skipped', 2, 0)
-  expect(queue.progress()).toMatchObject({ pending: [[1, 0]], failingSinceMs: 1 })
+  expect(queue.progress()).toMatchObject({ deferredCount: 1, failingSinceMs: 1 })
   expect(due(queue, 2)).toEqual([])
 })
 
-test.each([
-  ['e-mails', mailPolicy],
-  ['webhooks', webhookPolicy],
-])('%s that wait behind a rejected one leave room for other subjects', (_name, policy) => {
-  const queue = createQueue('a'.repeat(20), initialProgress, policy)
-  expect([due(queue, 1), queue.capacity]).toEqual([[1], 0])
-  queue.recordOutcome(1, 'rejected', 1, 0)
-  expect(queue.capacity).toBe(2 * policy.connectionsMax)
+test.each(policies)('%s that wait for an earlier one leave room for other subjects', (_name, policy) => {
+  const queue = createQueue('a'.repeat(20), policy)
+  expect([due(queue, 1), queue.capacity]).toEqual([[1], 2 * policy.connectionsMax])
 })
 
-test('queuing a rejected event again ends its backoff', () => {
-  const queue = createQueue('a', initialProgress, mailPolicy)
+test('a password reset does not wait for a deferred e-mail about the same account', () => {
+  expect(due(createQueue('aa', mailPolicy, 'account.password-forgotten'), 1)).toEqual([1, 2])
+})
+
+test('queuing a rejected event again ends its backoff, and so does a new event of its subject', () => {
+  const queue = createQueue('a', mailPolicy)
+  const event = { number: 1, subject: 'a', type: 'order.placed' }
   due(queue, 1)
-  queue.recordOutcome(1, 'rejected', 1, 0)
-  expect(due(queue, 2)).toEqual([])
-  queue.requeue({ number: 1, subject: 'a' })
-  expect(due(queue, 2)).toEqual([1])
+  for (const wake of [() => queue.requeue(event), () => queue.enqueue([{ ...event, number: 2 }], 2)]) {
+    queue.recordOutcome(1, 'rejected', 1, 0)
+    expect(due(queue, 2)).toEqual([])
+    wake()
+    expect(due(queue, 2)).toEqual([1])
+  }
+})
+
+/** How many bad events come first, their outcome, how long each attempt takes, and when the good one must be sent. */
+const floods = [
+  [600, 'rejected', 0, 30],
+  [100, 'unavailable', 0, 110],
+  [100, 'rejected', 30, 160],
+  [100, 'unavailable', 30, 180],
+] as const
+
+test.each(policies.flatMap(([name, policy]) => floods.map((flood) => [name, ...flood, policy] as const)))(
+  '%s: an event behind %i that are %s after %i s is sent within %i s, and checkpoints stay small',
+  (_name, count, outcome, durationSeconds, limitSeconds, policy) => {
+    const feed = new Feed(distinct(count + 1), policy)
+    const queue = feed.resume()
+    const endTimes = new Map<number, number>()
+    for (let second = 1; !endTimes.has(count + 1); second += 1) {
+      expect(second).toBeLessThanOrEqual(limitSeconds)
+      for (let turn = 0; turn < 10 && !endTimes.has(count + 1); turn += 1) {
+        for (const [number, endSecond] of endTimes)
+          if (endSecond <= second && endTimes.delete(number))
+            queue.recordOutcome(number, outcome, second * 1_000, 1)
+        for (const number of due(feed.fill(queue), second * 1_000))
+          endTimes.set(number, second + durationSeconds)
+      }
+      expect(endTimes.size).toBeLessThanOrEqual(40)
+      expect(feed.checkpoint(queue)).toBeLessThan(deferredChangesMax)
+    }
+    expect(feed.resume().pendingCount).toBe(count + 1)
+  },
+)
+
+test('without checkpoints, a queue stops before it has more changes than one can hold', () => {
+  const feed = new Feed(distinct(500))
+  const queue = feed.resume()
+  for (let turn = 0; turn < 100; turn += 1)
+    for (const number of due(feed.fill(queue), 1)) queue.recordOutcome(number, 'rejected', 1, 1)
+  expect(queue.capacity).toBe(0)
+  expect(feed.checkpoint(queue)).toBeLessThan(deferredChangesMax)
+  expect(due(queue, 1)).not.toEqual([])
 })

@@ -111,6 +111,49 @@ test('a refused recipient is listed, delays and repeats nothing else, and is res
   expect((await status(cluster)).queues[0]?.state.givenUp).toEqual([])
 })
 
+test(
+  'hundreds of deferred e-mails delay no other, outlast a failover, and are given up after three days',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await switchOn(await stockedCluster(3))
+    const { mailServer } = cluster.network
+    mailServer.refuse = ({ to }) =>
+      to.endsWith('@full.test') ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
+    for (let count = 0; count < 260; count += 1) {
+      const id = await order(cluster, `${count}@full.test`)
+      await cluster.run(first(cluster).api.orders.change(id, { to: 'cancelled' }))
+    }
+    const placed = await order(cluster)
+    expect(await cluster.until(() => received(cluster).includes(placed), 20_000)).toBe(true)
+    await cluster.runFor(2_000)
+    cluster.primary?.kill()
+    await cluster.runFor(5_000)
+    expect((await status(cluster)).queues[0]?.state).toMatchObject({ waiting: 520, givenUp: [] })
+    const { metrics } = (cluster.primary as Host).parts
+    await order(cluster)
+    await cluster.waitFor('the next arrives', () => received(cluster).length === 2)
+    cluster.setClusterTime(3 * 86_400_000 + 600_000)
+    await cluster.poll('the first are given up', () => metrics.value('mails_undeliverable_total') === 260)
+    expect((await status(cluster)).queues[0]?.state).toMatchObject({ waiting: 260, givenUp: { length: 50 } })
+  },
+)
+
+test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => {
+  const cluster = await switchOn(await stockedCluster(nodes))
+  const { network } = cluster
+  const placed: string[] = []
+  for (let turn = 0; turn < 3; turn += 1) {
+    placed.push(await order(cluster, `${turn}@sim.test`))
+    await cluster.waitFor('it arrives', () => received(cluster, `${turn}@sim.test`).length > 0)
+    for (const { id } of cluster.up) network.pause(id)
+    await cluster.runFor(2_000)
+    for (const { id } of cluster.up) network.resume(id)
+    await cluster.runFor(3_000 + 300 * turn)
+  }
+  expect(received(cluster, addresses.merchantAddress)).toEqual(placed)
+  expect(network.mailServer.mails).toHaveLength(6)
+})
+
 test('an e-mail that fails to render is retried', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.mayLog = /failed to render an e-mail/

@@ -152,7 +152,8 @@ test(
     await cluster.runFor(900_000)
     expect((await find(shop))?.state).toMatchObject({ failingSince: expect.any(String) })
     const { metrics } = (cluster.up[0] as Host).parts
-    expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(20)
+    // Each event has its first attempt.
+    expect(metrics.value('webhook_attempts_failed_total')).toBeLessThan(placed.length + 20)
     receiver.isDead = false
     // The backoff is capped at five minutes.
     expect(await cluster.until(() => receiver.received.size === placed.length, 301_000)).toBe(true)

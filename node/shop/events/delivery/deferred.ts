@@ -1,0 +1,106 @@
+import { deferredChangesMax, type ReaderCheckpoint } from './delivery.ts'
+
+/** An undelivered event that waits apart from the new ones. Times are cluster time. */
+export type DeferredEvent = {
+  readonly number: number
+  readonly subject: string
+  /** The time of the first failure, or 0 if there was none. */
+  readonly sinceMs: number
+  /** When it is retried, or null if it waits for an earlier event of its subject. */
+  readonly dueMs: number | null
+}
+
+/** The deferred events as of the last checkpoint. `due` sorts them by `dueMs`, and the others by number. */
+export type DeferredRows = {
+  after(number: number, limit: number): DeferredEvent[]
+  ofSubject(subject: string, limit: number): DeferredEvent[]
+  /** Only those with a `dueMs`. */
+  scheduledAfter(number: number, limit: number): DeferredEvent[]
+  due(nowMs: number, limit: number): DeferredEvent[]
+}
+
+/** What has happened to an event since the last checkpoint. `event` is null if it has left the queue. */
+type Change = { readonly number: number; readonly event: DeferredEvent | null }
+
+/** One reader's deferred queue: the replicated rows, overlaid with the changes that no checkpoint has committed yet. */
+export class DeferredQueue {
+  readonly #rows: DeferredRows
+  readonly #changes = new Map<number, Change>()
+  #size: number
+
+  /** `size` is the number of rows. Counting them would take time that grows with the queue. */
+  constructor(rows: DeferredRows, size: number) {
+    this.#rows = rows
+    this.#size = size
+  }
+
+  get size(): number {
+    return this.#size
+  }
+
+  /** False while the changes must wait for a checkpoint. The other half is for the attempts that are in flight. */
+  get hasRoom(): boolean {
+    return this.#changes.size < deferredChangesMax / 2
+  }
+
+  /** Adds an event that is not in the queue. */
+  add(event: DeferredEvent): void {
+    this.#size += 1
+    this.#changes.set(event.number, { number: event.number, event })
+  }
+
+  /** Removes an event that is in the queue. */
+  remove({ number }: DeferredEvent): void {
+    this.#size -= 1
+    this.#changes.set(number, { number, event: null })
+  }
+
+  /** Returns the first event after a number. */
+  findAfter(after: number): DeferredEvent | null {
+    return this.#find('after', after, ({ number }) => number > after)
+  }
+
+  /** Returns the first event after a number that waits for no other. */
+  findScheduledAfter(after: number): DeferredEvent | null {
+    return this.#find('scheduledAfter', after, ({ number, dueMs }) => number > after && dueMs !== null)
+  }
+
+  /** Returns the first event of a subject. */
+  findOfSubject(subject: string): DeferredEvent | null {
+    return this.#find('ofSubject', subject, (event) => event.subject === subject)
+  }
+
+  /** Returns the event that has been due for the longest time. */
+  findDue(nowMs: number): DeferredEvent | null {
+    return this.#find('due', nowMs, ({ dueMs }) => dueMs !== null && dueMs <= nowMs)
+  }
+
+  #find<Read extends keyof DeferredRows>(
+    read: Read,
+    value: Parameters<DeferredRows[Read]>[0],
+    matches: (event: DeferredEvent) => boolean,
+  ): DeferredEvent | null {
+    if (this.#size === 0) return null
+    const rank = (event: DeferredEvent): number => (read === 'due' ? (event.dueMs ?? 0) : event.number)
+    const stored = this.#rows[read](value as never, this.#changes.size + 1)
+    let found = stored.find(({ number }) => !this.#changes.has(number)) ?? null
+    for (const { event } of this.#changes.values())
+      if (event !== null && matches(event) && (found === null || rank(event) < rank(found))) found = event
+    return found
+  }
+
+  /** Returns the changes for a checkpoint, and the function to call once this node has applied it. */
+  listChanges(): Pick<ReaderCheckpoint, 'deferred' | 'removed'> & { readonly confirm: () => void } {
+    const changes = [...this.#changes.values()]
+    return {
+      deferred: changes.flatMap(({ event }) =>
+        event === null ? [] : [[event.number, event.sinceMs, event.dueMs]],
+      ),
+      removed: changes.flatMap(({ number, event }) => (event === null ? [number] : [])),
+      confirm: () => {
+        for (const change of changes)
+          if (this.#changes.get(change.number) === change) this.#changes.delete(change.number)
+      },
+    }
+  }
+}

@@ -64,6 +64,7 @@ function wireLog(options: Options) {
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
+  readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
   return { ...base, snapshotStore, raftDriver, readiness, catalogHooks: new CatalogHooks() }
 }
 

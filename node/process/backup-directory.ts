@@ -1,14 +1,18 @@
 import { readFileSync, readdirSync } from 'node:fs'
-import { appendFile, readFile, readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { ownerOnly } from '../core/sqlite/open.ts'
-import { createFlushCounter, removeInSteps } from '../core/state/large-files.ts'
-import { makeDirectory } from '../core/state/storage.ts'
+import { createFlushCounter } from '../core/state/large-files.ts'
+import { ownerOnlyDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
 import type { BackupStorage } from '../shop/backup/schedule.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { NodeName, OrderId, UserId } from '../util/ids.ts'
-import { writeAtomically } from './atomic-write.ts'
+import { FileProcess } from './file-process.ts'
+
+/** The longest wait for one file operation. Deleting a large backup can take many seconds. */
+const defaultTimeoutMs = 60_000
+/** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
+const writeSizeBytesMin = 1024 * 1024
 
 const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
@@ -26,55 +30,92 @@ function parseFileTime(name: string): number | null {
   return Date.UTC(year, month - 1, ...rest)
 }
 
+/** Yields the pieces joined into blocks of at least `writeSizeBytesMin`, and the rest. */
+async function* joinPieces(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const block: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const piece of pieces) {
+    block.push(piece)
+    sizeBytes += piece.byteLength
+    if (sizeBytes < writeSizeBytesMin) continue
+    yield Buffer.concat(block.splice(0))
+    sizeBytes = 0
+  }
+  yield Buffer.concat(block)
+}
+
 /**
  * The `--backup-to` directory, which nodes may share. It holds scheduled backups, lists of erased accounts, and beacons
- * (heartbeat files by which clusters restored from the same data detect each other).
+ * (heartbeat files by which clusters restored from the same data detect each other). Only a child process touches it, so
+ * every method fails after a timeout if the directory stops responding, and nothing else in the node notices.
  */
 export class BackupDirectory implements BackupStorage {
   readonly #path: string
   readonly #node: NodeName
+  readonly #files: FileProcess
 
-  constructor(path: string, node: NodeName) {
+  constructor(path: string, node: NodeName, timeoutMs = defaultTimeoutMs) {
     this.#path = path
     this.#node = node
+    this.#files = new FileProcess(timeoutMs)
   }
 
   async times(): Promise<number[]> {
-    makeDirectory(this.#path)
-    const times = (await readdir(this.#path)).flatMap((name) => parseFileTime(name) ?? [])
+    await this.#create()
+    const times = (await this.#files.run('readdir', this.#path)).flatMap((name) => parseFileTime(name) ?? [])
     return times.sort((one, other) => other - one)
   }
 
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
-    // A node writes one backup at a time, so an existing file of this name was left by a crash.
+    const files = this.#files
     const part = join(this.#path, `unfinished-${this.#node}.part`)
-    await removeInSteps(part)
-    return await writeAtomically(join(this.#path, toFileName(atMs)), part, async (file) => {
+    await this.#create()
+    // A node writes one backup at a time, so an existing file of this name was left by a crash.
+    await files.run('rm', part, { force: true })
+    try {
       const isFlushDue = createFlushCounter()
-      for await (const piece of pieces) {
-        await file.appendFile(piece)
-        if (isFlushDue(piece.byteLength)) await file.datasync()
+      let sizeBytes = 0
+      for await (const block of joinPieces(pieces)) {
+        const flush = isFlushDue(block.byteLength)
+        await files.run('writeFile', part, block, {
+          flag: sizeBytes === 0 ? 'wx' : 'a',
+          mode: ownerOnly,
+          flush,
+        })
+        sizeBytes += block.byteLength
       }
-      return (await file.stat()).size
-    })
+      await files.run('fsync', part)
+      // Appending creates the file again if somebody has deleted it meanwhile.
+      if ((await files.run('stat', part)).size !== sizeBytes)
+        throw new Error(`${part} was changed while it was written`)
+      await files.run('rename', part, join(this.#path, toFileName(atMs)))
+      await files.run('fsync', this.#path)
+      return sizeBytes
+    } catch (error) {
+      // If this fails too, the next backup removes the file.
+      await Promise.allSettled([files.run('rm', part, { force: true })])
+      throw error
+    }
   }
 
   async delete(atMs: number): Promise<void> {
-    // Don't truncate it in steps, because a restore or a copy to another site may be reading it.
-    await rm(join(this.#path, toFileName(atMs)), { force: true })
+    await this.#files.run('rm', join(this.#path, toFileName(atMs)), { force: true })
   }
 
-  async noteErased(id: UserId | OrderId): Promise<void> {
+  async noteErased(ids: readonly (UserId | OrderId)[]): Promise<void> {
     const path = join(this.#path, `erased-accounts-${this.#node}.txt`)
-    await appendFile(path, `${id}\n`, { mode: ownerOnly })
+    // Begin a new line, in case an earlier attempt was cut short.
+    const text = `\n${ids.join('\n')}\n`
+    await this.#files.run('writeFile', path, text, { flag: 'a', mode: ownerOnly, flush: true })
   }
 
   async readBeacons(): Promise<Beacon[]> {
     const beacons: Beacon[] = []
-    for (const name of await readdir(this.#path)) {
+    for (const name of await this.#files.run('readdir', this.#path)) {
       if (!beaconPattern.test(name)) continue
       try {
-        beacons.push(beaconSchema.parse(JSON.parse(await readFile(join(this.#path, name), 'utf8'))))
+        const text = await this.#files.run('readFile', join(this.#path, name), 'utf8')
+        beacons.push(beaconSchema.parse(JSON.parse(text)))
       } catch {
         // Skip an unreadable beacon file. Another node is probably writing it, and the next poll reads it again.
       }
@@ -84,7 +125,16 @@ export class BackupDirectory implements BackupStorage {
 
   async writeBeacon(beacon: Beacon): Promise<void> {
     const path = join(this.#path, `beacon-${beacon.cluster}.json`)
-    await writeFile(path, JSON.stringify(beacon), { mode: ownerOnly })
+    await this.#files.run('writeFile', path, JSON.stringify(beacon), { mode: ownerOnly })
+  }
+
+  /** Ends the child process. It also ends with the node's process. */
+  close(): void {
+    this.#files.close()
+  }
+
+  async #create(): Promise<void> {
+    await this.#files.run('mkdir', this.#path, { recursive: true, mode: ownerOnlyDirectory })
   }
 }
 

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'nod
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { expect, test } from 'vitest'
-import { logSchema } from '../../node/core/log/store.ts'
+import { logSchema } from '../../node/core/log/schema.ts'
 import { formatVersion } from '../../node/core/sqlite/format.ts'
 import { openStores } from '../../node/core/state/databases.ts'
 import { openForRecovery } from '../../node/core/state/recovery.ts'
@@ -16,7 +16,7 @@ import { options, temporaryDirectory } from '../fixtures/stores.ts'
 import { runProgram } from '../harness/run-program.ts'
 import { root } from '../repository/sources.ts'
 
-const refusal = /is older than .* nothing was changed; commit c16ba47a reads it\. To start afresh, \w/
+const refusal = /is older than .* nothing was changed; commit [0-9a-f]{8} reads it\. To start afresh, \w/
 
 /** Writes the files of a killed node. Its header reaches `log.db` itself only with a checkpoint. */
 function writeOlderNode(directory: string, userVersion: number, hasCheckpoint: boolean): void {

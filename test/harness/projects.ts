@@ -47,7 +47,7 @@ const projects: readonly Project[] = [
     isIsolated: true,
     ...inProcess,
   },
-  // Most tests in these files take a cluster through failures, or start programs, and need half a second or more.
+  // Most tests in these files take a cluster through failures, or start programs, and need a third of a second or more.
   {
     name: 'scenarios',
     globs: [

@@ -188,7 +188,7 @@ const impureModule = /^(node:)?(timers(\/promises)?|perf_hooks)$/
 const impureUse =
   /^(Date|performance|setTimeout|setInterval|setImmediate|Math\.random|process\.hrtime|crypto\.(random.+|getRandomValues))$/
 const impureImport = /^(random.+|getRandomValues|webcrypto|\*)$/
-const hashing = /^(hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
+const hashing = /^(crc32|hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
 
 /** `createHistogram` is only a data structure, and reads no clock. */
 function isHistogram(target: string, names: readonly string[]): boolean {
@@ -253,7 +253,7 @@ function checkPackageImport(path: string, { target, typeOnly, names }: Import): 
   }
   if (isHistogram(target, names)) return null
   if (typeOnly || (layer.usesNode === true && !mustBePure)) return null
-  const isHashing = target === 'node:crypto' && names.every((name) => hashing.test(name))
+  const isHashing = /^node:(crypto|zlib)$/.test(target) && names.every((name) => hashing.test(name))
   return isHashing ? null : 'this file may use Node.js only for hashing'
 }
 

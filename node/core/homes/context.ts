@@ -17,7 +17,7 @@ export type HomeLocal = ClusterLocal & {
 
 /** The lower layers of the core, as home servers use them. */
 export type HomeContext = Dependencies<
-  'clusterTime' | 'draining' | 'failureDetector' | 'incarnations' | 'log' | 'members' | 'rpc'
+  'clusterTime' | 'draining' | 'failureDetector' | 'incarnations' | 'log' | 'members' | 'readiness' | 'rpc'
 > & {
   readonly stores: { readonly shop: ClusterRows; readonly local: HomeLocal }
   readonly catalogHooks: CatalogHooks

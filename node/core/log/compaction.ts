@@ -26,7 +26,7 @@ export type LogExtent = {
   readonly sizeBytes: number
   /** The log indexes from which lagging members will resume replication. They still need all later entries. */
   readonly needed: readonly LogIndex[]
-  /** Entries through this index hold erased personal data, and are compacted regardless of the log's size. */
+  /** Entries through this index hold erased personal data or damage, and are compacted regardless of the log's size. */
   readonly erasedIndex: LogIndex
 }
 
@@ -62,6 +62,8 @@ export function planCompaction(
   const needed = [...progress.values()]
     .filter(({ recentActive, state }) => recentActive && state !== 'snapshot')
     .map(({ matchIndex }) => matchIndex)
+    // A member that lacks a damaged entry can only catch up by a snapshot.
+    .filter((matchIndex) => matchIndex >= log.damagedIndex())
   if (oldestRead !== null) needed.push(oldestRead)
   const extent = {
     snapshotIndex: log.snapshotIndex(),
@@ -69,7 +71,7 @@ export function planCompaction(
     appliedIndex,
     sizeBytes: log.sizeBytes(),
     needed,
-    erasedIndex: shop.erasedIndex(),
+    erasedIndex: Math.max(shop.erasedIndex(), log.damagedIndex()),
   }
   const index = compactionIndex(extent, limits)
   const term = index === null ? undefined : log.termAt(index)

@@ -44,7 +44,7 @@ export class RaftDriver {
   readonly #sender: RaftSender
   readonly #ticks: Ticker
   readonly #compactor: Compactor
-  readonly #keepAlive: KeepAlive
+  readonly keepAlive: KeepAlive
   #inbox: RaftInput[] = []
   readonly #cycleTask: CoalescedTask
   #stopped = false
@@ -68,7 +68,7 @@ export class RaftDriver {
     })
     this.#cycleTask = new CoalescedTask(options.clock, () => this.#runCycle())
     this.#compactor = new Compactor(options, () => this.#cycleTask.schedule())
-    this.#keepAlive = new KeepAlive({
+    this.keepAlive = new KeepAlive({
       ...options,
       raft: () => this.#raft,
       inbox: () => this.#inbox,
@@ -233,7 +233,9 @@ export class RaftDriver {
   }
 
   #needsSnapshot(): boolean {
-    return this.#options.stores.shop.replicationMode() === 'log' && (this.lacksState() || this.#isRepairing)
+    const { shop, log } = this.#options.stores
+    const isStuck = this.lacksState() || this.#isRepairing || log.damagedIndex() > this.appliedIndex
+    return isStuck && shop.replicationMode() === 'log'
   }
 
   #scheduleTick(): void {
@@ -316,7 +318,7 @@ export class RaftDriver {
       if (!isTermDurable || this.#stopped || this.diskFull !== null) return
       this.#sender.send(keepAliveMessages(this.#raft, this.#inbox, clock.monotonicMs()), false)
     }
-    const wasSlow = await this.#keepAlive.during(disk, send)
+    const wasSlow = await this.keepAlive.during(disk, send)
     // The wait must not count toward a timeout: heartbeats or their replies may be in the inbox.
     if (wasSlow || this.#raft.role !== 'primary') this.#ticks.discardElapsed()
   }

@@ -62,9 +62,15 @@ export class KeepAlive {
   readonly #options: KeepAliveOptions
   /** How long the primary's disk has lagged behind a majority, over consecutive waits. */
   #lagMs = 0
+  #isHung = false
 
   constructor(options: KeepAliveOptions) {
     this.#options = options
+  }
+
+  /** Whether the current wait for the disk has outlasted `keepAliveMsMax`. */
+  get isHung(): boolean {
+    return this.#isHung
   }
 
   /** Calls `send` twice per heartbeat interval until `disk` settles, up to `keepAliveMsMax`. Returns whether it did. */
@@ -77,13 +83,15 @@ export class KeepAlive {
       waitedMs += intervalMs
       if (isLagging(raft(), inbox())) lagMs += intervalMs
       send()
-      if (waitedMs < keepAliveMsMax) cancel = clock.timer(intervalMs, repeat)
+      this.#isHung = waitedMs >= keepAliveMsMax
+      if (!this.#isHung) cancel = clock.timer(intervalMs, repeat)
     }
     let cancel = clock.timer(intervalMs, repeat)
     try {
       await disk
     } finally {
       cancel()
+      this.#isHung = false
     }
     this.#lagMs = lagMs === 0 ? 0 : this.#lagMs + lagMs
     if (this.#lagMs >= lagMsMax) this.#handOver()

@@ -1,6 +1,7 @@
 import type { LogIndex, MemberId } from '../../util/ids.ts'
 import type { Transport } from '../network/port.ts'
 import type { RaftEffects } from '../raft/types.ts'
+import { isDamaged } from './checksums.ts'
 
 type Outgoing = RaftEffects['messages'][number]
 
@@ -65,6 +66,8 @@ export class RaftSender {
   send(messages: RaftEffects['messages'], hasCommitted: boolean): void {
     const receivers = new Set<MemberId>()
     for (const outgoing of messages) {
+      // Raft takes the append as lost. The compactor then drops the entry, so that the member gets a snapshot.
+      if (outgoing.message.kind === 'append' && outgoing.message.entries.some(isDamaged)) continue
       if (hasCommitted && outgoing.message.kind === 'heartbeat') this.#deferred.push(outgoing)
       else {
         this.#transport.send(outgoing.to, outgoing.message)

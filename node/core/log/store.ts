@@ -1,44 +1,13 @@
-import { InvariantError, assert } from '../../util/errors.ts'
+import { crc32 } from 'node:zlib'
+import { Emitter } from '../../util/emitter.ts'
+import { CorruptDatabaseError, assert } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../util/ids.ts'
 import { emptyConfig } from '../raft/config.ts'
 import type { HardState, LogEntry, LogReader, RaftConfig, RaftEffects } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
-import type { Schema } from '../sqlite/open.ts'
+import { computeHeaderCrc, isDamaged, verifyEntry, type EntryRow } from './checksums.ts'
 import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
-
-/** The schema of `log.db`: the node's identity, its term and vote, the Raft log, and incarnations (runs of a node). */
-export const logSchema: Schema = {
-  title: 'log.db',
-  applicationId: 0x536f756b, // "Souk"
-  migrations: {
-    core: [
-      `CREATE TABLE node (
-        id INTEGER PRIMARY KEY CHECK (id = 1),
-        member_id TEXT NOT NULL,
-        private_key BLOB NOT NULL,
-        cluster_id TEXT,
-        term INTEGER NOT NULL,
-        vote TEXT,
-        snapshot_index INTEGER NOT NULL,
-        snapshot_term INTEGER NOT NULL,
-        snapshot_config TEXT NOT NULL,
-        stale_reason TEXT,
-        recovery_records TEXT NOT NULL DEFAULT '[]'
-      );
-      CREATE TABLE entries ("index" INTEGER PRIMARY KEY, term INTEGER NOT NULL, kind TEXT NOT NULL, data TEXT NOT NULL);
-      CREATE TABLE incarnations (starts INTEGER PRIMARY KEY, id TEXT NOT NULL UNIQUE, age INTEGER NOT NULL);
-      CREATE TABLE peer_incarnations (
-        peer TEXT PRIMARY KEY,
-        starts INTEGER NOT NULL,
-        id TEXT NOT NULL,
-        age INTEGER NOT NULL,
-        last_term INTEGER NOT NULL,
-        last_index INTEGER NOT NULL
-      ) WITHOUT ROWID;`,
-    ],
-  },
-}
 
 type NodeRow = {
   member_id: string
@@ -71,7 +40,6 @@ const measureAfterBytes = 256 * 1024
  * knows only an older one, the data directory looks restored from a copy, and the node must rejoin.
  */
 const incarnationsMax = 10_000
-const selectEntry = 'SELECT "index", term, kind, data FROM entries WHERE "index" = ?'
 
 /** Writes the identity of a new `log.db`. */
 export function createNode(connection: Connection, memberId: MemberId, privateKey: Uint8Array): void {
@@ -94,8 +62,11 @@ export function hasWrites({ hardState, truncateFrom, append }: Write): boolean {
 
 /** The storage for the Raft log in `log.db`. Writes are durable on return, except with `isFlushed: false`. */
 export class LogStore implements LogReader {
+  /** Emitted when a read first finds the command of an entry damaged. The read returns an entry that `isDamaged`. */
+  readonly damageFound = new Emitter<[index: LogIndex]>()
   readonly #connection: Connection
   readonly #tail = new LogTail()
+  readonly #damaged = new Set<LogIndex>()
   #identity: Identity
   #hardState: HardState
   #snapshot: SnapshotPoint
@@ -181,7 +152,7 @@ export class LogStore implements LogReader {
   termAt(index: LogIndex): Term | undefined {
     if (index === this.#snapshot.index) return this.#snapshot.term
     if (index < this.#snapshot.index || index > this.#lastIndex) return undefined
-    return this.#tail.get(index)?.term ?? this.#connection.one<LogEntry>(selectEntry, index)?.term
+    return this.#read(index).term
   }
 
   /** Returns whether the log contains the entry or was compacted past it. */
@@ -194,14 +165,41 @@ export class LogStore implements LogReader {
     let sizeBytes = 0
     const last = Math.min(through, this.#lastIndex)
     for (let index = Math.max(from, this.#snapshot.index + 1); index <= last; index += 1) {
-      const entry = this.#tail.get(index) ?? this.#connection.one<LogEntry>(selectEntry, index)
-      if (entry === undefined)
-        throw new InvariantError(`the log has no entry ${index} between its first and last`)
+      const entry = this.#read(index)
       sizeBytes += entry.data.length
       if (entries.length > 0 && sizeBytes > sizeBytesMax) break
       entries.push(entry)
     }
     return entries
+  }
+
+  /** Returns the index of the newest entry whose command was found damaged, or 0 if the log has none. */
+  damagedIndex(): LogIndex {
+    return this.#damaged.size === 0 ? 0 : this.#damaged.values().reduce((one, other) => Math.max(one, other))
+  }
+
+  /** @throws CorruptDatabaseError, after reporting it, if Raft can't do without what is damaged. */
+  #read(index: LogIndex): LogEntry {
+    const sql = 'SELECT * FROM entries WHERE "index" = ?'
+    const entry = this.#tail.get(index) ?? verifyEntry(this.#connection.one<EntryRow>(sql, index))
+    if (entry === null) {
+      const failure = new CorruptDatabaseError(
+        this.#connection.file,
+        `damaged: log entry ${index} is missing or fails its checksum`,
+      )
+      this.#connection.fail(failure)
+      throw failure
+    }
+    if (isDamaged(entry) && !this.#damaged.has(index)) {
+      this.#damaged.add(index)
+      this.damageFound.emit(index)
+    }
+    return entry
+  }
+
+  /** Forgets the damage of entries that were deleted. */
+  #retainDamage(from: LogIndex, through: LogIndex): void {
+    for (const index of this.#damaged) if (index < from || index > through) this.#damaged.delete(index)
   }
 
   /** Writes a Raft step atomically. With `isFlushed: false`, it is durable only once `flushed` resolves. */
@@ -217,6 +215,7 @@ export class LogStore implements LogReader {
     if (hardState !== null) this.#hardState = hardState
     if (truncateFrom !== null) {
       this.#tail.truncateFrom(truncateFrom)
+      this.#retainDamage(0, lastRetained)
       this.#measuredBytes = null
     }
     this.#tail.append(append)
@@ -228,8 +227,11 @@ export class LogStore implements LogReader {
     if (hardState !== null)
       this.#connection.run('UPDATE node SET term = ?, vote = ?', hardState.term, hardState.vote)
     if (truncateFrom !== null) this.#connection.run('DELETE FROM entries WHERE "index" >= ?', truncateFrom)
-    for (const { index, term, kind, data } of append)
-      this.#connection.run('INSERT INTO entries VALUES (?, ?, ?, ?)', index, term, kind, data)
+    for (const entry of append) {
+      const { index, term, kind, data } = entry
+      const sql = 'INSERT INTO entries VALUES (?, ?, ?, ?, ?, ?)'
+      this.#connection.run(sql, index, term, kind, computeHeaderCrc(entry), crc32(data), data)
+    }
   }
 
   async flushed(): Promise<void> {
@@ -250,6 +252,7 @@ export class LogStore implements LogReader {
     this.#writeSnapshotPoint({ index, term, config }, index + 1, durability)
     this.#setSnapshotPoint({ index, term, config })
     this.#tail.dropThrough(index)
+    this.#retainDamage(index + 1, Infinity)
   }
 
   resetTo(index: LogIndex, term: Term, config: RaftConfig): void {
@@ -263,6 +266,7 @@ export class LogStore implements LogReader {
     this.#setSnapshotPoint({ index, term, config })
     if (term > this.#hardState.term) this.#hardState = { term, vote: null }
     this.#tail.dropThrough(Infinity)
+    this.#damaged.clear()
     this.#lastIndex = index
   }
 

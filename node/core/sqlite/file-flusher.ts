@@ -1,8 +1,6 @@
-import { closeSync, fdatasync, fdatasyncSync, openSync } from 'node:fs'
-import { promisify } from 'node:util'
+import { closeSync, fdatasyncSync, openSync } from 'node:fs'
 import { StorageError } from '../../util/errors.ts'
-
-const fdatasyncAsync = promisify(fdatasync)
+import { fsyncOnOwnThread } from './fsync-threads.ts'
 
 /** Fsyncs one file of a database. Any failure is final, even ENOSPC, because the kernel may have dropped the dirty pages. */
 export class FileFlusher {
@@ -20,11 +18,11 @@ export class FileFlusher {
     this.#descriptors = { async: openSync(path, 'r'), sync: openSync(path, 'r') }
   }
 
-  /** Resolves once earlier writes are durable. Callers share fsyncs, so a file takes at most one of libuv's four threads. */
+  /** Resolves once earlier writes are durable. Callers share fsyncs, so a file takes at most one thread. */
   flushed(): Promise<void> {
     this.#next ??= this.#last.then(async () => {
       this.#next = null
-      await fdatasyncAsync(this.#descriptors.async).catch((error: unknown) => this.#fail(error))
+      await fsyncOnOwnThread(this.#descriptors.async).catch((error: unknown) => this.#fail(error))
     })
     this.#last = this.#next
     return this.#next

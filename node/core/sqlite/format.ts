@@ -6,8 +6,9 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
  * The format of a data directory and of a backup. Increase it only for a change that no migration covers, and name the
  * last commit with the previous format below. All smaller numbers are taken.
  */
-export const formatVersion = 100
-const previousFormatCommit = 'c16ba47a'
+export const formatVersion = 101
+const lastCommits: { readonly [version: number]: string } = { 100: 'c9a528cd' }
+const lastCommitBefore100 = 'c16ba47a'
 /** Older formats also used all numbers above this one. */
 const formatVersionMax = 0xffff
 
@@ -25,7 +26,7 @@ export function findFormatRefusal(version: number, restart: string): string | nu
   if (version === formatVersion) return null
   return version > formatVersion && version <= formatVersionMax
     ? `format ${version} is newer than this release supports (${formatVersion}); start a newer Souk`
-    : `its format is older than this version of Souk reads, and nothing was changed; commit ${previousFormatCommit} reads it. To start afresh, ${restart}`
+    : `its format is older than this version of Souk reads, and nothing was changed; commit ${lastCommits[version] ?? lastCommitBefore100} reads it. To start afresh, ${restart}`
 }
 
 /**

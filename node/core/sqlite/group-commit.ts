@@ -8,6 +8,8 @@ import { isDiskFull } from './disk-full.ts'
 const deferredWriteDelayMs = 25
 /** The delay before deferred writes are retried, typically on a full disk. */
 const retryDelayMs = 1_000
+/** A wait for the disk that lasts this long is no longer just slow. */
+const hungAfterMs = 5_000
 
 type PendingWrite = { work: () => void; resolve: () => void; reject: (error: unknown) => void }
 
@@ -31,7 +33,8 @@ export class GroupCommit {
   #waiting: PendingWrite[] = []
   #later: Pick<PendingWrite, 'work' | 'resolve'>[] = []
   #cancelLater: CancelTimer | null = null
-  #isFlushing = false
+  /** The monotonic time since which writes wait for an fsync or a WAL restart, or null. */
+  #flushingSinceMs: number | null = null
   #failures = 0
 
   constructor(context: Pick<Environment, 'clock' | 'metrics'>, local: Database, onDiskFull: () => void) {
@@ -45,11 +48,16 @@ export class GroupCommit {
     return this.#failures
   }
 
+  /** Whether the disk has not finished an fsync for seconds. */
+  get isHung(): boolean {
+    return this.#context.clock.monotonicMs() - (this.#flushingSinceMs ?? Infinity) >= hungAfterMs
+  }
+
   /** Runs the synchronous writes of `work` in the next transaction, and resolves once that is durable. */
   write(work: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ work, resolve, reject })
-      if (this.#waiting.length === 1 && !this.#isFlushing) this.#flushSoon()
+      if (this.#waiting.length === 1 && this.#flushingSinceMs === null) this.#flushSoon()
     })
   }
 
@@ -76,9 +84,9 @@ export class GroupCommit {
   }
 
   #flushAfterRestart(restart: Promise<void>): void {
-    this.#isFlushing = true
+    this.#flushingSinceMs = this.#context.clock.monotonicMs()
     void restart.then(() => {
-      this.#isFlushing = false
+      this.#flushingSinceMs = null
       this.#flushSoon()
     })
   }
@@ -86,7 +94,7 @@ export class GroupCommit {
   #flush(): void {
     const batch = this.#waiting
     const later = this.#later
-    if (this.#isFlushing || batch.length + later.length === 0) return
+    if (this.#flushingSinceMs !== null || batch.length + later.length === 0) return
     const restart = this.#local.pendingRestart()
     if (restart !== null) return this.#flushAfterRestart(restart)
     this.#waiting = []
@@ -106,10 +114,10 @@ export class GroupCommit {
       return
     }
     this.#later = []
-    this.#isFlushing = true
+    this.#flushingSinceMs = startMs
     this.#local.flushed().then(
       () => {
-        this.#isFlushing = false
+        this.#flushingSinceMs = null
         metrics.observe('local_flush_duration_seconds', clock.monotonicMs() - startMs)
         for (const { resolve } of later) resolve()
         for (const { resolve } of batch) resolve()

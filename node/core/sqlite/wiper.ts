@@ -1,7 +1,7 @@
 import { closeSync, fdatasync, openSync, read } from 'node:fs'
 import { promisify } from 'node:util'
 import type Database from 'better-sqlite3'
-import { assert } from '../../util/errors.ts'
+import { StorageError, assert } from '../../util/errors.ts'
 import { zeroUnusedBytes } from './unused-bytes.ts'
 import { WriteAheadLogReader } from './wal-reader.ts'
 
@@ -87,7 +87,11 @@ export class Wiper {
 
   /** Resolves once the zeros that overwrote the remnants of deleted rows are on disk. */
   async flushed(): Promise<void> {
-    if (this.#descriptor !== null) await fdatasyncAsync(this.#descriptor)
+    if (this.#descriptor === null) return
+    await fdatasyncAsync(this.#descriptor).catch((error: unknown) => {
+      // The pages that the kernel has dropped may be those of a checkpoint.
+      throw new StorageError(this.#file, "can't be flushed", error)
+    })
   }
 
   /** Releases the file descriptors. Call it only after the database was closed, because it drops SQLite's file locks. */

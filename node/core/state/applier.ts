@@ -1,6 +1,7 @@
 import type { Environment } from '../../util/environment.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { clusterCommands } from '../cluster/commands.ts'
+import { isDamaged } from '../log/checksums.ts'
 import type { AppliedEntry, StateMachine } from '../log/commands.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
@@ -35,6 +36,13 @@ export class Applier implements StateMachine {
     this.#options = options
     this.#applied = options.shop.applied()
     this.#halted = options.shop.diverged()
+    options.log.damageFound.on((index) => {
+      const remedy =
+        index > this.#applied.index
+          ? 'this node waits for a snapshot from the primary'
+          : 'it was applied before, and is compacted'
+      options.logger.error({ index }, `a log entry fails its checksum, so the disk may be failing; ${remedy}`)
+    })
   }
 
   get applied(): AppliedState {
@@ -42,7 +50,13 @@ export class Applier implements StateMachine {
   }
 
   get halted(): string | null {
-    return this.#halted
+    const { log, shop } = this.#options
+    const index = log.damagedIndex()
+    // A non-voter applies no entries, and starts with a snapshot if it is promoted.
+    const isBlocked = index > this.#applied.index && shop.replicationMode() === 'log'
+    return (
+      this.#halted ?? (isBlocked ? `log entry ${index} is damaged, and another voter must supply it` : null)
+    )
   }
 
   /** Stops applying until the next `reload`. */
@@ -65,8 +79,9 @@ export class Applier implements StateMachine {
     const from = this.#applied.index + 1
     const through = Math.min(commitIndex, log.lastIndex(), from + applyEntriesMax - 1)
     // Compacted entries can't be applied. Installing a snapshot moves `applied` past them.
-    if (this.#halted !== null || from > through || from <= log.snapshotIndex()) return []
-    const parsed = this.#parse(log.entries(from, through, applySizeBytesMax))
+    if (this.halted !== null || from > through || from <= log.snapshotIndex()) return []
+    const entries = log.entries(from, through, applySizeBytesMax)
+    const parsed = entries.some(isDamaged) ? [] : this.#parse(entries)
     if (parsed.length === 0) return []
     const applied = this.#applyAll(parsed)
     this.#applied = shop.applied()

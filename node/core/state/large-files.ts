@@ -26,7 +26,7 @@ export const stepSizeBytes = 8 * 1024 * 1024
 /** SQLite writes about one step in this time. */
 const watchIntervalMs = 25
 
-/** Frees one file at a time, because the fsyncs of the databases need the rest of libuv's four threads. */
+/** Frees one file at a time, because other files and password hashes need the rest of libuv's four threads. */
 const freeing = new Semaphore(1)
 
 /** Returns a function that counts the bytes of each write to a file, and returns whether to flush the file after it. */

@@ -15,7 +15,7 @@ import {
 import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
 import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
-import { logSchema } from '../log/store.ts'
+import { logSchema } from '../log/schema.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
 import { OpenFile } from '../sqlite/files.ts'
 import { findFormatRefusal, readFormatVersion } from '../sqlite/format.ts'
@@ -104,7 +104,8 @@ export class MemoryStorage implements StorageBackend {
   }
 }
 
-const ownerOnlyDirectory = 0o700
+/** The mode of all directories that may contain personal data. */
+export const ownerOnlyDirectory = 0o700
 /** Suffix of the marker file that records why a database must not be opened. */
 const unusableSuffix = '.unusable'
 /** Suffix of the copy that a running node saves of an open database whose files were deleted or replaced. */

@@ -2,7 +2,7 @@ import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
-import { every } from '../../util/timing.ts'
+import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
 import { backupHeartbeat } from './messages.ts'
@@ -20,16 +20,21 @@ import {
 const pollIntervalMs = 1_000
 /** After a failed backup, a member leaves backups to other members for this long, so its disk can be repaired. */
 const failureBackoffMs = 10 * 60_000
+/** The most erasures that wait for a storage that fails. */
+const unrecordedMax = 100_000
+const unrecordedMessage =
+  'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
+const recordRetryDelayMs = 30_000
 
-/** Stores backup files, keyed by the cluster time at which each was started. */
+/** Stores backup files, keyed by the cluster time at which each was started. Every call ends, if only by a timeout. */
 export interface BackupStorage extends BeaconStore {
   /** Returns the times of all stored backups, newest first. */
   times(): Promise<number[]>
   /** Writes a backup atomically and returns its size in bytes. Leaves no file behind on failure. */
   write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number>
   delete(atMs: number): Promise<void>
-  /** Records the erasure of a user or order, so that restoring an older backup erases it again. */
-  noteErased(id: UserId | OrderId): Promise<void>
+  /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
+  noteErased(ids: readonly (UserId | OrderId)[]): Promise<void>
 }
 
 /** The configuration of scheduled backups: the interval, how many to keep, and where. */
@@ -50,6 +55,8 @@ type ScheduleContext = Core & {
 /** Takes scheduled backups (`--backup-every`), normally on one member at a time. `shouldTakeBackup` picks the member. */
 export class BackupScheduler {
   readonly #context: ScheduleContext
+  /** Erasures that the storage does not have yet, oldest first. `#recordErasures` runs while there are any. */
+  readonly #unrecorded: (UserId | OrderId)[] = []
   #isTaking = false
   #failedUntilMs = 0
   #newestAtMs = 0
@@ -62,9 +69,9 @@ export class BackupScheduler {
     if (schedule === null) return
     fields.provide(backupHeartbeat, () => ({ backups: this.#status() }))
     erased.on((id) => {
-      const message =
-        'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
-      schedule.storage.noteErased(id).catch((error: unknown) => this.#logError(error, message))
+      if (this.#unrecorded.length < unrecordedMax) this.#unrecorded.push(id)
+      else this.#logError('too many are waiting', unrecordedMessage)
+      if (this.#unrecorded.length === 1) void this.#recordErasures(schedule.storage)
     })
   }
 
@@ -82,6 +89,19 @@ export class BackupScheduler {
   age(): { readonly ageMs: number; readonly everyMs: number } | null {
     const { schedule } = this.#context
     return schedule === null ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
+  }
+
+  async #recordErasures(storage: BackupStorage): Promise<void> {
+    while (this.#unrecorded.length > 0) {
+      const ids = [...this.#unrecorded]
+      try {
+        await storage.noteErased(ids)
+        this.#unrecorded.splice(0, ids.length)
+      } catch (error) {
+        this.#logError(error, `${unrecordedMessage}; this node retries while it runs`)
+        await pause(this.#context.clock, recordRetryDelayMs)
+      }
+    }
   }
 
   #ageMs(): number {

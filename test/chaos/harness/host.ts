@@ -77,6 +77,10 @@ export class Host {
     return join(this.#options.directory, this.name)
   }
 
+  get backupDirectory(): string {
+    return join(this.#options.directory, `${this.name}-backups`)
+  }
+
   get logFile(): string {
     return join(this.#options.directory, `${this.name}.log`)
   }
@@ -115,6 +119,7 @@ export class Host {
     flags.push('--order-wait', `${orderWaitMs}ms`, '--stop-delay', '500ms', '--webhooks-to-private-addresses')
     // All clients share one IP address, and exceed the rate limits.
     flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
+    flags.push('--backup-every', '1h', '--backup-to', this.backupDirectory)
     flags.push('--join', join.join(','), '--expect', String(join.length))
     const [program = '', ...args] = [
       ...spot.prefix,

@@ -1,6 +1,10 @@
 /** Faults of the processes, disks and clocks of nodes. */
 
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { command } from '../harness/abilities.ts'
 import type { Host } from '../harness/host.ts'
+import { sendRequest } from '../workload/http.ts'
 import type { Fault, Scene } from './scene.ts'
 
 const downMs = [
@@ -17,6 +21,8 @@ const fullMs = [
   [300, 1_500],
   [1_500, 4_000],
 ] as const
+/** As many as libuv has threads. */
+const erasuresPerHang = 4
 /** The largest clock offsets: an hour, and more than the lifetime of a guest's cart. */
 const clockOffMaxMs = [3_600_000, 40 * 86_400_000]
 
@@ -105,6 +111,28 @@ async function deleteFiles(scene: Scene): Promise<boolean> {
   })
 }
 
+/** Opening a named pipe blocks, as a hung mount does. Each erasure then leaves one more call of every node waiting. */
+async function hangBackups(scene: Scene): Promise<boolean> {
+  const { cluster, random } = scene
+  const lists = cluster.hosts.map(({ name, backupDirectory }) =>
+    join(backupDirectory, `erased-accounts-${name}.txt`),
+  )
+  return await scene.fault('hung backup directory', [], async () => {
+    for (const list of lists) rmSync(list, { force: true })
+    await command('mkfifo', ...lists)
+    for (let count = 0; count < erasuresPerHang; count += 1) {
+      const json = { email: `erased-${random.below(1e9)}@example.test`, password: 'correct horse battery' }
+      const { url } = random.pick(cluster.live)
+      const created = await sendRequest(`${url}/api/accounts`, { method: 'POST', json })
+      const { token = '' } = (created.json ?? {}) as { token?: string }
+      await sendRequest(`${url}/api/account`, { method: 'DELETE', token, json: { password: json.password } })
+    }
+    await scene.sleepInAnyRange(pausedMs)
+    // Pending calls stay blocked until they time out, also while other faults stop and start the nodes.
+    for (const list of lists) rmSync(list)
+  })
+}
+
 async function jumpClock(scene: Scene): Promise<boolean> {
   const host = scene.pickHost(({ hasOwnClock }) => hasOwnClock)
   if (host === null) return false
@@ -138,6 +166,7 @@ export const processFaults: readonly Fault[] = [
   { kind: 'kill all', weight: 0.4, perform: crashAll },
   { kind: 'full disk', weight: 1.2, needs: 'small disks', perform: fullDisk },
   { kind: 'failing fsync', weight: 1.2, needs: 'failing fsync', perform: failingDisk },
+  { kind: 'hung backup directory', weight: 0.5, perform: hangBackups },
   { kind: 'deleted files', weight: 0.8, perform: deleteFiles },
 ]
 

@@ -1,13 +1,21 @@
 /** The files of `--backup-to`. */
 
-import { readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
 import { createAccountId, type NodeName } from '../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const noon = Date.UTC(2026, 0, 31, 12)
+
+function open(path: string, node: string, timeoutMs?: number): BackupDirectory {
+  const directory = new BackupDirectory(path, node as NodeName, timeoutMs)
+  onTestFinished(() => directory.close())
+  return directory
+}
 
 async function* pieces(...texts: (string | Error)[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) {
@@ -18,15 +26,12 @@ async function* pieces(...texts: (string | Error)[]): AsyncGenerator<Uint8Array>
 
 test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
-  const [one, other] = ['n1', 'n2'].map((node) => new BackupDirectory(path, node as NodeName)) as [
-    BackupDirectory,
-    BackupDirectory,
-  ]
+  const [one, other] = ['n1', 'n2'].map((node) => open(path, node)) as [BackupDirectory, BackupDirectory]
   expect(await one.times()).toEqual([])
   expect(await one.write(noon, pieces('ab', 'c'))).toBe(3)
   const names: string[] = []
   const looking = async function* (): AsyncGenerator<Uint8Array> {
-    yield Buffer.from('d')
+    yield Buffer.alloc(2_000_000)
     names.push(...readdirSync(path))
   }
   await other.write(noon + 1_000, looking())
@@ -42,10 +47,41 @@ test('a backup is written atomically and is owner-only', async () => {
   expect(readdirSync(path)).toEqual(['notes.txt', 'shop-20260131T120001Z.backup'])
 })
 
-test('erased accounts are read from the lists of all nodes', async () => {
+test('erased accounts are read from the lists of all nodes, also after a line that was cut short', async () => {
   const path = temporaryDirectory()
   const users = [1, 2, 3].map((number) => createAccountId(new Uint8Array(16).fill(number)))
-  for (const [place, user] of users.entries())
-    await new BackupDirectory(path, `n${place % 2}` as NodeName).noteErased(user)
+  writeFileSync(join(path, 'erased-accounts-n0.txt'), 'a0123')
+  for (const [place, user] of users.entries()) await open(path, `n${place % 2}`).noteErased([user])
   expect(readErasedIds(path).toSorted()).toEqual(users)
 })
+
+test('a backup whose unfinished file is deleted meanwhile fails', async () => {
+  const path = temporaryDirectory()
+  const deleting = async function* (): AsyncGenerator<Uint8Array> {
+    yield Buffer.alloc(2_000_000)
+    rmSync(join(path, 'unfinished-n1.part'))
+    yield Buffer.from('end')
+  }
+  await expect(open(path, 'n1').write(noon, deleting())).rejects.toThrow('was changed')
+  expect(readdirSync(path)).toEqual([])
+})
+
+test(
+  'calls that hang take no thread of this process, fail in time, and do not stop later calls',
+  { tags: 'scale' },
+  async () => {
+    const path = temporaryDirectory()
+    const list = join(path, 'erased-accounts-n1.txt')
+    const user = createAccountId(new Uint8Array(16))
+    // Opening a named pipe that nobody reads blocks in the kernel, as a hung mount does.
+    execFileSync('mkfifo', [list])
+    const directory = open(path, 'n1', 2_000)
+    const hung = Promise.allSettled(Array.from({ length: 8 }, () => directory.noteErased([user])))
+    expect(await Promise.race([readdir(path), hung])).toEqual(['erased-accounts-n1.txt'])
+    for (const result of await hung)
+      expect(result).toMatchObject({ reason: { message: expect.stringContaining('did not respond') } })
+    rmSync(list)
+    await expect.poll(() => directory.noteErased([user]).catch(String), { timeout: 20_000 }).toBeUndefined()
+    expect(readErasedIds(path)).toEqual([user])
+  },
+)

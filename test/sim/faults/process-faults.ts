@@ -27,6 +27,9 @@ export function processFaults(scene: Scene): Action[] {
     { name: 'kill at a write', weight: 3, perform: () => failAtWrite(scene, 'kill') },
     { name: 'power cut in a flush', weight: 1.5, perform: () => failAtWrite(scene, 'cut') },
     { name: 'disk fails', weight: 1.5, perform: () => failAtWrite(scene, 'fail') },
+    { name: 'fsync fails', weight: 0.7, perform: () => failFlush(scene) },
+    { name: 'log entry is damaged', weight: 0.7, perform: () => damageEntry(scene) },
+    { name: 'backup directory hangs', weight: 0.5, perform: () => hangBackups(scene) },
     { name: 'files are deleted', weight: 0.7, perform: () => deleteFiles(scene, [scene.pickTarget()]) },
     {
       name: 'all files are deleted',
@@ -64,11 +67,54 @@ function failAtWrite(scene: Scene, kind: WriteFault['kind']): boolean {
   }[kind]
   scene.note(`will ${what} ${after ? 'after' : 'before'} write ${count}`)
   incarnation.disk.failAtWrite(count, { kind, after })
-  incarnation.onEnd(() => {
+  restartAfterEnd(scene, host)
+  return true
+}
+
+function restartAfterEnd(scene: Scene, host: Host): void {
+  host.running.onEnd(() => {
     if (scene.isOver) return
     scene.note(`${host.name} is dead`)
     scene.restartLater(host)
   })
+}
+
+function failFlush(scene: Scene): boolean {
+  const host = scene.pickTarget()
+  if (host === null || !host.isUp) return false
+  const store = scene.random.pick(['log', 'local'] as const)
+  scene.note(`will let the next fsync of ${store}.db fail at ${host.name}`)
+  host.running.disk.failFlush(store)
+  restartAfterEnd(scene, host)
+  return true
+}
+
+/** Changes a stored command that the durable rows contain, and kills the node, which has recent entries in memory. */
+function damageEntry(scene: Scene): boolean {
+  const host = scene.pickTarget()
+  if (host === null || !host.isUp) return false
+  const { log } = host.stores.connections
+  const sql = `SELECT "index" FROM entries WHERE kind = 'command' AND "index" <= ?`
+  const indexes = log.numbers(sql, host.running.disk.flushedIndex)
+  if (indexes.length === 0) return false
+  const index = scene.random.pick(indexes)
+  log.database.prepare(`UPDATE entries SET data = 'z' || substr(data, 2) WHERE "index" = ?`).run(index)
+  scene.note(`damages log entry ${index} of ${host.name}`)
+  host.hasDamagedLog = true
+  return kill(scene, host, false)
+}
+
+/** Every call to the backup directory hangs for a while, and then fails or succeeds. */
+function hangBackups(scene: Scene): boolean {
+  const { cluster, backupDisk, random } = scene
+  const untilMs = cluster.nowMs + random.between(2_000, 20_000)
+  const fails = random.chance(0.5)
+  scene.note(`lets the backup directory hang until ${Math.round(untilMs)} ms`)
+  backupDisk.respond = async () => {
+    if (cluster.nowMs >= untilMs) return
+    await cluster.sleep(untilMs - cluster.nowMs)
+    if (fails) throw new Error('the file system did not respond (simulated)')
+  }
   return true
 }
 

@@ -1,4 +1,5 @@
 import type { ImageName } from '../../../node/shop/images/image.ts'
+import { BackupDisk } from '../../fixtures/backups.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
@@ -14,6 +15,8 @@ export class Scene {
   readonly shoppers: readonly SimShopper[]
   /** The images whose upload was acknowledged. */
   images: ReadonlySet<ImageName> = new Set()
+  /** The backup directory that the first hosts share. */
+  readonly backupDisk = new BackupDisk()
   /** Set when healing begins. Cancels everything scheduled with `later`. */
   isOver = false
   /** No new fault is injected before this time. */

@@ -281,6 +281,8 @@ export class Cluster {
 /** Whether the logged error is the correct reaction to a fault that the simulation injected. */
 function isExpected(host: Host, text: string): boolean {
   if (text.startsWith('Orders are waiting')) return true
+  if (text.includes('did not respond (simulated)')) return true
+  if (text.startsWith('a log entry fails its checksum')) return host.hasDamagedLog
   if (/the disk (of this node )?is full/.test(text)) return host.incarnation?.disk.wasFull === true
   return host.isRemoved && text.startsWith('this node was removed from the cluster')
 }

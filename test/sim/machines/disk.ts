@@ -5,7 +5,8 @@
 
 import { AssignmentTable, type AssignmentRow } from '../../../node/core/homes/assignments-table.ts'
 import { VersionTable } from '../../../node/core/log/catalog-versions.ts'
-import { LogStore, logSchema } from '../../../node/core/log/store.ts'
+import { logSchema } from '../../../node/core/log/schema.ts'
+import { LogStore } from '../../../node/core/log/store.ts'
 import type { LogEntry, HardState } from '../../../node/core/raft/types.ts'
 import { Connection, type Durability } from '../../../node/core/sqlite/connection.ts'
 import { Meta } from '../../../node/core/sqlite/meta.ts'
@@ -98,6 +99,7 @@ export class FaultyDisk {
   #fault: WriteFault = { kind: 'kill', after: false }
   #full: ReadonlySet<StoreName> = new Set()
   #onLoss: (() => void) | null = null
+  #failingFlush: StoreName | null = null
   readonly #real: OpenedStores
   /** The durable state of each store that has unsynced writes. */
   readonly #flushed: Map<StoreName, DurableImage>
@@ -126,6 +128,11 @@ export class FaultyDisk {
     this.#fault = writeFault
   }
 
+  /** Makes the next asynchronous fsync of a store fail. Its writes stay readable, and a power cut still undoes them. */
+  failFlush(store: StoreName): void {
+    this.#failingFlush = store
+  }
+
   /** Simulates deleting the files. As in a real process, `notice` is called at the next fsync or within a second. */
   deleteFiles(notice: () => void): void {
     this.#onLoss = notice
@@ -135,6 +142,7 @@ export class FaultyDisk {
   /** Cancels the pending write fault and file deletion. */
   clearFaults(): void {
     this.#onLoss = null
+    this.#failingFlush = null
     this.#writesLeft = null
   }
 
@@ -234,6 +242,7 @@ export class FaultyDisk {
       if (flushTimes !== null) await pause(clock, flushTimes.nextMs())
       this.#onLoss?.()
       if (this.#onLoss !== null) throw new UnlinkedFileError(`${name}.db`, 'was deleted (simulated)')
+      if (this.#failingFlush === name) this.#fail(name)
       this.#markFlushed(name)
     }
     connection.transaction = <T>(work: () => T, durability?: Durability): T =>
@@ -333,6 +342,10 @@ export class FaultyDisk {
       this.#hooks.killed({ dark: this.#fault.kind === 'cut' })
       throw new Killed('this process was killed at a write')
     }
+    return this.#fail(store)
+  }
+
+  #fail(store: StoreName): never {
     const failure = new StorageError(`${store}.db`, 'can’t be used (SQLITE_IOERR, simulated)')
     this.#hooks.failed(failure)
     throw failure

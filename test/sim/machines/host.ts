@@ -127,6 +127,8 @@ export class Host {
   #keyring = new SimKeyring()
   /** Whether its disk was rolled back to an earlier copy. */
   isRolledBack = false
+  /** Whether a log entry on its disk was ever damaged. */
+  hasDamagedLog = false
   /** The backup schedule, from the next start on. */
   schedule: ScheduleSettings | null = null
   /** Renders its e-mails. A test node replaces it with its HTTP app's. */

@@ -8,7 +8,7 @@ const addressesLengthMax = 2_000
 
 /** Returns the text that the surviving member signs to prove that cluster `to` was recovered from cluster `from`. */
 export function toSignedText({ from, to, by }: Pick<RecoveryRecord, 'from' | 'to' | 'by'>): string {
-  return JSON.stringify(['souk succession', from, to, by])
+  return JSON.stringify(['souk recovery', from, to, by])
 }
 
 /** Returns as many of the addresses as fit into a handshake. */

@@ -3,6 +3,9 @@
 import { expect, test } from 'vitest'
 import { keepAliveMessages } from '../../../../node/core/log/keep-alive.ts'
 import type { RaftInput } from '../../../../node/core/raft/types.ts'
+import type { Sku } from '../../../../node/util/ids.ts'
+import { changeCatalog, stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
 import { DriverCluster, toCommand, type DriverNode } from './drivers.ts'
 
 test.for(['primary', 'followers', 'all'])(
@@ -86,4 +89,20 @@ test('a follower does not answer a heartbeat that waits behind a vote request', 
   }
   expect(keepAliveMessages(raft, [heartbeat], 0)).toHaveLength(1)
   expect(keepAliveMessages(raft, [vote, heartbeat], 0)).toEqual([])
+})
+
+test.for(['log', 'local'] as const)('a node is not ready while an fsync of %s.db hangs', async (name) => {
+  const cluster = await stockedCluster(1)
+  cluster.mayLog = /Orders are waiting/
+  const [host] = cluster.hosts as [Host]
+  const fsync = Promise.withResolvers<void>()
+  host.stores.connections[name].flushed = () => fsync.promise
+  void Promise.allSettled([
+    changeCatalog(host),
+    host.api.carts.change(cluster.guest(), { kind: 'add', sku: 'LAMP' as Sku, quantity: 1 }),
+  ])
+  await cluster.waitFor('it is not ready', () => !host.api.cluster.ready().ready)
+  expect(host.api.cluster.ready().reason).toBe(`an fsync of ${name}.db does not end`)
+  fsync.resolve()
+  await cluster.waitFor('it is ready', () => host.api.cluster.ready().ready)
 })

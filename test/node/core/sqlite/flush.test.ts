@@ -8,16 +8,27 @@ import { Connection } from '../../../../node/core/sqlite/connection.ts'
 import { FileFlusher } from '../../../../node/core/sqlite/file-flusher.ts'
 import { openFile, reopenFile } from '../../../../node/core/sqlite/open.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { closing } from '../../../../node/util/closing.ts'
 import { StorageError, UnlinkedFileError } from '../../../../node/util/errors.ts'
 import { temporaryDirectory } from '../../../fixtures/stores.ts'
 
 /** The asynchronous fsyncs that have begun. Each lasts until the test ends it. */
 const fsyncs = vi.hoisted(() => [] as { descriptor: number; end: (error?: Error) => void }[])
 
-vi.mock('node:fs', async (load) => ({
-  ...(await load<typeof fs>()),
-  fsyncSync: vi.fn<(descriptor: number) => void>(),
-  fdatasync: (descriptor: number, end: () => void) => void fsyncs.push({ descriptor, end }),
+vi.mock('node:fs', async (load) => {
+  const real = await load<typeof fs>()
+  return {
+    ...real,
+    fsyncSync: vi.fn<(descriptor: number) => void>(),
+    writeSync: vi.fn<typeof real.writeSync>(real.writeSync),
+    fdatasync: (descriptor: number, end: () => void) => void fsyncs.push({ descriptor, end }),
+  }
+})
+vi.mock('../../../../node/core/sqlite/fsync-threads.ts', () => ({
+  fsyncOnOwnThread: (descriptor: number) =>
+    new Promise<void>((resolve, reject) => {
+      fsyncs.push({ descriptor, end: (error) => (error === undefined ? resolve() : reject(error)) })
+    }),
 }))
 
 beforeEach(() => void fsyncs.splice(0))
@@ -103,4 +114,35 @@ test('opening a database makes the directory entry of its new WAL durable', () =
   openFile(path, schema, false).close()
   reopenFile(path, schema).close()
   expect(count).toBe(2)
+})
+
+test('commits after a restart survive a power failure, although an fsync failed before the restart', () => {
+  const paths = ['running', 'restarted', 'disk'].map(() => join(temporaryDirectory(), 'local.db'))
+  const [running, restarted, disk] = paths as [string, string, string]
+  const copy = (from: string, to: string): void => {
+    for (const suffix of ['', '-wal']) fs.copyFileSync(from + suffix, to + suffix)
+  }
+  using first = closing(openFile(running, schema, true))
+  first.exec('CREATE TABLE notes (text TEXT)')
+  const gapStart = fs.statSync(`${running}-wal`).size
+  first.exec("INSERT INTO notes VALUES ('its fsync failed')")
+  // The kernel's cache has these bytes as clean pages, and the disk has zeros until they are written and fsynced again.
+  const gap = Buffer.alloc(fs.statSync(`${running}-wal`).size - gapStart)
+  copy(running, restarted)
+  vi.mocked(fs.writeSync).mockClear()
+  vi.mocked(fs.fsyncSync).mockImplementation((descriptor) => {
+    if (fs.fstatSync(descriptor).ino !== fs.statSync(`${restarted}-wal`).ino) return
+    const writes = vi.mocked(fs.writeSync).mock.calls as unknown as [number, Buffer, 0, number, number][]
+    for (const [written, bytes, , sizeBytes, position] of writes)
+      if (written === descriptor && position <= gapStart) bytes.copy(gap, 0, gapStart - position, sizeBytes)
+  })
+  using second = closing(openFile(restarted, schema, false))
+  vi.mocked(fs.fsyncSync).mockReset()
+  second.exec("INSERT INTO notes VALUES ('acknowledged')")
+  copy(restarted, disk)
+  const wal = fs.readFileSync(`${disk}-wal`)
+  gap.copy(wal, gapStart)
+  fs.writeFileSync(`${disk}-wal`, wal)
+  using third = closing(openFile(disk, schema, false))
+  expect(third.prepare('SELECT text FROM notes').pluck().all()).toContain('acknowledged')
 })

@@ -15,6 +15,7 @@ import {
 import { join } from 'node:path'
 import Database from 'better-sqlite3'
 import { describe, expect, test } from 'vitest'
+import { formatVersion } from '../../../../node/core/sqlite/format.ts'
 import { openFile, type Schema } from '../../../../node/core/sqlite/open.ts'
 import { openStores } from '../../../../node/core/state/databases.ts'
 import { CorruptDatabaseError, StorageError } from '../../../../node/util/errors.ts'
@@ -213,7 +214,7 @@ describe('format versions', () => {
     for (const name of files) {
       const directory = usedDirectory()
       const database = new Database(join(directory, name))
-      database.pragma('user_version = 101')
+      database.pragma(`user_version = ${formatVersion + 1}`)
       database.close()
       const before = readFiles(directory)
       expect(catchOpenFailure(directory).message).toContain('newer than this release')

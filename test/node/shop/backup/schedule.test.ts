@@ -1,6 +1,6 @@
 /** Scheduled backups: one member at a time, despite crashes and full disks. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { BackupDisk } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -70,8 +70,11 @@ test(
   },
 )
 
-test('every member records an erased account and its guest next to its backups', async () => {
+test('every member records an erased account and its guest next to its backups, also after a failure', async () => {
   const { cluster, disks } = await begin()
+  const failing = disks[2] as BackupDisk
+  const noteErased = vi.spyOn(failing, 'noteErased').mockRejectedValueOnce(new Error('no response'))
+  cluster.mayLog = /could not record an erasure/
   const { users, erasures } = (cluster.hosts[0] as Host).api
   const password = 'correct horse'
   const guest = cluster.guest()
@@ -80,6 +83,7 @@ test('every member records an erased account and its guest next to its backups',
   const areNoted = (): boolean =>
     disks.every(({ erased }) => erased.toSorted().join() === `${user.id},${guest}`)
   expect(await cluster.until(areNoted)).toBe(true)
+  expect(noteErased).toHaveBeenCalledTimes(2)
 })
 
 test(

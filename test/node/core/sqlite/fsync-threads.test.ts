@@ -1,0 +1,34 @@
+/** Fsyncs wait for no other work of the process. */
+
+import { execFileSync } from 'node:child_process'
+import { closeSync, openSync } from 'node:fs'
+import { open } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { fsyncOnOwnThread } from '../../../../node/core/sqlite/fsync-threads.ts'
+import { openStores } from '../../../../node/core/state/databases.ts'
+import { closing } from '../../../../node/util/closing.ts'
+import { options, temporaryDirectory } from '../../../fixtures/stores.ts'
+
+test('all three databases are flushed while every thread of libuv’s pool is blocked', async () => {
+  using stores = closing(openStores(temporaryDirectory(), options()))
+  const pipe = join(temporaryDirectory(), 'pipe')
+  execFileSync('mkfifo', [pipe])
+  // Opening a named pipe blocks until it has a writer.
+  const blocked = Array.from({ length: 64 }, () => open(pipe, 'r'))
+  let isFlushed = false
+  void Promise.all([stores.log, stores.shop, stores.local].map((store) => store.flushed())).then(
+    () => (isFlushed = true),
+  )
+  try {
+    await expect.poll(() => isFlushed, { timeout: 20_000 }).toBe(true)
+  } finally {
+    const writer = openSync(pipe, 'r+')
+    for (const file of await Promise.all(blocked)) await file.close()
+    closeSync(writer)
+  }
+})
+
+test('a failed fsync is reported with the system’s reason', async () => {
+  await expect(fsyncOnOwnThread(1_000_000)).rejects.toThrow('EBADF')
+})

@@ -84,7 +84,7 @@ function parseTerms(value: unknown): OrderTerms {
   const raw = parseObject(value, 'intent terms')
   return {
     ...(raw['total'] === undefined ? {} : { total: parseCount(raw['total'], 'intent total') }),
-    ...parseDetails(raw, ['shippingMethod', 'discountCode', 'paymentMethod']),
+    ...parseDetails(raw, ['shippingMethod', 'discountCode', 'paymentMethod', 'client']),
     availabilityIndex: parseCount(raw['availabilityIndex'], 'availability index'),
   }
 }

@@ -31,6 +31,8 @@ export type OrderTerms = {
   readonly discountCode?: string | undefined
   /** `orderIntentSchema` checks that it names a payment method. */
   readonly paymentMethod?: string | undefined
+  /** Identifies the network that the request came from, for the limits on unpaid orders. Without it, none applies. */
+  readonly client?: string | undefined
   /** The log index of the last change in availability that the node with the request knew of. */
   readonly availabilityIndex: number
 }

@@ -24,6 +24,9 @@ const contact = {
 const plainOrder = { hash: '*', contact }
 const saleOrder = { ...plainOrder, shippingMethod: 'Ground', discountCode: 'FLASH' }
 const saleSettings = {
+  // All guests have one IP address.
+  unpaidUnitsMax: supply,
+  unpaidCodeUsesMax: supply,
   country: 'US',
   region: 'NY',
   shippingRates: [

@@ -72,18 +72,28 @@ async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
   return section('Online payments', html`${status} ${showsStripe ? await stripeSection(shop) : ''}`)
 }
 
+function describeDeadline(minutes: number | null): string {
+  if (minutes === null) return 'stays open, and keeps its stock until you cancel it'
+  const [size, unit] =
+    minutes % 1_440 === 0 ? [1_440, 'day'] : minutes % 60 === 0 ? [60, 'hour'] : [1, 'minute']
+  return `is canceled after ${formatCount(minutes / size, unit)}`
+}
+
 function deadlineHtml({ node }: AppContext): Html {
-  const hours = node.quotes.settings().value.payWithinHours
-  const text =
-    hours === null
-      ? 'Unpaid orders stay open and keep their stock until you cancel them.'
-      : `An order that awaits payment is canceled after ${hours % 24 === 0 ? formatCount(hours / 24, 'day') : formatCount(hours, 'hour')}. A transfer can take several business days.`
-  return section('Payment deadline', html`<p>${text} <a href="/admin/checkout">Change the deadline</a></p>`)
+  const { payWithinHours: hours, payOnlineWithinMinutes } = node.quotes.settings().value
+  const text = html`<p>
+    An order that awaits an online payment ${describeDeadline(payOnlineWithinMinutes)}. One that awaits a
+    transfer, or has no payment method and has not shipped,
+    ${describeDeadline(hours === null ? null : hours * 60)}.
+    <a href="/admin/checkout">Change the deadlines and the limits on unpaid orders</a>
+  </p>`
+  return section('Payment deadlines', text)
 }
 
 function paymentsView({ shop, staff }: AdminVisit, form: SettingsForm, provider: Html): View {
   const warning = html`<p class="notice warning">
-    No payment method is on. Shoppers can order, but aren’t told how to pay.
+    No payment method is on. Shoppers can order, but aren’t told how to pay. If you collect money yourself,
+    record each payment or ship the order before its deadline, or remove the deadline.
   </p>`
   const save = hasPermission(staff, 'system')
     ? html`<div class="toolbar"><button>Save</button></div>`

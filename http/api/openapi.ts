@@ -36,7 +36,12 @@ const problemResponse = z
       .union([z.string(), orderResponse])
       .optional()
       .describe('already-sold: the id of the order with these items; conflict: the order'),
-    max: z.int().optional().describe('conflict: the limit of the field in `errors`, in units or minor units'),
+    max: z
+      .int()
+      .optional()
+      .describe(
+        'conflict: the limit of the field in `errors`, in units or minor units; unpaid-limit: the value of `limit`',
+      ),
     ...refusalFields,
   })
   .openapi('Problem')

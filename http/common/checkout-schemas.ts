@@ -6,7 +6,9 @@ import {
   discountRefusalSchema,
   normalizeCode,
 } from '../../node/shop/discounts/discount.ts'
+import { unpaidLimitSchema } from '../../node/shop/orders/order.ts'
 import { shippingMethodLengthMax } from '../../node/shop/quotes/checkout-settings.ts'
+import { lowQuantityMax } from '../../node/shop/stock/stock.ts'
 import { moneyResponse, shippingOptionResponse, timeField, variantFields } from './response-schemas.ts'
 
 /** The request fields that a quote and an order share, besides the contact. */
@@ -44,12 +46,22 @@ export const shippingRefusalResponse = z
   })
   .openapi('ShippingRefusal')
 
-/** The fields of the problems `out-of-stock`, `total-changed`, `discount-invalid` and `not-shippable`. */
+/** The fields of the problems `out-of-stock`, `unpaid-limit`, `total-changed`, `discount-invalid` and `not-shippable`. */
 export const refusalFields = {
   shortages: z
-    .array(z.object({ ...variantFields, requested: z.int(), available: z.int() }))
+    .array(
+      z.object({
+        ...variantFields,
+        requested: z.int(),
+        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
+      }),
+    )
     .optional()
     .describe('out-of-stock: the variants of which too little was left'),
+  limit: z
+    .enum(unpaidLimitSchema.shape.limit.options)
+    .optional()
+    .describe('unpaid-limit: the limit that the order would exceed'),
   old: moneyResponse.optional().describe('total-changed: the total that the shopper agreed to'),
   new: moneyResponse.optional().describe('total-changed: the current total'),
   ...discountRefusalResponse.shape,

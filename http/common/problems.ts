@@ -116,7 +116,15 @@ export const problemKinds = {
     title: 'Out of stock',
     meaning:
       'Less is left of a variant than the cart holds. The order was refused, and the cart is unchanged.',
-    remedy: 'Lower each quantity in `shortages` to `available`, and order with a new key.',
+    remedy:
+      'Lower each quantity in `shortages`, to `available` unless that is null, and order with a new key.',
+  },
+  'unpaid-limit': {
+    status: 409,
+    title: 'Too much reserved without payment',
+    meaning:
+      'With this order, the unpaid orders from the client’s IP address would exceed the shop’s `limit` of `max`. The order was refused, and the cart is unchanged.',
+    remedy: 'Pay or cancel earlier orders, or order less or without the code, with a new key.',
   },
   'not-shippable': {
     status: 409,

@@ -97,15 +97,15 @@ export class Payments {
   }
 
   /**
-   * Returns the ways to pay for an order, its own method first. A payment online and a transfer can replace each other,
-   * because both come before shipping and have the same deadline.
+   * Returns the ways to pay for an order, its own method first. An order by transfer can also be paid online. The reverse is
+   * not offered, because a transfer would miss the deadline of an online payment.
    */
   listWays(order: OrderRecord): HowToPay[] {
     const own = this.getMethod(order)
     const amount = getAmountDue(order)
     if (own === null || amount === 0 || order.isPaymentProcessing === true) return []
-    const others = own === 'on-delivery' ? [] : this.listMethods().filter((one) => one !== 'on-delivery')
-    return [...new Set([own, ...others])]
+    const methods: PaymentMethod[] = own === 'bank-transfer' ? [own, 'online'] : [own]
+    return methods
       .filter((method) => method !== 'online' || this.provider !== null)
       .map((method) => ({
         method,

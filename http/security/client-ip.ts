@@ -40,6 +40,11 @@ function toNetwork(address: string): string {
   return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }
 
+/** Widens the IPv6 prefix from `ClientIpResolver` to its /48, which tunnel brokers give away. IPv4 is returned unchanged. */
+export function toSite(network: string): string {
+  return network.replace(/[^:]+::\/56$/, ':/48')
+}
+
 /** Determines a client's IP address and scheme, also behind trusted proxies. */
 export class ClientIpResolver {
   readonly #options: ClientOptions

@@ -7,7 +7,9 @@ import { ignoreNotFound, isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
 import type { Budget } from './budgets.ts'
+import { toSite } from './client-ip.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
+import type { TokenSigner } from './tokens.ts'
 
 /**
  * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited client retries an
@@ -16,6 +18,8 @@ import type { Client, RateLimiter } from './rate-limiter.ts'
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
 const linesPerOrder = 10
+/** The length of a client's id in base64url: 96 bits. */
+const clientIdLength = 16
 
 type Shopper = Client & { readonly user: UserId }
 type Admission = { isOutcomeCharged: boolean }
@@ -35,9 +39,11 @@ function listBudgets({ discountCode }: OrderRequest): Budget[] {
 export class OrderLimiter {
   readonly #limiter: RateLimiter
   readonly #orders: NodeApi['orders']
+  readonly #signer: TokenSigner
   readonly #admitted = new LruMap<OrderId, Admission>(rememberedOrdersMax)
 
-  constructor(limiter: RateLimiter, orders: NodeApi['orders']) {
+  constructor(limiter: RateLimiter, orders: NodeApi['orders'], signer: TokenSigner) {
+    this.#signer = signer
     this.#limiter = limiter
     this.#orders = orders
   }
@@ -60,7 +66,7 @@ export class OrderLimiter {
     if (hasCode) this.#limiter.charge('discountCodes', shopper, 1)
     let result: PlaceOrderResult
     try {
-      result = await this.#orders.place(user, request)
+      result = await this.#orders.place(user, { ...request, client: this.#identify(shopper) })
     } catch (error) {
       if (isSoukError(error) && error.code === 'out-of-stock') this.#chargeSoldOut(shopper, id)
       throw error
@@ -75,6 +81,14 @@ export class OrderLimiter {
     if (status === 'refused') this.#limiter.charge('refusedOrders', shopper, 1)
     else if (status === 'placed') this.#limiter.reset('refusedOrders', user)
     return result
+  }
+
+  /**
+   * Returns the id under which the log counts a shopper's unpaid orders. Sessions, accounts and e-mail addresses cost nothing,
+   * so it is the IP address, as a keyed hash. Nodes may list their keys in any order.
+   */
+  #identify({ address }: Shopper): string {
+    return this.#signer.sign('client', toSite(address)).toSorted()[0]!.slice(0, clientIdLength)
   }
 
   /**

@@ -133,6 +133,7 @@ function toSessionParams(session: NewSession): Stripe.Checkout.SessionCreatePara
     locale: languages.has(language) ? language : 'auto',
     success_url: paidUrl,
     cancel_url: unpaidUrl,
+    ...(session.expiresAtSeconds === undefined ? {} : { expires_at: session.expiresAtSeconds }),
     ...(email === null ? {} : { customer_email: email }),
   }
 }

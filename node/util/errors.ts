@@ -16,6 +16,7 @@ export const errorCodes = [
   'price-changed',
   'total-changed',
   'out-of-stock',
+  'unpaid-limit',
   'not-shippable',
   'discount-invalid',
   'not-for-sale',

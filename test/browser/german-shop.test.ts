@@ -13,7 +13,7 @@ async function setUpShop(page: Page): Promise<void> {
     Country: 'Germany',
     'Time zone': 'Europe/Berlin',
     'Include tax': true,
-    'Pay within': '7',
+    'Bank transfer': '7',
     'Business name': 'Töpferei Weiß GmbH',
     Address: 'Torstraße 1\n10119 Berlin',
     'VAT or tax number': 'DE123456789',

@@ -21,6 +21,7 @@ describe('problems', () => {
       'price-changed',
       'total-changed',
       'out-of-stock',
+      'unpaid-limit',
       'not-shippable',
       'discount-invalid',
       'not-for-sale',

@@ -172,6 +172,7 @@ export const pureFiles = [
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
   'shop/orders/state-machine',
+  'shop/orders/unpaid-limits',
 ].map((name) => `node/${name}.ts`)
 const alwaysPure = nodeFiles('(core/raft|util)/.+', '.+/(commands|apply|digest)')
 

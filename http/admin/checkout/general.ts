@@ -1,7 +1,13 @@
-/** The page for the shop's location, prices, payment deadline and seller. */
+/** The page for the shop's location, prices, payment deadlines, limits on unpaid orders, and seller. */
 
 import { html } from 'hono/html'
-import type { CheckoutSettings, Seller } from '../../../node/shop/quotes/checkout-settings.ts'
+import {
+  payOnlineWithinMinutesMin,
+  payWithinHoursMax,
+  unpaidLimitMax,
+  type CheckoutSettings,
+  type Seller,
+} from '../../../node/shop/quotes/checkout-settings.ts'
 import { isCountry } from '../../../node/util/countries.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 import { alert, hidden } from '../../ui/components.ts'
@@ -24,7 +30,6 @@ import { doneNotice, fingerprint, requireUnchanged, settingsView } from './editi
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 
 const path = '/admin/checkout'
-const payWithinHoursMax = 8_760
 
 type GeneralSettings = Omit<CheckoutSettings, 'shippingRates' | 'taxRates'>
 
@@ -48,6 +53,10 @@ function toFormValues(general: GeneralSettings): FormValues {
     prices: pricesIncludeTax ? 'gross' : 'net',
     payWithin: hours === null ? '' : String(isInDays ? hours / 24 : hours),
     payWithinUnit: isInDays ? 'days' : 'hours',
+    payOnlineWithinMinutes: String(general.payOnlineWithinMinutes ?? ''),
+    unpaidUnitsMax: String(general.unpaidUnitsMax),
+    unpaidScarceVariantsMax: String(general.unpaidScarceVariantsMax),
+    unpaidCodeUsesMax: String(general.unpaidCodeUsesMax),
     sellerName: seller?.name ?? '',
     sellerAddress: seller?.address ?? '',
     sellerTaxId: seller?.taxId ?? '',
@@ -105,23 +114,43 @@ function sellerFields(form: SettingsForm): Html {
   })}`
 }
 
+function unpaidLimitFields(form: SettingsForm): Html {
+  return html`${numberField(form, {
+    name: 'unpaidUnitsMax',
+    label: 'Units',
+    hint: 'Of all variants whose stock you track. This is also the largest order.',
+  })}
+  ${numberField(form, {
+    name: 'unpaidScarceVariantsMax',
+    label: 'Scarce variants',
+    hint: 'The variants of which these orders take more than half of the stock. Raise it if you sell one-of-a-kind items.',
+  })}
+  ${numberField(form, {
+    name: 'unpaidCodeUsesMax',
+    label: 'Uses of a discount code',
+    hint: 'For each code that has a usage limit.',
+  })}`
+}
+
 function generalView(form: SettingsForm): View {
   const prices = radios(form, 'prices', 'Your product and shipping prices', [
     ['gross', 'Include tax', 'Shoppers pay the price shown, whatever their tax rate. Usual in Europe.'],
     ['net', 'Exclude tax', 'Tax is added at checkout. Usual in the US and Canada.'],
   ])
-  const deadline = html`<div class="pair">
-    ${numberField(form, { name: 'payWithin', label: 'Pay within', isOptional: true })}
-    ${selectField(form, { name: 'payWithinUnit', label: 'Unit' }, [
-      ['days', 'days'],
-      ['hours', 'hours'],
-    ])}
-  </div>`
+  const deadline = html`${numberField(form, { name: 'payOnlineWithinMinutes', label: 'Online payment, in minutes', isOptional: true })}
+    <div class="pair">
+      ${numberField(form, { name: 'payWithin', label: 'Bank transfer', isOptional: true })}
+      ${selectField(form, { name: 'payWithinUnit', label: 'Unit' }, [
+        ['days', 'days'],
+        ['hours', 'hours'],
+      ])}
+    </div>`
   const body = html`${settingsHead(path)} ${form.message}
     <form class="settings-form" method="post" action="${path}">
       ${hidden({ revision: form.typed['revision'] })} ${section('Location', locationFields(form))}
       ${section('Prices', prices)}
-      ${section('Payment deadline', deadline, 'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. Orders paid on delivery are exempt. Leave it empty to keep orders open.')}
+      ${section('Payment deadlines', deadline, 'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.')}
+      ${section('Limits on unpaid orders', unpaidLimitFields(form), 'The most that the orders from one IP address can reserve until they are paid or shipped, so that nobody can empty your shop for free. Orders over a limit are listed under “Rejected”.')}
       ${section('Invoices', sellerFields(form), 'With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.')}
       <div class="toolbar"><button>Save</button></div>
     </form>`
@@ -142,6 +171,7 @@ function readGeneral(reader: FormReader): GeneralSettings {
   if (prices !== 'gross' && prices !== 'net') reader.fail('prices', 'Choose whether prices include tax.')
   const unitHours = payWithinUnit === 'hours' ? 1 : 24
   const payWithin = reader.integer('payWithin', 1, payWithinHoursMax / unitHours)
+  const readLimit = (name: string): number => reader.integer(name, 1, unpaidLimitMax, 'Enter a number.') ?? 1
   return {
     country: reader.text('country'),
     // Without JavaScript, the regions are still those of the previous country.
@@ -150,6 +180,14 @@ function readGeneral(reader: FormReader): GeneralSettings {
     pricesIncludeTax: prices === 'gross',
     seller: readSeller(reader),
     payWithinHours: payWithin === null ? null : payWithin * unitHours,
+    payOnlineWithinMinutes: reader.integer(
+      'payOnlineWithinMinutes',
+      payOnlineWithinMinutesMin,
+      payWithinHoursMax * 60,
+    ),
+    unpaidUnitsMax: readLimit('unpaidUnitsMax'),
+    unpaidScarceVariantsMax: readLimit('unpaidScarceVariantsMax'),
+    unpaidCodeUsesMax: readLimit('unpaidCodeUsesMax'),
     invoiceRetentionYears: reader.integer('invoiceRetentionYears', 0, 30, 'Enter a number of years.') ?? 0,
   }
 }

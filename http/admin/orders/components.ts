@@ -54,6 +54,8 @@ export const refusalMessages = {
   'out-of-stock': 'An item was out of stock.',
   'discount-invalid': 'The discount code did not apply.',
   'not-shippable': 'No shipping rate covered the order.',
+  'unpaid-limit':
+    'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',
   'total-changed': 'The total changed during checkout.',
 } as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
 

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
+import { getDeadline } from '../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { checkQuery } from '../../common/input.ts'
@@ -77,6 +78,12 @@ function filterForm(filter: FormValues): Html {
   </form>`
 }
 
+/** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
+function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
+  const deadline = getDeadline(order)
+  return deadline === null ? '' : html`<small>Expires ${branding.english.time(deadline)}</small>`
+}
+
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
   const { id, contact, total, currency, createdAt } = order
   return [
@@ -86,7 +93,7 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
         >${contact?.name === undefined ? '' : formatEmail(contact.email ?? '')}</small
       >`,
     itemsHtml(order),
-    html`${statusBadge(shop, order)}${shipmentHtml(order)}`,
+    html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
     order.lines.length === 0 ? '' : shop.i18n.money(total, currency),
   ]
 }

@@ -73,7 +73,30 @@ const settingsBody = z.strictObject({
   timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
   pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
   seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
-  payWithinHours: optionalInteger.describe('An order without any payment is canceled after this time'),
+  payWithinHours: z
+    .int()
+    .nullable()
+    .default(initial.payWithinHours)
+    .describe(
+      'An order by bank transfer, or without a method, is canceled after this time without any payment. Null keeps it open',
+    ),
+  payOnlineWithinMinutes: z
+    .int()
+    .nullable()
+    .default(initial.payOnlineWithinMinutes)
+    .describe('The same for an order that is paid online'),
+  unpaidUnitsMax: z
+    .int()
+    .default(initial.unpaidUnitsMax)
+    .describe('The most tracked units in the orders from one IP address that are neither paid nor shipped'),
+  unpaidScarceVariantsMax: z
+    .int()
+    .default(initial.unpaidScarceVariantsMax)
+    .describe('The most variants of which those orders have more units than are left in stock'),
+  unpaidCodeUsesMax: z
+    .int()
+    .default(initial.unpaidCodeUsesMax)
+    .describe('The most of those orders with the same discount code, if it has `usesMax`'),
   invoiceRetentionYears: z
     .int()
     .default(initial.invoiceRetentionYears)

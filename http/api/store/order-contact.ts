@@ -49,3 +49,18 @@ export async function requireContact(
   if (errors.length > 0 && (await findOrderByKey(shop, user, key)) === null) throw invalidAddress(errors)
   return address
 }
+
+/**
+ * Checks that a new order that is paid on delivery says where to collect the money.
+ * @throws `invalid-request`, `no-primary`
+ */
+export async function requireRecipient(
+  shop: AppContext,
+  { user, key }: Attempt,
+  contact: Contact | undefined,
+): Promise<void> {
+  const errors = (['name', 'address'] as const)
+    .filter((name) => !/[\p{L}\p{N}]/u.test(contact?.[name] ?? ''))
+    .map((name) => ({ path: `contact.${name}`, message: 'required for payment on delivery' }))
+  if (errors.length > 0 && (await findOrderByKey(shop, user, key)) === null) throw invalidAddress(errors)
+}

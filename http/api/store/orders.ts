@@ -25,7 +25,7 @@ import {
 } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import { shopper, shopperOrAdministrator } from '../endpoint.ts'
-import { requireContact } from './order-contact.ts'
+import { requireContact, requireRecipient } from './order-contact.ts'
 import { requireOfferedMethod } from './payments.ts'
 import { explainNotShippable, serializeDiscountRefusal } from './quotes.ts'
 
@@ -64,6 +64,12 @@ async function toRefusalError(
       })
     case 'out-of-stock':
       return outOfStock(order.shortages)
+    case 'unpaid-limit':
+      return new SoukError(
+        'unpaid-limit',
+        'the unpaid orders from this IP address would reserve more than the shop allows',
+        { ...order.unpaidLimit },
+      )
     case 'discount-invalid':
       return new SoukError(
         'discount-invalid',
@@ -96,7 +102,7 @@ async function toRefusalError(
 
 /**
  * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
- * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered, or `too-many-requests`
+ * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered or lacks an address, or `too-many-requests`
  */
 export async function placeOrder(
   shop: AppContext,
@@ -108,6 +114,8 @@ export async function placeOrder(
   const address = shop.clientIps.of(context)
   await requireOfferedMethod(shop, user, key, body.paymentMethod)
   const defaults = omitUndefined({ defaultPaymentMethod: shop.payments.getDefaultMethod() })
+  if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
+    await requireRecipient(shop, { user, key }, body.contact)
   const result = await shop.orderLimiter
     .place({ address, user }, { key, ...body, ...defaults })
     .catch((error: unknown) => {
@@ -151,6 +159,7 @@ export const orderRoutes = [
       'already-sold',
       'empty-cart',
       'out-of-stock',
+      'unpaid-limit',
       'total-changed',
       'discount-invalid',
       'not-shippable',

@@ -31,7 +31,7 @@ import { readContact } from './order-contact.ts'
 const quoteBody = z
   .strictObject({
     contact: orderBody.shape.contact.describe(
-      'As in the order, or just its `country`, `region`, `postalCode` and `email`',
+      'As in the order, or just its `country`, `region` and `postalCode`',
     ),
     ...choiceFields,
   })
@@ -63,7 +63,7 @@ const countriesResponse = z
   .openapi('ShippingCountries')
 
 function toQuoteRequest({ contact, shippingMethod, discountCode }: QuoteBody) {
-  return { destination: contact, email: contact?.email, shippingMethod, discountCode }
+  return { destination: contact, shippingMethod, discountCode }
 }
 
 /**

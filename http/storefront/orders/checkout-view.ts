@@ -90,15 +90,30 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
   const left = new Map(shortages.map((shortage) => [shortage.variant, shortage.available]))
   const short = cart.items
     .filter(({ forSale }) => forSale)
-    .map((item) => ({ item, available: left.get(item.variant) ?? (isAvailable(shop, item) ? Infinity : 0) }))
-    .filter(({ item, available }) => available < item.quantity)
+    .map((item) => ({
+      item,
+      available: left.has(item.variant)
+        ? (left.get(item.variant) ?? null)
+        : isAvailable(shop, item)
+          ? Infinity
+          : 0,
+    }))
+    .filter(({ item, available }) => (available ?? 0) < item.quantity)
   if (short.length === 0) return ''
-  const quantities = JSON.stringify(short.map(({ item, available }) => [item.variant, available]))
+  const known = short.flatMap(({ item, available }) =>
+    available === null ? [] : [[item.variant, available]],
+  )
+  const action =
+    known.length === 0
+      ? html`<a href="/cart">${i18n.t('checkout.changeCart')}</a>`
+      : html`<button id="adjust" name="adjust" value="${JSON.stringify(known)}">
+          ${i18n.t('checkout.adjust')}
+        </button>`
   return html`<div class="notice shortages">
     <ul>
       ${short.map((line) => html`<li>${shortageText(i18n, itemTitle(i18n, line.item), line)}</li>`)}
     </ul>
-    <button id="adjust" name="adjust" value="${quantities}">${i18n.t('checkout.adjust')}</button>
+    ${action}
   </div>`
 }
 

@@ -5,6 +5,7 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import type { Contact } from '../../../crdt/order-details.ts'
 import { orderLinesMax, quantityMax } from '../../../node/shop/carts/cart.ts'
+import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
 import { variantIdSchema } from '../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../node/util/ids.ts'
@@ -34,6 +35,7 @@ import {
   type Pricing,
 } from './checkout-state.ts'
 import { checkoutView } from './checkout-view.ts'
+import { unpaidLimitText } from './explanations.ts'
 
 const controlFields = z.object({
   key: keyField,
@@ -50,6 +52,7 @@ const finalErrors: ErrorMessages = {
   'cart-changed': 'checkout.cartChanged',
   'not-for-sale': 'checkout.notForSale',
   'out-of-stock': 'checkout.outOfStock',
+  'unpaid-limit': 'checkout.unpaidLimit',
   'discount-invalid': 'checkout.discountInvalid',
   'not-shippable': 'checkout.notShippable',
   'total-changed': 'checkout.totalChanged',
@@ -68,6 +71,14 @@ function formatTotal({ shop, cart }: Checkout, { quoted }: Pricing): string {
   return shop.i18n.money(quoted.quote.total, cart.currency)
 }
 
+/** Prices the form, without its code if the log has found that used under the e-mail address, which no quote tells. */
+async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<Pricing> {
+  if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
+  const { discountCode: code = '', ...typed } = checkout.typed
+  const codeError = { code, text: checkout.shop.i18n.t('discount.already-used') }
+  return { ...(await priceCheckout({ ...checkout, typed })), codeError }
+}
+
 /** Shows the form again after `placeOrder` has failed. */
 async function failureView(before: Checkout, hash: string, error: SoukError): Promise<View> {
   const {
@@ -77,7 +88,8 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   } = before
   const isFinal = error.code in finalErrors
   const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
-  const pricing = await priceCheckout(checkout)
+  const pricing = await priceAfterRefusal(checkout, error)
+  const limit = unpaidLimitSchema.safeParse(error.data).data
   // A form that was changed after its order was refused reuses the key too, but has ordered nothing.
   const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey(shop, user, key)) : null
   const order = earlier?.id ?? error.data['order']
@@ -87,6 +99,7 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const message = shop.i18n.write(name, {
     link: html`<a href="${href}">${shop.i18n.t('checkout.orderedLink')}</a>`,
     total: formatTotal(checkout, pricing),
+    reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
   })
   const feedback = { message, shortages: readShortages(error), ...(isFinal ? {} : { attemptedHash: hash }) }
   return withProblemStatus(checkoutView(checkout, pricing, feedback), error)

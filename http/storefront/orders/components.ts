@@ -12,7 +12,7 @@ import type { Html } from '../../ui/layout.ts'
 import { totalsHtml } from '../../ui/totals.ts'
 import { itemTitle } from '../cart/items.ts'
 import { amountSuffix, balanceHtml } from './balance.ts'
-import { deliveryText, discountRefusalText, shortageText } from './explanations.ts'
+import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function isExpiry({ status, by }: HistoryEntry): boolean {
   return status === 'cancelled' && by === 'system'
@@ -32,12 +32,13 @@ export function statusBadge(i18n: I18n, order: OrderRecord): Html {
 
 /** Returns what is known about a refusal besides its reason, such as the items that sold out. */
 export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
-  const { shortages = [], discountRefusal, newTotal, lines, currency } = order
+  const { shortages = [], discountRefusal, unpaidLimit, newTotal, lines, currency } = order
   if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
+  if (unpaidLimit !== undefined) return [unpaidLimitText(i18n, unpaidLimit)]
   if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
   const titled = new Map(lines.map((line) => [line.variant, line]))
   return shortages
-    .filter(({ available, requested }) => available < requested)
+    .filter(({ available, requested }) => (available ?? 0) < requested)
     .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
 }
 

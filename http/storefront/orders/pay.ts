@@ -51,17 +51,6 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
     ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
 }
 
-/** Renders a way to pay other than the order's own. */
-function alternativeHtml(shop: AppContext, order: OrderRecord, way: HowToPay): Html {
-  const { i18n } = shop
-  if (way.url !== null)
-    return html`<p><a href="${toHref(shop, way.url)}">${i18n.t('pay.onlineInstead')}</a></p>`
-  return html`<details>
-    <summary>${i18n.t('pay.transferInstead')}</summary>
-    ${instructionsHtml(i18n, order, way)}
-  </details>`
-}
-
 /**
  * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying, so confirmation
  * may still be on its way.
@@ -75,7 +64,7 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   if (order.isPaymentProcessing === true)
     return html`<p class="notice" role="status">${i18n.t('pay.processing')}</p>`
   const ways = payments.listWays(order)
-  const [own, ...others] = ways
+  const [own] = ways
   const deadline = deadlineHtml(i18n, order)
   if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
   const onlineUrl = ways.find(({ url }) => url !== null)?.url ?? null
@@ -90,9 +79,11 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
       ? html`<p class="to-pay">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
       : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
           ${instructionsHtml(i18n, order, own)}`
-  return html`<div class="notice how-to-pay">
-    ${main} ${deadline} ${others.map((way) => alternativeHtml(shop, order, way))}
-  </div>`
+  const alternative =
+    own.method === 'online' || onlineUrl === null
+      ? ''
+      : html`<p><a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.onlineInstead')}</a></p>`
+  return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
 }
 
 /** Renders the method that the shopper chose. */

@@ -70,3 +70,8 @@ const instantMaxMs = 253_402_300_799_999
 export function formatInstant(atMs: number): string {
   return new Date(Math.floor(Math.min(atMs, instantMaxMs))).toISOString()
 }
+
+/** Converts the result of `formatInstant` back to Unix time in milliseconds. */
+export function parseInstant(at: string): number {
+  return Date.parse(at)
+}

@@ -96,33 +96,38 @@ export class DiscountTable {
     this.#appendEvent('discount.deleted', code)
   }
 
-  /** Returns the discount if `customer` can use it for a subtotal at the instant `at`, and otherwise the reason. */
-  check(code: string, subtotal: number, at: string, customer: Customer): AppliedDiscount | DiscountRefusal {
+  /** Returns the discount if `user` can use it for a subtotal at the instant `at`, and otherwise the reason. */
+  check(code: string, subtotal: number, at: string, user: UserId): AppliedDiscount | DiscountRefusal {
     const discount = this.get(code)
     if (discount === null) return { reason: 'unknown' }
     const { id, value, isOncePerCustomer } = discount
     const refusal = checkConditions(discount, subtotal, at)
     if (refusal !== null) return refusal
-    return isOncePerCustomer && this.hasUsed(discount, customer)
+    return isOncePerCustomer && this.hasUsed(discount, user)
       ? { reason: 'already-used' }
       : { id, code, value }
   }
 
+  /** Returns whether an order of the user, or of its earlier guest sessions, holds a discount that each may use once. */
+  hasUsed({ id }: Key, user: UserId): boolean {
+    const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
+      SELECT ? UNION ALL SELECT guest FROM linked_guests WHERE account = ?)`
+    return this.#connection.one(sql, id, user, user) !== undefined
+  }
+
   /**
-   * Returns whether an order of the customer holds a discount that each may use once. It looks for the user, its earlier guest
-   * sessions, either of its e-mail addresses, and the account of the given one.
+   * Returns whether a paid or shipped order holds such a discount under the customer's e-mail address, the address of their
+   * account, or the account of their address. Anybody can enter any address, so an unpaid order does not count.
    */
-  hasUsed({ id }: Key, { user, email }: Customer): boolean {
+  hasEmailUsed({ id }: Key, { user, email }: Customer): boolean {
     const own = this.#connection.one<{ email: string }>(
       'SELECT email_key AS email FROM accounts WHERE id = ?',
       user,
     )
     const [given = null, registered = null] = [email, own?.email].map((one) => one && hashEmail(one))
-    const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND customer IN (
-      SELECT ? UNION ALL SELECT ? UNION ALL SELECT ?
-      UNION ALL SELECT guest FROM linked_guests WHERE account = ?
-      UNION ALL SELECT id FROM accounts WHERE email_key = ?)`
-    return this.#connection.one(sql, id, user, given, registered, user, foldEmail(email ?? '')) !== undefined
+    const sql = `SELECT 1 FROM discount_uses WHERE discount = ? AND is_confirmed = 1 AND customer IN (
+      SELECT ? UNION ALL SELECT ? UNION ALL SELECT id FROM accounts WHERE email_key = ?)`
+    return this.#connection.one(sql, id, given, registered, foldEmail(email ?? '')) !== undefined
   }
 
   /** Counts an order's use of a discount. `customer` is null unless each may use it only once. */
@@ -133,6 +138,11 @@ export class DiscountTable {
     const { user, email } = customer
     for (const key of email === undefined ? [user] : [user, hashEmail(email)])
       this.#connection.run(sql, id, key, order)
+  }
+
+  /** Makes an order's use count against its e-mail address too. */
+  confirm(order: OrderId): void {
+    this.#connection.run('UPDATE discount_uses SET is_confirmed = 1 WHERE "order" = ?', order)
   }
 
   /** Gives an order's use back, unless the discount was deleted. */

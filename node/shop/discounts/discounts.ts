@@ -5,6 +5,7 @@ import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import { requireValid } from '../../util/field-errors.ts'
 import { text, userIdSchema } from '../../util/id-schemas.ts'
+import type { UserId } from '../../util/ids.ts'
 import { deleteDiscount, putDiscount } from './commands.ts'
 import {
   appliedDiscountSchema,
@@ -18,7 +19,7 @@ import {
   type DiscountFields,
   type DiscountRefusal,
 } from './discount.ts'
-import type { Customer, DiscountRows } from './discounts-table.ts'
+import type { DiscountRows } from './discounts-table.ts'
 
 const getQuery = query('discount', {
   level: 1,
@@ -36,7 +37,6 @@ const checkQuery = query('discount-check', {
     code: discountCodeSchema,
     subtotal: z.int(),
     user: userIdSchema,
-    email: text().max(254).optional(),
   }),
   response: z.union([appliedDiscountSchema, discountRefusalSchema]),
 })
@@ -50,10 +50,9 @@ export class DiscountService {
     const { clock, log, shop } = context
     log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
     log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
-    log.handleQuery(checkQuery, ({ code, subtotal, user, email }) => {
-      const customer = { user: shop.addresses.findOwner(user), email }
-      return shop.discounts.check(code, subtotal, formatInstant(clock.wallMs()), customer)
-    })
+    log.handleQuery(checkQuery, ({ code, subtotal, user }) =>
+      shop.discounts.check(code, subtotal, formatInstant(clock.wallMs()), shop.addresses.findOwner(user)),
+    )
   }
 
   /** Returns whether the shop has a code. It reads the local replica, which normally lags by under a second. */
@@ -75,21 +74,13 @@ export class DiscountService {
   }
 
   /**
-   * Returns the discount if the customer can use it now, and otherwise the reason. The read may be stale, because the log
-   * checks again when it places the order.
+   * Returns the discount if the user can use it now, and otherwise the reason. The read may be stale, because the log
+   * checks again when it places the order. Only the log looks at e-mail addresses, because anybody can ask about any.
    * @throws `no-primary` if no voter responds
    */
-  async check(
-    code: string,
-    subtotal: number,
-    customer: Customer,
-  ): Promise<AppliedDiscount | DiscountRefusal> {
+  async check(code: string, subtotal: number, user: UserId): Promise<AppliedDiscount | DiscountRefusal> {
     if (!discountCodeSchema.safeParse(code).success) return { reason: 'unknown' }
-    return await this.#context.log.query(
-      checkQuery,
-      { code, subtotal, ...customer },
-      { isLinearizable: false },
-    )
+    return await this.#context.log.query(checkQuery, { code, subtotal, user }, { isLinearizable: false })
   }
 
   /**

@@ -20,12 +20,13 @@ export const discountsModule = defineModule({
         uses INTEGER NOT NULL,
         json TEXT NOT NULL
       ) WITHOUT ROWID;
-      -- A customer is a user id, or the hash of an e-mail address.
+      -- A customer is a user id, or the hash of an e-mail address. A use is confirmed once its order is paid or shipped.
       CREATE TABLE discount_uses (
         discount INTEGER NOT NULL,
         customer TEXT NOT NULL,
         "order" TEXT NOT NULL,
-        PRIMARY KEY (discount, customer)
+        is_confirmed INTEGER NOT NULL DEFAULT 0,
+        PRIMARY KEY (discount, customer, "order")
       ) WITHOUT ROWID;
       CREATE INDEX discount_uses_by_order ON discount_uses ("order");`,
     ],

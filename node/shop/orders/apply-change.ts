@@ -33,13 +33,17 @@ function reject(rejection: Rejection, { status }: OrderRecord): Changed {
   return failed('conflict', rejection.problem, toErrorData(rejection, status))
 }
 
-/** Gives back the stock and the code that a change releases, and ends the payment deadline once it has no purpose. */
+/** Gives back the stock and the code that a change releases, and ends what applies only to an unpaid order. */
 function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
   const earlier = countRestocked(before)
   for (const [line, units] of countRestocked(after).entries())
     if (units > earlier[line]!) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
   if (code !== null && isAborted(before.status, after.status)) tables.discounts.release(code, after.id)
+  if (before.status === 'placed' && after.status !== 'placed') {
+    tables.unpaid.delete(after.id)
+    if (code !== null) tables.discounts.confirm(after.id)
+  }
   if (after.status !== 'placed' || after.payment !== undefined) tables.deadlines.delete(after.id)
 }
 

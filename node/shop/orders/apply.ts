@@ -4,16 +4,18 @@ import type { IntentLine, OrderIntent } from '../../../crdt/cart.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, succeeded } from '../../core/module.ts'
-import { hourMs, isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../util/ids.ts'
+import { isGuest, type LogIndex, type OrderId, type Tag, type UserId } from '../../util/ids.ts'
 import { fullTitle } from '../catalog/product.ts'
 import { checkConditions, type Discount, type DiscountRefusal } from '../discounts/discount.ts'
 import type { Customer } from '../discounts/discounts-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
-import { canSell, type Shortage } from '../stock/stock.ts'
+import { canSell, lowQuantityMax, type Shortage } from '../stock/stock.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { getTimeToPayMs } from './payment-methods.ts'
 import { getOrderAtRevision } from './state-machine.ts'
+import { checkUnpaidShares, checkUnpaidUnits, listUnpaidItems } from './unpaid-limits.ts'
 
 /** Reports the order that a command created or changed. */
 export const orderChanged = effect<OrderRecord>()
@@ -25,7 +27,10 @@ type Created = ApplyOutcome<PlaceResult>
 type PriceChange = NonNullable<OrderRecord['changes']>[number]
 type Priced = Pick<OrderRecord, 'total' | 'quote'> & { readonly discount?: Discount | undefined }
 type Refusal = Required<Pick<OrderRecord, 'reason'>> &
-  Pick<OrderRecord, 'changes' | 'soldTo' | 'soldTags' | 'shortages' | 'discountRefusal' | 'newTotal'>
+  Pick<
+    OrderRecord,
+    'changes' | 'soldTo' | 'soldTags' | 'shortages' | 'discountRefusal' | 'newTotal' | 'unpaidLimit'
+  >
 
 /** Refuses an intent with cart entries that another order has bought. */
 function checkAlreadySold(tables: OrderRows, intent: OrderIntent): Refusal | null {
@@ -73,9 +78,11 @@ export function findShortages(
     const { variant: id, quantity: requested } = line
     const level = tables.stock.get(id)
     if (canSell(level, requested) && !tables.availability.hasChangedSince(id, availabilityIndex)) return []
-    // A variant that is untracked or oversells by now has all that was requested.
-    const available = Math.max(canSell(level, requested) ? requested : 0, level?.quantity ?? 0)
-    return [{ ...toReference(tables, line), requested, available }]
+    const left = Math.max(0, level?.quantity ?? 0)
+    const few = left <= lowQuantityMax ? left : null
+    return [
+      { ...toReference(tables, line), requested, available: canSell(level, requested) ? requested : few },
+    ]
   })
 }
 
@@ -87,6 +94,9 @@ function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   if (refusal !== null) return refusal
   // Defensive: checkout never creates an intent whose total is not an exact integer.
   if (!Number.isSafeInteger(computeSubtotal(intent))) return { reason: 'cart-changed' }
+  // This comes first, so that nobody can measure a large stock by ordering too much.
+  const unpaidLimit = checkUnpaidUnits(tables, intent)
+  if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
   const shortages = findShortages(tables, intent.lines, intent.terms.availabilityIndex)
   return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
 }
@@ -108,7 +118,7 @@ function findDiscount(
   if (refusal !== null || !discount.isOncePerCustomer) return refusal ?? discount
   const customer = toCustomer(tables, intent)
   if (customer.email === undefined && isGuest(customer.user)) return { reason: 'email-required' }
-  return tables.discounts.hasUsed(discount, customer) ? { reason: 'already-used' } : discount
+  return tables.discounts.hasUsed(discount, customer.user) ? { reason: 'already-used' } : discount
 }
 
 /** Prices an intent, or refuses it unless its code, its destination and the total that the shopper saw are all valid. */
@@ -133,6 +143,22 @@ function price(tables: OrderRows, intent: OrderIntent, at: string): Priced | Ref
   return (shown ?? total) === total
     ? { total, quote, discount }
     : { reason: 'total-changed', newTotal: total }
+}
+
+/** Prices an intent that can be placed, and otherwise returns the first reason to refuse it. */
+function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced | Refusal {
+  const priced = checkCart(tables, intent) ?? price(tables, intent, at)
+  if ('reason' in priced) return priced
+  const { discount } = priced
+  const unpaidLimit = checkUnpaidShares(tables, intent, discount)
+  if (unpaidLimit !== null) return { reason: 'unpaid-limit', unpaidLimit }
+  // This comes last, so that asking whether an e-mail address has used a code takes a real order in its name.
+  if (
+    discount?.isOncePerCustomer === true &&
+    tables.discounts.hasEmailUsed(discount, toCustomer(tables, intent))
+  )
+    return { reason: 'discount-invalid', discountRefusal: { reason: 'already-used' } }
+  return priced
 }
 
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
@@ -251,24 +277,24 @@ export function applyLateRefusal(
   return succeeded(null)
 }
 
-/** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none. Returns the order's `payBy`. */
+/** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for its method. Returns the order's `payBy`. */
 function startDeadline(
   tables: OrderRows,
   { id, terms }: OrderIntent,
   total: number,
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {
-  const { payWithinHours } = tables.pricing.settings().value
-  if (payWithinHours === null || total === 0 || terms.paymentMethod === 'on-delivery') return {}
-  tables.deadlines.put(id, tables.clusterTimeMs() + payWithinHours * hourMs)
-  return { payBy: formatInstant(atMs + payWithinHours * hourMs) }
+  const withinMs = getTimeToPayMs(tables.pricing.settings().value, terms.paymentMethod)
+  if (withinMs === null || total === 0) return {}
+  tables.deadlines.put(id, tables.clusterTimeMs() + withinMs)
+  return { payBy: formatInstant(atMs + withinMs) }
 }
 
 /** Places or refuses a new order. Placing assigns its number, sells its cart entries, takes its stock and uses its code. */
 export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position: EntryPosition): Created {
   const { atMs, index } = position
   const at = formatInstant(atMs)
-  const priced = checkCart(tables, intent) ?? price(tables, intent, at)
+  const priced = checkIntent(tables, intent, at)
   if ('reason' in priced) {
     const order = toRefusedOrder(tables, intent, priced, atMs)
     return insert(tables, withPersonal(tables, order, intent, index), index, [])
@@ -293,5 +319,7 @@ export function applyOrderPlace(tables: OrderRows, intent: OrderIntent, position
   for (const { variant, quantity } of intent.lines) tables.stock.add(variant, -quantity, index)
   if (discount !== undefined)
     tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
+  const { client } = intent.terms
+  if (client !== undefined) tables.unpaid.put(order.id, client, listUnpaidItems(tables, intent, discount))
   return result
 }

@@ -124,10 +124,13 @@ function findSoldCart(document: CartDocument, input: CheckoutInput): CartSnapsho
 }
 
 function toTerms(request: RoutedOrderRequest, subtotal: number): OrderIntent['terms'] {
-  const { hash, shippingMethod, discountCode, availabilityIndex } = request
+  const { hash, shippingMethod, discountCode, client, availabilityIndex } = request
   const paymentMethod = request.paymentMethod ?? request.defaultPaymentMethod
   const total = hash === '*' ? undefined : (readShownTotal(hash) ?? subtotal)
-  return { ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod }), availabilityIndex }
+  return {
+    ...omitUndefined({ total, shippingMethod, discountCode, paymentMethod, client }),
+    availabilityIndex,
+  }
 }
 
 /**

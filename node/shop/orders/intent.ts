@@ -16,6 +16,9 @@ export const choiceFields = {
   paymentMethod: paymentMethodSchema.optional(),
 }
 
+/** Schema of `OrderTerms.client`. */
+export const clientSchema = text().min(1).max(64).optional()
+
 /** Schema of an order intent, as stored in the outbox, the cart document and the log. */
 export const orderIntentSchema = z.object({
   id: orderIdSchema,
@@ -42,7 +45,12 @@ export const orderIntentSchema = z.object({
   /** The home server's check of the cart. Any value but `agreed` becomes the reason for refusing the order. */
   verdict: z.enum(['agreed', 'cart-changed', 'empty-cart']),
   createdAtMs: z.number().min(0),
-  terms: z.object({ total: z.int().min(0).optional(), ...choiceFields, availabilityIndex: z.int().min(0) }),
+  terms: z.object({
+    total: z.int().min(0).optional(),
+    ...choiceFields,
+    client: clientSchema,
+    availabilityIndex: z.int().min(0),
+  }),
 })
 
 /** Returns the sum of an intent's lines, in minor units. */

@@ -14,6 +14,7 @@ import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
 import { getOrderAtRevision } from './state-machine.ts'
+import { UnpaidTable } from './unpaid-table.ts'
 
 /** Orders. The log accepts each order exactly once. */
 export const ordersModule = defineModule({
@@ -25,6 +26,8 @@ export const ordersModule = defineModule({
     order_hours: 'voters',
     sold: 'voters',
     payment_deadlines: 'voters',
+    unpaid_orders: 'voters',
+    unpaid_totals: 'voters',
   },
   meta: { order_number: 'voters', orders_digest: { scope: 'voters', scrub: false } },
   migrations: {
@@ -63,6 +66,11 @@ export const ordersModule = defineModule({
         is_held INTEGER NOT NULL DEFAULT 0
       ) WITHOUT ROWID;
       CREATE INDEX payment_deadlines_by_due ON payment_deadlines (due_ms) WHERE is_held = 0;
+      CREATE TABLE unpaid_orders ("order" TEXT PRIMARY KEY, client TEXT NOT NULL, json TEXT NOT NULL) WITHOUT ROWID;
+      CREATE TABLE unpaid_totals (
+        client TEXT NOT NULL, kind TEXT NOT NULL, item TEXT NOT NULL, count INTEGER NOT NULL,
+        PRIMARY KEY (client, kind, item)
+      ) WITHOUT ROWID;
       CREATE TRIGGER discount_uses_erased AFTER DELETE ON order_contacts BEGIN
         DELETE FROM discount_uses WHERE "order" = (SELECT id FROM orders WHERE log_index = old.log_index);
       END;`,
@@ -82,6 +90,7 @@ export const ordersModule = defineModule({
   rows: ({ connection, meta }, { timelines, events }) => ({
     orders: new OrderTable(connection, meta, timelines, events.createAppender(orderEventTypes)),
     deadlines: new DeadlineTable(connection),
+    unpaid: new UnpaidTable(connection),
   }),
   localRows: ({ connection }) => ({ outbox: new OutboxTable(connection) }),
   rpcs: [orderPlaceRpc, pendingOrdersRpc],

@@ -59,7 +59,16 @@ export const refusalReasonSchema = z.enum([
   'discount-invalid',
   'not-shippable',
   'total-changed',
+  'unpaid-limit',
 ])
+
+/** Schema of a limit on one client's unpaid orders, and its value. */
+export const unpaidLimitSchema = z.object({
+  limit: z.enum(['units', 'scarce-variants', 'code-uses']),
+  max: z.int(),
+})
+/** The limit on one client's unpaid orders that an order would exceed. */
+export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 
 /**
  * Schema of the filter on open (placed or paid) orders. `unpaid` and `paid` divide them by their balance. `awaiting-payment`
@@ -127,6 +136,8 @@ export const orderRecordSchema = z.object({
   shortages: z.array(shortageSchema).optional(),
   /** For `discount-invalid`. */
   discountRefusal: discountRefusalSchema.optional(),
+  /** For `unpaid-limit`. */
+  unpaidLimit: unpaidLimitSchema.optional(),
   /** For `total-changed`: the total that the state machine computed. `total` is the one that the shopper saw. */
   newTotal: z.int().optional(),
   /** Set on a refused order whose request ended without that result, as with a 202. The shopper must be told. */
@@ -161,6 +172,8 @@ export type OrderRequest = OrderDetails & {
   paymentMethod?: PaymentMethod | undefined
   /** Applies without `paymentMethod`. It is not part of the request's hash, so a retry survives a change of settings. */
   defaultPaymentMethod?: PaymentMethod | undefined
+  /** See `OrderTerms`. It is not part of the request's hash either, so a retry may come from another network. */
+  client?: string | undefined
 }
 
 /**

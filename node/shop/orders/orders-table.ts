@@ -27,6 +27,7 @@ import {
   type OrderUpdate,
 } from './order.ts'
 import type { OutboxTable } from './outbox-table.ts'
+import type { UnpaidTable } from './unpaid-table.ts'
 
 /** The events about an order. Their subject is its id, and their subject version is its revision: the length of its history. */
 export const orderEventTypes = [
@@ -49,7 +50,11 @@ export type OrderContext = Core<OrderRows, { readonly sales: SalesTable; readonl
 export type OrderRows = AccountRows &
   StockRows &
   DiscountRows &
-  InvoiceRows & { readonly orders: OrderTable; readonly deadlines: DeadlineTable }
+  InvoiceRows & {
+    readonly orders: OrderTable
+    readonly deadlines: DeadlineTable
+    readonly unpaid: UnpaidTable
+  }
 
 /** An order's status without its lines. `index` is that of the log entry that created it. */
 export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {

@@ -2,6 +2,8 @@
 
 import { z } from 'zod'
 import { text } from '../../util/id-schemas.ts'
+import { hourMs } from '../../util/ids.ts'
+import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** Longest payment instructions, in characters. */
@@ -34,6 +36,15 @@ export const paymentSetting: Setting<PaymentSettings> = {
     bankTransfer: { enabled: false, instructions: '' },
     onDelivery: { enabled: false, instructions: '' },
   },
+}
+
+/** Returns how long an order with this method, or with none, may stay unpaid. Null is forever. */
+export function getTimeToPayMs(
+  { payWithinHours: hours, payOnlineWithinMinutes: minutes }: CheckoutSettings,
+  method: string | undefined,
+): number | null {
+  if (method === 'online') return minutes === null ? null : minutes * 60_000
+  return method === 'on-delivery' || hours === null ? null : hours * hourMs
 }
 
 /** Returns the merchant's instructions for a method. The provider has none. */

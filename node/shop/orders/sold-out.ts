@@ -57,8 +57,10 @@ export async function checkSoldOut(
     { timeoutMs },
   )
   if (order !== null) return order
-  if (shortages.some(({ available }) => available === 0))
-    throw new SoukError('out-of-stock', 'some items are sold out', { shortages })
+  // This refusal costs the client nothing, so it must not tell whether a larger stock covers a quantity.
+  const few = shortages.filter(({ available }) => available !== null)
+  if (few.some(({ available }) => available === 0))
+    throw new SoukError('out-of-stock', 'some items are sold out', { shortages: few })
   throw new SoukError('precondition-failed', 'the stock has changed', { availabilityIndex })
 }
 

@@ -1,11 +1,12 @@
 import { hash } from 'node:crypto'
+import { parseInstant } from '../../core/log/outcome.ts'
 import type { Currency } from '../../util/currencies.ts'
 import { ignoreExpected, SoukError, isSoukError } from '../../util/errors.ts'
-import type { CommandId, OrderId } from '../../util/ids.ts'
+import { dayMs, type CommandId, type OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { overloaded, pause } from '../../util/timing.ts'
 import { withContact } from '../orders/checkout.ts'
-import { getAmountDue, getLedger } from '../orders/ledger.ts'
+import { getAmountDue, getDeadline, getLedger } from '../orders/ledger.ts'
 import type { OrderChange } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderRecord } from '../orders/order.ts'
 import type { OrderService } from '../orders/orders.ts'
@@ -35,6 +36,19 @@ const statusTimeoutMs = 300
 const refundWait = { count: 10, ms: 200 }
 /** Matches the id of a refund at Stripe. */
 const refundIdPattern = /^(re|pyr)_\w+$/
+
+/** Stripe accepts an `expires_at` from 30 minutes to a day ahead. The margin is for the request's delay and the clocks. */
+const sessionLifetimeMs = { min: 31 * 60_000, max: dayMs - 5 * 60_000 }
+/** The earliest expiry is rounded up to this, so that a retry usually has the same idempotency key. */
+const expiryStepMs = 2 * 60_000
+
+/** Returns the `expires_at` that is closest to an order's deadline, or none if that is a day or more ahead. */
+function computeSessionExpiry(payBy: string | null, nowMs: number): number | undefined {
+  const payByMs = payBy === null ? Infinity : parseInstant(payBy)
+  if (payByMs > nowMs + sessionLifetimeMs.max) return undefined
+  const earliestMs = Math.ceil((nowMs + sessionLifetimeMs.min) / expiryStepMs) * expiryStepMs
+  return Math.floor(Math.max(payByMs, earliestMs) / 1_000)
+}
 
 function readBacklog({ stripe, orders }: PaymentRows): Backlog {
   const list = (status: 'pending' | 'failed'): Backlog['pendingRefunds'] =>
@@ -136,18 +150,23 @@ export class StripeService {
     const shop = this.#reconciler.shopId
     const amount = toStripeAmount(getAmountDue(order), this.#currency())
     const fields = { ...page, shop, order: order.id, currency: order.currency, amount: amount ?? 0 }
-    // Stripe rejects a key that returns with other parameters.
-    const digest = hash('sha256', JSON.stringify(fields)).slice(0, 16)
-    const key = `souk-${shop}-${order.id}-session-${record.sessionCount + 1}-${digest}`
-    const create = (suffix: string): Promise<RemoteSession> =>
+    const { clock } = this.#context
+    const create = (expiresAtSeconds: number | undefined, suffix = ''): Promise<RemoteSession> =>
       this.#client.request('create-session', async (stripe) => {
         if (amount === null) throw stripeError('amount', 'Stripe can’t charge this fraction of the currency')
-        return await stripe.createSession(fields, key + suffix)
+        const session = { ...fields, expiresAtSeconds }
+        // Stripe rejects a key that returns with other parameters.
+        const digest = hash('sha256', JSON.stringify(session)).slice(0, 16)
+        const key = `souk-${shop}-${order.id}-session-${record.sessionCount + 1}-${digest}`
+        return await stripe.createSession(session, key + suffix)
       })
-    const session = await create('').catch((error: unknown) => {
+    const expiry = computeSessionExpiry(getDeadline(order), clock.wallMs())
+    const session = await create(expiry).catch((error: unknown) => {
+      // This node's clock may be wrong. The primary ends the session at the order's deadline anyway.
+      if (getFailure(error) === 'rejected' && expiry !== undefined) return create(undefined)
       if (getFailure(error) !== 'server-error') throw error
       // Stripe repeats a 500 for a day. A session that it may have created is harmless, because nobody gets its URL.
-      return create(`-${Math.floor(this.#context.clock.wallMs() / 1_000)}`)
+      return create(expiry, `-${Math.floor(clock.wallMs() / 1_000)}`)
     })
     return (await this.#reconciler.recordSession(state, session)) ? session.url : null
   }

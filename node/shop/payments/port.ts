@@ -16,6 +16,8 @@ export type NewSession = {
   readonly locale: string
   readonly paidUrl: string
   readonly unpaidUrl: string
+  /** When Stripe ends the session, in Unix time. The default is its maximum, a day. */
+  readonly expiresAtSeconds?: number | undefined
 }
 
 /** A Checkout session. `url` is its page while it is open. */

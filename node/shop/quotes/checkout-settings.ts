@@ -11,12 +11,19 @@ export const shippingMethodLengthMax = 80
 export const shippingRatesMax = 200
 /** The most tax rates. */
 export const taxRatesMax = 3_000
+/** The longest time to pay: a year. */
+export const payWithinHoursMax = 8_760
+/** The shortest time to pay online. */
+export const payOnlineWithinMinutesMin = 5
+/** The highest limit on unpaid orders. */
+export const unpaidLimitMax = 1_000_000
 
 /** Among the countries of a shipping rate, it stands for every country that no rate names. */
 export const otherCountries = '*'
 
 const countrySchema = text().regex(/^[A-Z]{2}$/, 'must be a two-letter country code, such as DE')
 const regionSchema = text().min(1).max(100)
+const unpaidLimitSchema = z.int().min(1).max(unpaidLimitMax)
 const weightSchema = z.int().min(0).max(1_000_000_000)
 
 /** Schema of the least and the most days that a delivery takes. */
@@ -84,8 +91,20 @@ export const checkoutSettingsSchema = z.object({
   pricesIncludeTax: z.boolean(),
   /** With a seller, an order gets its invoice when it is paid or shipped. */
   seller: sellerSchema.nullable(),
-  /** An order without any payment is canceled after this time. Null keeps it open. */
-  payWithinHours: z.int().min(1).max(8_760).nullable(),
+  /** An order by bank transfer, or without a method, is canceled after this time without any payment. Null keeps it open. */
+  payWithinHours: z.int().min(1).max(payWithinHoursMax).nullable(),
+  /** The same for an order that is paid online. */
+  payOnlineWithinMinutes: z
+    .int()
+    .min(payOnlineWithinMinutesMin)
+    .max(payWithinHoursMax * 60)
+    .nullable(),
+  /** The most tracked units in one client's orders that are neither paid nor shipped. */
+  unpaidUnitsMax: unpaidLimitSchema,
+  /** The most variants of which those orders have more units than are left in stock. */
+  unpaidScarceVariantsMax: unpaidLimitSchema,
+  /** The most of those orders with the same code, if its uses are limited. */
+  unpaidCodeUsesMax: unpaidLimitSchema,
   /** How long an invoice keeps the name and address of an erased customer. */
   invoiceRetentionYears: z.int().min(0).max(30),
   /** Without any rate, shipping is free and goes to every country. */
@@ -102,7 +121,11 @@ export const initialCheckoutSettings: CheckoutSettings = {
   timeZone: 'UTC',
   pricesIncludeTax: false,
   seller: null,
-  payWithinHours: null,
+  payWithinHours: 7 * 24,
+  payOnlineWithinMinutes: 45,
+  unpaidUnitsMax: 300,
+  unpaidScarceVariantsMax: 5,
+  unpaidCodeUsesMax: 10,
   invoiceRetentionYears: 10,
   shippingRates: [],
   taxRates: [],

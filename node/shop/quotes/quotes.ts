@@ -14,10 +14,9 @@ import type { QuoteRows } from './pricing-table.ts'
 import type { QuoteChoices, QuoteResult } from './quote.ts'
 import { findSettingsErrors } from './validation.ts'
 
-/** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`, and `email` is for checking it. */
+/** What a shopper enters for a quote. `discountCode` comes from `normalizeCode`. */
 export type QuoteRequest = Omit<QuoteChoices, 'discount'> & {
   readonly discountCode?: string | undefined
-  readonly email?: string | undefined
 }
 
 /** A cart's quote. An order with this `hash` is placed only at these prices and this total. */
@@ -91,9 +90,9 @@ export class QuoteService {
   }
 
   /** Prices a cart. @throws `no-primary` if there is a code and no voter responds */
-  async quote(cart: CartView, { discountCode, email, ...choices }: QuoteRequest): Promise<CartQuote> {
+  async quote(cart: CartView, { discountCode, ...choices }: QuoteRequest): Promise<CartQuote> {
     if (discountCode === undefined) return this.estimate(cart, choices)
-    const found = await this.#discounts.check(discountCode, cart.total, { user: cart.user, email })
+    const found = await this.#discounts.check(discountCode, cart.total, cart.user)
     return 'reason' in found
       ? this.#price(cart, choices, undefined, found)
       : this.#price(cart, choices, found, null)

@@ -9,7 +9,7 @@ import { variantReferenceShape, variantsMax } from '../catalog/variant.ts'
 export const stockQuantityMax = 1_000_000_000
 /** The most variants in one stock update. */
 export const stockChangesMax = 500
-/** Stock is low at this quantity and below. The index `stock_low` has the same number. */
+/** Stock is low at this quantity and below, and only then are shoppers told the number. The index `stock_low` has the same number. */
 export const lowQuantityMax = 5
 
 const quantitySchema = z.int().min(-stockQuantityMax).max(stockQuantityMax)
@@ -105,8 +105,12 @@ export function isSameLevel(one: StockLevel | null, other: StockLevel | null): b
   return one?.quantity === other?.quantity && one?.allowsOversell === other?.allowsOversell
 }
 
-/** Schema of a variant of which an order wants more than the `available` units. */
-export const shortageSchema = z.object({ ...variantReferenceShape, requested: z.int(), available: z.int() })
+/** Schema of a variant of which an order wants more than the `available` units. They are null unless the stock is low. */
+export const shortageSchema = z.object({
+  ...variantReferenceShape,
+  requested: z.int(),
+  available: z.int().nullable(),
+})
 /** A variant of which an order wants more than is left. */
 export type Shortage = z.infer<typeof shortageSchema>
 

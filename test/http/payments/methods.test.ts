@@ -96,7 +96,7 @@ describe('the checkout', () => {
     expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001'])
   })
 
-  test('leads to the provider only if it was chosen, and either prepayment can replace the other', async () => {
+  test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {
     const app = await openShop({ http })
     const pay = async (paymentMethod: string): Promise<Shopper> => {
       const shopper = await atCheckout(app)
@@ -105,7 +105,7 @@ describe('the checkout', () => {
     }
     const online = await pay('online')
     expect(online.page?.headers.get('refresh')).toContain('https://pay.example/')
-    expect((await online.open(online.path.replace('/pay', ''))).text).toMatch(/transfer instead[^]*IBAN DE99/)
+    expect((await online.open(online.path.replace('/pay', ''))).text).not.toContain('IBAN')
     expect((await pay('bank-transfer')).text).toMatch(/IBAN DE99[^]*pay\.example[^]*Pay online instead/)
     expect((await pay('on-delivery')).text).not.toMatch(/pay\.example|IBAN/)
   })

@@ -87,19 +87,16 @@ test('with a wrong key, the shopper keeps the order and the dashboard says what 
   expect(pages.map(({ text }) => text).join()).not.toContain('sk_test_fake')
 })
 
-test('while Stripe fails, the payment link says why, offers a transfer, and works again later', async () => {
+test('while Stripe fails, the payment link says why, and works again later', async () => {
   const { stripe, account, admin, openPaymentPage } = await start()
-  const bankTransfer = { enabled: true, instructions: 'IBAN DE02' }
-  const json = { bankTransfer, onDelivery: { enabled: false, instructions: '' } }
-  await admin('/api/admin/payment-methods', { method: 'PUT', json })
   stripe.lose = () => 'request'
   const { status, headers, text } = await openPaymentPage()
   expect([status, headers.get('retry-after'), headers.get('refresh')]).toEqual([503, '5', null])
-  expect(text).toMatch(/unavailable right now[^]*IBAN DE02[^]*href="\/orders\/\w+\?token=/)
+  expect(text).toMatch(/unavailable right now[^]*href="\/orders\/\w+\?token=/)
   expect((await admin('/admin')).text).toContain('Stripe can’t be reached')
   stripe.lose = () => null
   account.intercept = ({ method }) => (method === 'POST' ? errorResponse(400, 'amount_too_small') : undefined)
-  expect((await openPaymentPage()).text).toMatch(/This amount can’t be paid online[^]*IBAN DE02/)
+  expect((await openPaymentPage()).text).toMatch(/This amount can’t be paid online[^]*order again/)
   account.intercept = () => undefined
   expect((await openPaymentPage()).headers.get('refresh')).toContain('cs_test_1')
 })

@@ -45,6 +45,7 @@ function createShop(cluster: SimulatedCluster) {
       cluster.run(at().api.discounts.put({ ...tenPercent, ...fields }, revision)),
     uses: async () => (await cluster.run(at().api.discounts.get(code)))?.uses,
     cancel: ({ user, id }: OrderRecord) => cluster.run(at().api.orders.cancel(user, id)),
+    pay: ({ id }: OrderRecord) => cluster.run(at().api.orders.change(id, { to: 'paid', reference: 'p' })),
     register: async (email: string, guest?: UserId) =>
       (await cluster.run(at().api.users.register({ email, password, ...(guest && { guest }) }))).user.id,
   }
@@ -125,6 +126,7 @@ describe('once per customer', () => {
     expect(await shop.outcome()).toBe('email-required')
     const first = await shop.order(undefined, 'ada@example.org')
     expect(await shop.outcome(first.user, 'other@example.org')).toBe('already-used')
+    await shop.pay(first)
     expect(await shop.outcome(undefined, 'ADA@Example.org')).toBe('already-used')
     expect(await shop.outcome(undefined, 'grace@example.org')).toBe('placed')
     await shop.cancel(first)
@@ -133,7 +135,7 @@ describe('once per customer', () => {
 
   test('holds when a guest registers, with another address or in another session', async () => {
     const shop = await startShop(once)
-    const { user: guest } = await shop.order(undefined, 'ada@example.org')
+    const { user: guest } = await shop.pay(await shop.order(undefined, 'ada@example.org'))
     expect(await shop.outcome(await shop.register('new@example.org', guest))).toBe('already-used')
     expect(await shop.outcome(await shop.register('Ada@example.org'), 'gift@example.org')).toBe(
       'already-used',
@@ -143,9 +145,17 @@ describe('once per customer', () => {
   test('holds when an account orders again, or logs out and gives its address', async () => {
     const shop = await startShop(once)
     const account = await shop.register('ada@example.org')
-    expect(await shop.outcome(account)).toBe('placed')
+    await shop.pay(await shop.order(account))
     expect(await shop.outcome(account, 'gift@example.org')).toBe('already-used')
     expect(await shop.outcome(undefined, 'Ada@example.org')).toBe('already-used')
+  })
+
+  test('is not used up by an unpaid order that a stranger places in the address, as a guest or with an account', async () => {
+    const shop = await startShop(once)
+    const { user: guest } = await shop.order(undefined, 'ada@example.org')
+    expect(await shop.outcome(guest, 'other@example.org')).toBe('already-used')
+    expect(await shop.outcome(await shop.register('ada@example.org'))).toBe('placed')
+    expect(await shop.outcome(undefined, 'ada@example.org')).toBe('placed')
   })
 
   test('forgets an erased customer, whose use still counts', async () => {
@@ -181,7 +191,7 @@ test('a non-voter serves codes and settings, and a restored backup has them with
   await cluster.run(cluster.primary!.api.quotes.configure(settings, 0))
   await cluster.waitFor('the non-voter has the settings', () => shop.at().api.quotes.settings().revision > 0)
   expect(cluster.voters()).not.toContain(shop.at().name)
-  expect(await shop.outcome(undefined, 'ada@example.org')).toBe('placed')
+  await shop.pay(await shop.order(undefined, 'ada@example.org'))
   const file = await cluster.run(takeBackup(shop.at()))
 
   const restored = createShop(await restoredCluster(file))

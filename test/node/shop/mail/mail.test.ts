@@ -75,6 +75,7 @@ test('a wrong password drops nothing in a week, and a changed setting retries at
   const cluster = await switchOn(await stockedCluster(1))
   const { mailServer } = cluster.network
   mailServer.refuse = () => ({ failedAt: 'login', status: 535, text: '535 5.7.8 no' })
+  await cluster.run(first(cluster).api.quotes.update((all) => ({ ...all, payWithinHours: null })))
   const placed = [await order(cluster), await order(cluster)]
   await cluster.runFor(5_000)
   cluster.setClusterTime(7 * 86_400_000)

@@ -61,6 +61,7 @@ describe('placing', () => {
     expect(order).toEqual({
       id: orderId(1),
       number: 'S-000001',
+      payBy: expect.any(String),
       user,
       status: 'placed',
       bodyHash: 'body',

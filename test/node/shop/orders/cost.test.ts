@@ -20,7 +20,7 @@ function recordStatements(nodes: readonly OpenedStores[]): () => string[] {
   return () => spies.flatMap(({ mock }) => mock.calls.map(([sql]) => sql))
 }
 
-test('applying an order takes twelve statements, three of them for its event, and a batch writes the counters once', () => {
+test('applying an order takes thirteen statements, three of them for its event, and a batch writes the counters once', () => {
   const stores = memoryStores()
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
@@ -35,7 +35,7 @@ test('applying an order takes twelve statements, three of them for its event, an
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * 12 + 2)
+  expect(statements()).toHaveLength(10 * 13 + 2)
   expect(shop.orders.newestNumber()).toBe('S-000011')
 })
 
@@ -44,7 +44,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
   const { shop } = stores
   const stateMachine = new TestStateMachine(shop).begin()
   const { variant, quantity } = intent().lines[0]!
-  const settings = { ...drawCheckoutSettings(seededRandom(1)), payWithinHours: null }
+  const settings = drawCheckoutSettings(seededRandom(1))
   const conditions = {
     isEnabled: true,
     subtotalMin: null,
@@ -84,7 +84,7 @@ test('stock, shipping, tax and a code add five statements to an order', () => {
       applyEntry(application.commands, shop, command, stateMachine.index + number)
     }
   })
-  expect(statements()).toHaveLength(10 * (12 + 5) + 2)
+  expect(statements()).toHaveLength(10 * (13 + 5) + 2)
   expect([shop.stock.get(variant)?.quantity, shop.discounts.get('FLASH')?.uses]).toEqual([1, 11])
 })
 

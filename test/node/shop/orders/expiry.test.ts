@@ -74,6 +74,19 @@ test.for([
   expect(voter.shop.orders.get(orderId(1))).toMatchObject({ paymentMethod, status })
 })
 
+test.for([
+  ['online', 45 * 60_000],
+  ['bank-transfer', 7 * 24 * hourMs],
+  [undefined, 7 * 24 * hourMs],
+] as const)('in a new shop, an order with the method %s expires after %i ms', ([paymentMethod, withinMs]) => {
+  const voter = createStateMachine()
+  voter.change(replace('lamp'))
+  const { id, placedAt, payBy } = voter.place({ terms: { paymentMethod, availabilityIndex: 0 } }).order!
+  expect(Date.parse(payBy!) - Date.parse(placedAt!)).toBe(withinMs)
+  voter.extraTimeMs = withinMs
+  expect(voter.run({ kind: 'order.expire', order: id }).order?.status).toBe('cancelled')
+})
+
 test('an order that waits for a primary keeps its payment method, in the cart and in the log', async () => {
   const customer = await newCustomer()
   const { cluster, home, user } = customer

@@ -198,3 +198,31 @@ test.for([
   expect(toStripeAmount(amount, { code, digits })).toBe(expected)
   expect(expected && fromStripeAmount(expected, { code, digits })).toBe(expected && amount)
 })
+
+test('a session ends at the deadline, or as soon after it as Stripe allows, and a new one gains no time', async () => {
+  const shop = await new StripeShop().start()
+  const expiries: number[] = []
+  shop.lose = ({ body }) => {
+    if (body.includes('expires_at'))
+      expiries.push(1_000 * Number(new URLSearchParams(body).get('expires_at')))
+    return null
+  }
+  await shop.cluster.run(shop.node.api.quotes.update((all) => ({ ...all, payOnlineWithinMinutes: 5 })))
+  await shop.checkOut()
+  expect(expiries).toEqual([Math.floor(Date.parse(shop.order.payBy!) / 1_000) * 1_000])
+
+  shop.id = await shop.place({ paymentMethod: 'online' })
+  await shop.checkOut()
+  expect((expiries[1]! - Date.parse(shop.order.placedAt!)) / 60_000).toSatisfy(
+    (ahead: number) => ahead > 30 && ahead < 34,
+  )
+  shop.cluster.setClusterTime(6 * 60_000)
+  await expect(shop.checkOut()).rejects.toMatchObject({ code: 'conflict' })
+  await shop.waitFor(() => shop.order.status === 'cancelled')
+})
+
+test('a node whose clock is behind Stripe’s still opens a session', async () => {
+  const shop = await new StripeShop().start()
+  shop.account.nowMs = () => Date.parse(shop.order.payBy!)
+  expect(await shop.checkOut()).toBe(shop.account.sessions[0]?.url)
+})

@@ -1,5 +1,5 @@
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { OrderRecord, OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
@@ -48,10 +48,10 @@ export class StripeShop extends StripeConnection {
     return this.order.history.slice(2).map(({ status, amount = '' }) => `${status} ${amount}`.trim())
   }
 
-  async place(): Promise<OrderId> {
+  async place(more: Partial<OrderRequest> = {}): Promise<OrderId> {
     const customer = new Customer(this.cluster, 1)
     await customer.add('LAMP', 2)
-    return (await customer.place('key')).order.id
+    return (await customer.place('key', more)).order.id
   }
 
   async checkOut(at = this.node, id = this.id): Promise<string> {

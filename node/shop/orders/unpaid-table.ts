@@ -1,0 +1,52 @@
+import type { Connection } from '../../core/sqlite/connection.ts'
+import type { OrderId } from '../../util/ids.ts'
+
+/** Units of a variant, or uses of a discount. `item` is the id of either. */
+export type UnpaidItem = {
+  readonly kind: 'variant' | 'discount'
+  readonly item: string
+  readonly count: number
+}
+
+/**
+ * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and `unpaid_totals`, with the sums
+ * for each client. No other table names a client.
+ */
+export class UnpaidTable {
+  readonly #connection: Connection
+
+  constructor(connection: Connection) {
+    this.#connection = connection
+  }
+
+  /** Returns the sums of a client's unpaid orders for one kind of item, by id. */
+  getTotals(client: string, kind: UnpaidItem['kind']): Map<string, number> {
+    const sql = 'SELECT item, count FROM unpaid_totals WHERE client = ? AND kind = ?'
+    return new Map(
+      this.#connection.all<UnpaidItem>(sql, client, kind).map(({ item, count }) => [item, count]),
+    )
+  }
+
+  put(order: OrderId, client: string, items: readonly UnpaidItem[]): void {
+    if (items.length === 0) return
+    const sql = 'INSERT INTO unpaid_orders ("order", client, json) VALUES (?, ?, ?)'
+    this.#connection.run(sql, order, client, JSON.stringify(items))
+    this.#add(client, items, 1)
+  }
+
+  /** Forgets an order, and its client unless that has other unpaid orders. */
+  delete(order: OrderId): void {
+    const sql = 'SELECT client, json FROM unpaid_orders WHERE "order" = ?'
+    const row = this.#connection.one<{ client: string; json: string }>(sql, order)
+    if (row === undefined) return
+    this.#connection.run('DELETE FROM unpaid_orders WHERE "order" = ?', order)
+    this.#add(row.client, JSON.parse(row.json) as UnpaidItem[], -1)
+    this.#connection.run('DELETE FROM unpaid_totals WHERE client = ? AND count = 0', row.client)
+  }
+
+  #add(client: string, items: readonly UnpaidItem[], sign: 1 | -1): void {
+    const sql = `INSERT INTO unpaid_totals (client, kind, item, count) VALUES (?, ?, ?, ?)
+      ON CONFLICT (client, kind, item) DO UPDATE SET count = count + excluded.count`
+    for (const { kind, item, count } of items) this.#connection.run(sql, client, kind, item, sign * count)
+  }
+}

@@ -1,7 +1,7 @@
 /** A log entry that has changed on disk is never applied or replicated. */
 
-import { expect, test, vi } from 'vitest'
-import { isDamaged } from '../../../../node/core/log/checksums.ts'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { LogStore } from '../../../../node/core/log/store.ts'
 import { CorruptDatabaseError } from '../../../../node/util/errors.ts'
 import { changeCatalog, startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
@@ -61,13 +61,14 @@ test('a primary sends a snapshot to a voter that lacks the damaged entry', async
   other.kill()
   const products = [...primary.api.catalog.allProducts()]
   damage(primary, otherPrice, false)
-  // Compaction waits for this fsync, so the log still has the entry when the voter asks for it.
-  primary.start().stores.connections.shop.flushed = () =>
-    new Promise((resolve) => void cluster.scheduler.after(5_000, resolve))
-  const persist = vi.spyOn(lagging.start().stores.log, 'persist')
+  // Compaction is late, so the log still has the entry when the voter asks for it.
+  const compact = vi.spyOn(LogStore.prototype, 'compact').mockReturnValue()
+  onTestFinished(() => compact.mockRestore())
+  primary.start()
+  cluster.scheduler.after(10_000, () => compact.mockRestore())
+  lagging.start()
   await cluster.waitFor('it has caught up', () => lagging.api.catalog.version() === 1)
-  // A stored copy would count toward the quorum of a command that nobody can read.
-  expect(persist.mock.calls.flatMap(([{ append }]) => append).filter(isDamaged)).toEqual([])
+  expect(cluster.events.filter((event) => event.includes('malformed frame'))).toEqual([])
   expect([...lagging.api.catalog.allProducts()]).toEqual(products)
   expect(lagging.parts.metrics.value('snapshots_installed_total')).toBe(1)
 })

@@ -20,7 +20,7 @@ const dayMs = 86_400_000
 
 const roleDescriptions: { readonly [role in Role]: string } = {
   operator: 'full access, including the cluster and API keys',
-  catalog: 'manages products, imports and branding',
+  catalog: 'manages products, stock and discounts, but not settings',
   orders: 'manages orders and carts; can view products',
   reader: 'read-only access to products and orders',
 }

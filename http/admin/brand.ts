@@ -10,13 +10,14 @@ import {
   logoTypes,
   themeSetting,
   checkBrand,
-  writeBrand,
   type Brand,
   type ResolvedBrand,
 } from '../brand/brand.ts'
+import { isCatalogText, pickRestricted, writeBrand } from '../brand/permissions.ts'
 import { problemKinds } from '../common/problems.ts'
 import type { AppContext } from '../context.ts'
 import { getBuiltInMessages, type MessageKey } from '../i18n/messages.ts'
+import { hasPermission } from '../security/roles.ts'
 import { alert, hidden } from '../ui/components.ts'
 import type { FormValues } from '../ui/fields.ts'
 import type { Html, View } from '../ui/layout.ts'
@@ -70,9 +71,11 @@ function brandToFormValues(shop: AppContext, revision: number, own: Brand): Form
   return { revision: String(revision), ...fields, links: linksText(footer), ...Object.fromEntries(texts) }
 }
 
-function textFields(typed: FormValues, builtIn: FormValues): Html[] {
+function textFields(typed: FormValues, builtIn: FormValues, isLimited: boolean): (Html | '')[] {
+  const editable = Object.keys(builtIn).filter((name) => !isLimited || isCatalogText(name))
   return Object.entries(textGroupTitles).map(([group, title]) => {
-    const names = Object.keys(builtIn).filter((name) => name.startsWith(`${group}.`))
+    const names = editable.filter((name) => name.startsWith(`${group}.`))
+    if (names.length === 0) return ''
     const isChanged = names.some((name) => (typed[`texts.${name}`] ?? '') !== '')
     return html`<details ${isChanged ? raw('open') : ''}>
       <summary>${title}</summary>
@@ -122,7 +125,9 @@ function logoFields(shop: AppContext): Html {
   </div>`
 }
 
-function brandView(shop: AppContext, typed: FormValues, message: Html | string | null = null): View {
+function brandView({ shop, staff }: AdminVisit, typed: FormValues, message: Html | string | null): View {
+  const isLimited = hasPermission(staff, 'catalog:write') && !hasPermission(staff, 'settings:write')
+  const restricted = (inputs: Html): Html | '' => (isLimited ? '' : inputs)
   const field = (name: string, label: string, more: string, help = ''): Html =>
     html`<label
       >${label} <input name="${name}" value="${typed[name] ?? ''}" ${raw(more)} />
@@ -135,38 +140,41 @@ function brandView(shop: AppContext, typed: FormValues, message: Html | string |
       <small>${help}</small>
     </label>`
   const body = html`${settingsHead('/admin/shop')} ${message}
+    ${isLimited ? html`<p>Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.</p>` : ''}
     <form class="brand-form" method="post" action="/admin/shop" enctype="multipart/form-data">
       ${hidden({ revision: typed['revision'] ?? '0' })}
       <fieldset>
         <legend><h2>General</h2></legend>
-        ${field('name', 'Name', 'required maxlength="60"')}
+        ${restricted(field('name', 'Name', 'required maxlength="60"'))}
         ${field('description', 'Description', 'maxlength="300"', 'One or two sentences, shown in search engine results.')}
-        ${field('locale', 'Language', 'required maxlength="35" list="languages"', 'Also sets the format of prices and dates, for example en-US or de-AT.')}
+        ${restricted(field('locale', 'Language', 'required maxlength="35" list="languages"', 'Also sets the format of prices and dates, for example en-US or de-AT.'))}
         <datalist id="languages">
           ${languages.map((language) => html`<option value="${language}"></option>`)}
         </datalist>
       </fieldset>
       <fieldset>
         <legend><h2>Logo and colors</h2></legend>
-        ${logoFields(shop)}
+        ${restricted(logoFields(shop))}
         <div class="grid">
           ${field('accent', 'Buttons and links', 'type="color"')}
           ${field('paper', 'Background', 'type="color"')}
         </div>
         <small>Colors are adjusted where needed to keep text readable.</small>
       </fieldset>
-      <fieldset>
-        <legend><h2>Footer</h2></legend>
-        ${area('footer', 'Text', 'Your business name and address. Also shown on packing slips.')}
-        ${area('links', 'Links', 'One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.')}
-      </fieldset>
+      ${restricted(
+        html`<fieldset>
+          <legend><h2>Footer</h2></legend>
+          ${area('footer', 'Text', 'Your business name and address. Also shown on packing slips.')}
+          ${area('links', 'Links', 'One per line, label first: Contact us mailto:shop@example.org. Pages are linked automatically.')}
+        </fieldset>`,
+      )}
       <fieldset>
         <legend><h2>Storefront text</h2></legend>
         <p>
           Override any text, or leave a field empty to keep the default. Placeholders in {braces} are filled
           in automatically.
         </p>
-        ${textFields(typed, getBuiltInMessages(inheritedBrand(shop).locale))}
+        ${textFields(typed, getBuiltInMessages(inheritedBrand(shop).locale), isLimited)}
       </fieldset>
       <div class="toolbar"><button>Save</button> <a href="/">View shop</a></div>
     </form>`
@@ -219,7 +227,8 @@ async function formToBrand(shop: AppContext, typed: FormValues, form: FormData):
     name.startsWith('texts.') && text !== '' ? [[name.slice('texts.'.length), text] as const] : [],
   )
   const { footer: text = '', links = '' } = typed
-  const isOwnFooter = text !== (base.footer?.text ?? '') || links !== linksText(base.footer)
+  const isOwnFooter =
+    'footer' in typed && (text !== (base.footer?.text ?? '') || links !== linksText(base.footer))
   return checkBrand({
     ...Object.fromEntries(fields),
     logo: await resolveLogo(form, 'logo', before),
@@ -233,35 +242,43 @@ async function formToBrand(shop: AppContext, typed: FormValues, form: FormData):
  * Re-renders the form with its input and the error. If someone else saved the brand meanwhile, the form gets the current
  * revision, so that saving again overwrites that person's edit.
  */
-function saveErrorView(shop: AppContext, typed: FormValues, error: SoukError): View {
-  const { revision } = shop.node.settings.read(brandSetting)
+function saveErrorView(visit: AdminVisit, typed: FormValues, error: SoukError): View {
+  const { revision } = visit.shop.node.settings.read(brandSetting)
   const isConflict = error.code === 'precondition-failed'
   const message = isConflict
     ? html`Not saved. Someone else changed these settings while you were editing.
         <a href="/admin/shop" target="_blank">View their changes</a>, or save again to overwrite them.`
     : `Not saved: ${error.message.replace(/^shop: /, '')}.`
   const next = isConflict ? { ...typed, revision: String(revision) } : typed
-  return { ...brandView(shop, next, alert(message)), status: problemKinds[error.code].status }
+  return { ...brandView(visit, next, alert(message)), status: problemKinds[error.code].status }
 }
 
-async function save({ shop, context }: AdminVisit): Promise<View | Response> {
+async function save(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
+  const { settings } = shop.node
   const { typed, form } = await readBrandForm(context)
   try {
-    const brand = await formToBrand(shop, typed, form)
-    await writeBrand(shop.node.settings, brand, Number(typed['revision']))
+    const edited = await formToBrand(shop, typed, form)
+    // The form of the role `catalog` lacks the other inputs.
+    const kept = pickRestricted(settings.read(brandSetting).value)
+    const brand = hasPermission(staff, 'settings:write')
+      ? edited
+      : { ...kept, ...edited, texts: { ...kept.texts, ...edited.texts } }
+    await writeBrand(settings, staff, brand, Number(typed['revision']))
     return seeOther(shop, '/admin/shop?saved=true')
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal') throw error
-    return saveErrorView(shop, typed, error)
+    return saveErrorView(visit, typed, error)
   }
 }
 
 /** The admin page that edits the branding. */
 export const brandPages = [
-  adminPage('catalog:read').get('/admin/shop', ({ shop, context }) => {
+  adminPage('catalog:read').get('/admin/shop', (visit) => {
+    const { shop, context } = visit
     const { value, revision } = shop.node.settings.read(brandSetting)
     const message = context.req.query('saved') === 'true' ? notice('Settings saved.') : null
-    return brandView(shop, brandToFormValues(shop, revision, value), message)
+    return brandView(visit, brandToFormValues(shop, revision, value), message)
   }),
   adminPage('catalog:write').post('/admin/shop', save),
 ]

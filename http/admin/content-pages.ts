@@ -143,18 +143,18 @@ async function save({ shop, context }: AdminVisit, page: ContentPage | null): Pr
 
 /** The admin pages that list and edit content pages. */
 export const adminContentPages = [
-  adminPage('catalog:read').get(listPath, ({ shop, context }) => {
+  adminPage('settings:read').get(listPath, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     const message = context.req.query('saved') === 'true' ? notice('Pages saved.') : ''
     const legal = parseLegalKind(context.req.query('legal'))
     const title = legal === undefined ? '' : shop.i18n.t(`legal.${legal}`)
     return listView(shop, { title, text: '', revision, legal }, message)
   }),
-  adminPage('catalog:write').post(listPath, async (visit) => await save(visit, null)),
-  adminPage('catalog:read').get(`${listPath}/:name`, ({ shop, context }) => {
+  adminPage('settings:write').post(listPath, async (visit) => await save(visit, null)),
+  adminPage('settings:read').get(`${listPath}/:name`, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     const page = requirePage({ shop, context })
     return editView(page, { ...page, revision })
   }),
-  adminPage('catalog:write').post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
+  adminPage('settings:write').post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
 ]

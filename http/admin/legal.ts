@@ -140,8 +140,8 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 
 /** The admin page of the legal settings, and the route of its form. */
 export const legalPages = [
-  adminPage('catalog:read').get(path, (visit) =>
+  adminPage('settings:read').get(path, (visit) =>
     legalView(visit.shop, createForm(toFormValues(visit.shop), doneNotice(visit, 'Legal settings'))),
   ),
-  adminPage('catalog:write').post(path, save),
+  adminPage('settings:write').post(path, save),
 ]

@@ -1,7 +1,6 @@
 /** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
 
 import { z } from '@hono/zod-openapi'
-import type { NodeApi } from '../../node/api.ts'
 import type { Setting } from '../../node/shop/settings/setting.ts'
 import { omitUndefined } from '../../node/util/id-schemas.ts'
 import { isCleanText } from '../../node/util/ids.ts'
@@ -111,17 +110,4 @@ export function checkBrand(value: unknown): Brand {
   const first = errors[0]
   if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
   return brand
-}
-
-/** Stores the merchant's brand. @throws `invalid-request` for a dark logo without a logo, and like `settings.write` */
-export async function writeBrand(
-  settings: NodeApi['settings'],
-  brand: Brand,
-  revision: number,
-): Promise<void> {
-  if (brand.darkLogo !== undefined && (brand.logo ?? settings.read(themeSetting).value.logo) === undefined) {
-    const message = 'a logo for dark mode needs a logo for light mode too'
-    throw invalidRequest(message, [{ path: 'darkLogo', message }])
-  }
-  await settings.write(brandSetting, brand, revision)
 }

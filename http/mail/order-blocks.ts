@@ -27,7 +27,7 @@ export function formatZonedTime(i18n: I18n, at: string): string {
 /** Returns the signed link to an order, or nothing once its customer is erased. */
 export function orderLink(shop: MailContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
   if (!isLinkable(order)) return []
-  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: shop.orderLinks.url(order.id) }]
+  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: shop.orderLinks.url(order) }]
 }
 
 /** Lists lines with their quantities, but without prices. */

@@ -126,7 +126,7 @@ export class Payments {
     const links = this.#links
     return (
       this.provider?.link?.(order) ??
-      `${links.shopUrl}/orders/${order.id}/pay?token=${links.sign('payment', order.id)}`
+      `${links.shopUrl}/orders/${order.id}/pay?token=${links.sign('payment', order)}`
     )
   }
 }

@@ -18,9 +18,9 @@ export interface PaymentProvider {
 
 /** Returns the provider for `--payment-url`: a page that gets a signed reference, and reports payments through the API. */
 export function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider {
-  const link = ({ id }: OrderRecord): string => {
+  const link = (order: OrderRecord): string => {
     const url = new URL(pageUrl)
-    url.searchParams.set('reference', links.sign('payment', id))
+    url.searchParams.set('reference', links.sign('payment', order))
     return url.href
   }
   return { name: new URL(pageUrl).host, link, start: async (order) => link(order) }

@@ -1,8 +1,6 @@
 import { z } from 'zod'
 import { isClosed, type OrderRecord } from '../../node/shop/orders/order.ts'
-import { SoukError } from '../../node/util/errors.ts'
 import { orderIdSchema } from '../../node/util/id-schemas.ts'
-import type { OrderId } from '../../node/util/ids.ts'
 import { orderLinkLifetimeMs, paymentLinkLifetimeMs } from '../common/limits.ts'
 import { signToken, verifyToken, type TokenSigner } from './tokens.ts'
 
@@ -17,8 +15,13 @@ export type ReturnUrls = { readonly paidUrl: string; readonly unpaidUrl: string 
 
 const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs }
 
-/** The claims of a token: order id (`o`) and expiry (`e`). */
-const claimsSchema = z.object({ o: orderIdSchema, e: z.int() })
+/** The claims of a token: order id (`o`), expiry (`e`), and the order's `emailChangeIndex` (`c`). */
+const claimsSchema = z.object({ o: orderIdSchema, e: z.int(), c: z.int().optional() })
+
+/** What a token is bound to. */
+type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'>
+/** What a valid token grants. Check it against the order with `isCurrentLink`. */
+type LinkClaims = LinkTarget & { readonly scope: LinkScope }
 
 /** Maps `localhost` and `127.0.0.1` to each other. Browsers treat them as two hosts with separate cookies. */
 const otherLoopbackHost = new Map([
@@ -29,6 +32,16 @@ const otherLoopbackHost = new Map([
 /** Returns whether links to an order still work. They end with the erasure of its customer. */
 export function isLinkable(order: OrderRecord): boolean {
   return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
+}
+
+/** Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones may be a stranger's. */
+export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
+  return claims.emailChangeIndex === order.emailChangeIndex
+}
+
+/** Replaces the tokens in the order links of a text, so that they open nothing. */
+export function redactOrderLinks(text: string): string {
+  return text.replaceAll(/(?<=(?:token|reference)=)[op]\d+\.[\w.-]+/g, 'hidden')
 }
 
 /** Issues and verifies the signed links that open one order without a session. A link is a bearer credential. */
@@ -46,40 +59,33 @@ export class OrderLinks {
   }
 
   /** Returns a token for an order. The same `issuedAtMs` gives the same token on every node. */
-  sign(scope: LinkScope, id: OrderId, issuedAtMs = this.#now()): string {
-    return signToken(this.#signer, scope, { o: id, e: Math.floor(issuedAtMs) + lifetimesMs[scope] })
+  sign(scope: LinkScope, { id, emailChangeIndex }: LinkTarget, issuedAtMs = this.#now()): string {
+    return signToken(this.#signer, scope, {
+      o: id,
+      e: Math.floor(issuedAtMs) + lifetimesMs[scope],
+      c: emailChangeIndex,
+    })
   }
 
   /** Returns the link for the customer's email. It shows the whole order, read-only, and lets its holder pay. */
-  url(id: OrderId, issuedAtMs?: number): string {
-    return `${this.shopUrl}/orders/${id}?token=${this.sign('order', id, issuedAtMs)}`
+  url(order: LinkTarget, issuedAtMs?: number): string {
+    return `${this.shopUrl}/orders/${order.id}?token=${this.sign('order', order, issuedAtMs)}`
   }
 
   /** Returns the URLs to which a provider sends the shopper back. */
-  returnUrls(id: OrderId, issuedAtMs?: number): ReturnUrls {
-    const page = `${this.shopUrl}/orders/${id}?new=true`
-    const token = this.sign('payment', id, issuedAtMs)
+  returnUrls(order: LinkTarget, issuedAtMs?: number): ReturnUrls {
+    const page = `${this.shopUrl}/orders/${order.id}?new=true`
+    const token = this.sign('payment', order, issuedAtMs)
     return { paidUrl: `${page}&paying=1&token=${token}`, unpaidUrl: `${page}&token=${token}` }
   }
 
-  /** Returns what a token may see of an order, or null if it is forged, expired or for another order. */
-  findScope(id: OrderId, token: string): LinkScope | null {
-    return (['order', 'payment'] as const).find((scope) => this.#verify(scope, token) === id) ?? null
-  }
-
-  /**
-   * Returns the id of the order that a `payment` token names.
-   * @throws `not-found` if the token is forged or expired
-   */
-  resolveReference(reference: string): OrderId {
-    const id = this.#verify('payment', reference)
-    if (id === null) throw new SoukError('not-found', 'this payment reference is invalid or has expired')
-    return id
-  }
-
-  #verify(scope: LinkScope, token: string): OrderId | null {
-    const { success, data } = claimsSchema.safeParse(verifyToken(this.#signer, scope, token))
-    return success && data.e > this.#now() ? data.o : null
+  /** Returns the claims of a token, or null if it is forged or expired. */
+  verify(token: string): LinkClaims | null {
+    for (const scope of ['order', 'payment'] as const) {
+      const { success, data } = claimsSchema.safeParse(verifyToken(this.#signer, scope, token))
+      if (success && data.e > this.#now()) return { scope, id: data.o, emailChangeIndex: data.c }
+    }
+    return null
   }
 
   /**

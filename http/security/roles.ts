@@ -28,6 +28,9 @@ export function parseStaffName(raw: string | undefined): string | null {
 export const rolesByPermission = {
   'catalog:read': roles,
   'catalog:write': ['operator', 'catalog'],
+  // What the shop states as the seller: checkout settings, legal settings and content pages. Orders, emails and invoices repeat it.
+  'settings:read': roles,
+  'settings:write': ['operator'],
   'orders:read': ['operator', 'orders', 'reader'],
   'orders:write': ['operator', 'orders'],
   system: ['operator'],

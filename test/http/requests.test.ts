@@ -93,7 +93,7 @@ test('an unexpected error is logged with the route pattern, not the URL', async 
   app.node.orders.get = fail
   app.node.webhooks.find = fail
   const links = new OrderLinks(signer, '', () => app.node.clusterTime.nowMs())
-  const reference = links.sign('payment', `o${'1'.repeat(32)}` as OrderRecord['id'])
+  const reference = links.sign('payment', { id: `o${'1'.repeat(32)}` as OrderRecord['id'] })
   expect((await fetchFrom(app, `/api/payments/${reference}`)).status).toBe(500)
   expect((await (await AdminClient.at(app)).get('/admin/webhooks/personal?more=personal')).status).toBe(500)
   const lines = logged.filter(({ level }) => level === 'error')

@@ -231,11 +231,11 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 
 /** The admin page that edits the general checkout settings. With `?country=`, it has that country's regions. */
 export const generalPages = [
-  adminPage('catalog:read').get(path, (visit) => {
+  adminPage('settings:read').get(path, (visit) => {
     const stored = toFormValues(pickGeneral(visit.shop.node.quotes.settings().value))
     const country = visit.context.req.query('country') ?? stored['country'] ?? ''
     const typed = country === stored['country'] ? stored : { ...stored, country, region: '' }
     return generalView(createForm(typed, doneNotice(visit, 'Settings')))
   }),
-  adminPage('catalog:write').post(path, save),
+  adminPage('settings:write').post(path, save),
 ]

@@ -86,20 +86,20 @@ function listView(shop: AppContext, message: Html | ''): View {
 
 /** The admin pages that list, add, edit and delete shipping rates. */
 export const shippingPages = [
-  adminPage('catalog:read').get(path, (visit) => listView(visit.shop, doneNotice(visit, 'Rate'))),
-  adminPage('catalog:write').get(`${path}/new`, ({ shop, context }) => {
+  adminPage('settings:read').get(path, (visit) => listView(visit.shop, doneNotice(visit, 'Rate'))),
+  adminPage('settings:write').get(`${path}/new`, ({ shop, context }) => {
     const { country, shippingRates } = shop.node.quotes.settings().value
     const like = shippingRates.find((rate) => fingerprint(rate) === context.req.query('like'))
     const countries = like?.countries ?? (country === null || shippingRates.length > 0 ? [] : [country])
     return shippingFormView(shop, undefined, createForm(toCountryValues(countries)))
   }),
-  adminPage('catalog:write').post(`${path}/new`, saveShippingRate),
-  adminPage('catalog:read').get(`${path}/:id`, (visit) => {
+  adminPage('settings:write').post(`${path}/new`, saveShippingRate),
+  adminPage('settings:read').get(`${path}/:id`, (visit) => {
     const rate = requireRate(visit, 'shippingRates')
     return shippingFormView(visit.shop, fingerprint(rate), createForm(toShippingValues(visit.shop, rate)))
   }),
-  adminPage('catalog:write').post(`${path}/:id`, saveShippingRate),
-  adminPage('catalog:write').post(`${path}/:id/delete`, async ({ shop, context }) => {
+  adminPage('settings:write').post(`${path}/:id`, saveShippingRate),
+  adminPage('settings:write').post(`${path}/:id/delete`, async ({ shop, context }) => {
     try {
       await deleteRate(shop, 'shippingRates', context.req.param('id'))
       return seeOther(shop, `${path}?done=deleted`)

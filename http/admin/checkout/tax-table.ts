@@ -150,12 +150,12 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
 
 /** The admin page that edits all tax rates at once. */
 export const taxTablePages = [
-  adminPage('catalog:read').get(path, ({ shop }) => {
+  adminPage('settings:read').get(path, ({ shop }) => {
     const { taxRates } = shop.node.quotes.settings().value
     return tableView(
       shop,
       createForm({ rates: formatRates(shop, taxRates), revision: fingerprint(taxRates) }),
     )
   }),
-  adminPage('catalog:write').post(path, save),
+  adminPage('settings:write').post(path, save),
 ]

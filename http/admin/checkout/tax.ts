@@ -112,23 +112,25 @@ function countryView(visit: AdminVisit, message: Html | ''): View {
 
 /** The admin pages that list, add, edit and delete tax rates. */
 export const taxPages = [
-  adminPage('catalog:read').get(path, (visit) => overview(visit.shop, doneNotice(visit, 'Rates'))),
+  adminPage('settings:read').get(path, (visit) => overview(visit.shop, doneNotice(visit, 'Rates'))),
   ...taxTablePages,
-  adminPage('catalog:write').get(`${path}/new`, ({ shop, context }) => {
+  adminPage('settings:write').get(`${path}/new`, ({ shop, context }) => {
     const country = context.req.query('country') ?? ''
     return seeOther(shop, isCountry(country) ? `${path}/${country}/new` : path)
   }),
-  adminPage('catalog:read').get(`${path}/:country`, (visit) => countryView(visit, doneNotice(visit, 'Rate'))),
-  adminPage('catalog:write').get(`${path}/:country/new`, (visit) =>
+  adminPage('settings:read').get(`${path}/:country`, (visit) =>
+    countryView(visit, doneNotice(visit, 'Rate')),
+  ),
+  adminPage('settings:write').get(`${path}/:country/new`, (visit) =>
     taxFormView(visit.shop, requireCountry(visit), undefined, createForm({ shipping: 'goods' })),
   ),
-  adminPage('catalog:write').post(`${path}/:country/new`, saveTaxRate),
-  adminPage('catalog:read').get(`${path}/:country/:id`, (visit) => {
+  adminPage('settings:write').post(`${path}/:country/new`, saveTaxRate),
+  adminPage('settings:read').get(`${path}/:country/:id`, (visit) => {
     const rate = requireRate(visit, 'taxRates')
     return taxFormView(visit.shop, rate.country, fingerprint(rate), createForm(toTaxValues(visit.shop, rate)))
   }),
-  adminPage('catalog:write').post(`${path}/:country/:id`, saveTaxRate),
-  adminPage('catalog:write').post(`${path}/:country/:id/delete`, async (visit) => {
+  adminPage('settings:write').post(`${path}/:country/:id`, saveTaxRate),
+  adminPage('settings:write').post(`${path}/:country/:id/delete`, async (visit) => {
     const country = requireCountry(visit)
     try {
       await deleteRate(visit.shop, 'taxRates', visit.context.req.param('id'))

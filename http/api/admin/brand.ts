@@ -1,11 +1,5 @@
-import {
-  brandBody,
-  brandSetting,
-  brandSchema,
-  brandSizeBytesMax,
-  checkBrand,
-  writeBrand,
-} from '../../brand/brand.ts'
+import { brandBody, brandSetting, brandSchema, brandSizeBytesMax, checkBrand } from '../../brand/brand.ts'
+import { writeBrand } from '../../brand/permissions.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator } from '../endpoint.ts'
@@ -24,14 +18,15 @@ export const brandRoutes = [
   }),
   administrator('catalog:write').put('/api/admin/shop', {
     ...replaceSpec,
-    summary: 'Replace the branding. Every node applies it within a second',
+    summary:
+      'Replace the branding. The role `catalog` may change only the description, colors and catalog texts',
     body: brandBody,
     bodySizeBytesMax: brandSizeBytesMax,
     responses: { 200: brandSchema },
-    handler: async ({ shop, context, body }) => {
+    handler: async ({ shop, context, staff, body }) => {
       const { settings } = shop.node
       const revision = readIfMatch(context) ?? settings.read(brandSetting).revision
-      await writeBrand(settings, checkBrand(body), revision)
+      await writeBrand(settings, staff, checkBrand(body), revision)
       return brandResponse(shop)
     },
   }),

@@ -177,12 +177,12 @@ function toResponse(
 
 /** The endpoints that read and replace the checkout settings. */
 export const checkoutSettingsRoutes = [
-  administrator('catalog:read').get('/api/admin/checkout-settings', {
+  administrator('settings:read').get('/api/admin/checkout-settings', {
     summary: 'Get the checkout settings: location, seller, shipping rates and tax rates',
     responses: { 200: checkoutSettingsResponse },
     handler: ({ shop }) => toResponse(shop, shop.node.quotes.settings()),
   }),
-  administrator('catalog:write').put('/api/admin/checkout-settings', {
+  administrator('settings:write').put('/api/admin/checkout-settings', {
     ...replaceSpec,
     summary: 'Replace the checkout settings. Omitted fields get their defaults',
     body: settingsBody,

@@ -13,7 +13,7 @@ const pagesBodySchema = z
 
 /** The endpoints that read and replace all content pages. */
 export const contentPageRoutes = [
-  administrator('catalog:read').get('/api/admin/pages', {
+  administrator('settings:read').get('/api/admin/pages', {
     summary: 'List the content pages, such as a legal notice',
     responses: { 200: pagesBodySchema },
     handler: ({ shop }) => {
@@ -21,7 +21,7 @@ export const contentPageRoutes = [
       return shop.responses.json({ pages: value, revision }, 200, toEtagHeader(revision))
     },
   }),
-  administrator('catalog:write').put('/api/admin/pages', {
+  administrator('settings:write').put('/api/admin/pages', {
     ...replaceSpec,
     summary: 'Replace all content pages. The footer lists them in this order',
     body: pagesBodySchema.partial({ revision: true }).openapi('OwnPagesInput'),

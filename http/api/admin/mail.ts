@@ -8,6 +8,7 @@ import { pathId } from '../../common/input.ts'
 import { emailField } from '../../common/request-schemas.ts'
 import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
+import { redactOrderLinks } from '../../security/order-links.ts'
 import { hasPermission, type Staff } from '../../security/roles.ts'
 import { administrator } from '../endpoint.ts'
 
@@ -96,8 +97,15 @@ export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): bo
 /** Renders the e-mail that the request path names. @throws `not-found`, `forbidden` or `no-primary` */
 export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
   const preview = await shop.node.mail.previews.get(...pathMail(context))
-  if (mayReadMail(staff, preview.event)) return preview
-  throw new SoukError('forbidden', 'only the role operator may read an email about an account')
+  if (!mayReadMail(staff, preview.event))
+    throw new SoukError('forbidden', 'only the role operator may read an email about an account')
+  // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
+  if (hasPermission(staff, 'orders:write')) return preview
+  const { mail } = preview
+  return {
+    ...preview,
+    mail: { ...mail, text: redactOrderLinks(mail.text), html: redactOrderLinks(mail.html) },
+  }
 }
 
 /** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */

@@ -173,12 +173,12 @@ export const adminWithdrawalRoutes = [
       return shop.responses.json(serializeWithdrawal(await shop.node.withdrawals.get(id)))
     },
   }),
-  administrator('catalog:read').get('/api/admin/legal', {
+  administrator('settings:read').get('/api/admin/legal', {
     summary: 'Get the legal settings: which page holds which text, and the withdrawal function',
     responses: { 200: legalBody },
     handler: ({ shop }) => respondWithLegal(shop),
   }),
-  administrator('catalog:write').put('/api/admin/legal', {
+  administrator('settings:write').put('/api/admin/legal', {
     ...replaceSpec,
     summary: 'Replace the legal settings',
     body: legalBody.partial({ revision: true }).openapi('LegalSettingsInput'),

@@ -1,13 +1,14 @@
 import { z } from '@hono/zod-openapi'
 import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
 import { paymentMethodSchema, type PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
+import { isSoukError, SoukError } from '../../../node/util/errors.ts'
 import type { FieldError } from '../../../node/util/field-errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { invalidRequest } from '../../common/input.ts'
 import { moneyResponse, orderResponse } from '../../common/response-schemas.ts'
 import { serializeOrder, serializeMoney } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
+import { isCurrentLink } from '../../security/order-links.ts'
 import { anybody } from '../endpoint.ts'
 import { findOrderByKey } from './order-contact.ts'
 
@@ -84,14 +85,16 @@ export const paymentRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {
       const { orderLinks, node } = shop
-      const id = orderLinks.resolveReference(context.req.param('reference') ?? '')
-      const { order } = await node.orders.get(id)
+      const claims = orderLinks.verify(context.req.param('reference') ?? '')
+      const order = claims?.scope === 'payment' ? (await node.orders.get(claims.id)).order : null
+      if (claims === null || order === null || !isCurrentLink(claims, order))
+        throw new SoukError('not-found', 'this payment reference is invalid or has expired')
       const currency = node.catalog.currency()
       return shop.responses.json({
         ...visibleOrderSchema.parse(serializeOrder(order, currency)),
-        order: id,
+        order: order.id,
         due: serializeMoney(getAmountDue(order), currency),
-        ...orderLinks.returnUrls(id),
+        ...orderLinks.returnUrls(order),
       })
     },
   }),

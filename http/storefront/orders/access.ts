@@ -4,7 +4,7 @@ import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { ignoreNotFound } from '../../../node/util/errors.ts'
 import { requireOrder } from '../../api/store/orders.ts'
 import { pathOrder } from '../../common/input.ts'
-import { isLinkable, type LinkScope } from '../../security/order-links.ts'
+import { isCurrentLink, isLinkable, type LinkScope } from '../../security/order-links.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { View } from '../../ui/layout.ts'
 import type { Visit } from '../../ui/pages.ts'
@@ -26,10 +26,11 @@ export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<O
 export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAccess | null> {
   const id = pathOrder(context)
   const token = context.req.query('token') ?? ''
-  const scope = shop.orderLinks.findScope(id, token)
-  if (scope === null) return null
+  const claims = shop.orderLinks.verify(token)
+  if (claims?.id !== id) return null
+  const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
-  if (found === null || !isLinkable(found.order)) return null
+  if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
   const { contact: _contact, note: _note, ...anonymous } = found.order
   return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, token } }
 }

@@ -5,7 +5,7 @@ import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
-import type { LogIndex, OrderId, UserId } from '../../util/ids.ts'
+import { normalizeEmail, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
 import { issueDocuments } from './invoicing.ts'
 import { countRestocked, findImpliedStatus, isAborted, isSale } from './ledger.ts'
@@ -184,7 +184,9 @@ export function applyCorrection(
       },
       before,
     )
-  const after = withHistory({ ...before, contact }, [
+  const isSameEmail = normalizeEmail(contact.email ?? '') === normalizeEmail(before.contact.email ?? '')
+  const emailChange = isSameEmail ? {} : { emailChangeIndex: position.index }
+  const after = withHistory({ ...before, contact, ...emailChange }, [
     ...history,
     createEntry('changed', correction, position.atMs),
   ])

@@ -123,6 +123,8 @@ export const orderRecordSchema = z.object({
   payBy: text().optional(),
   /** Set while the provider processes a delayed payment, such as a direct debit. The order does not expire meanwhile. */
   isPaymentProcessing: z.literal(true).optional(),
+  /** The log index of the last correction of the e-mail address. It voids the links that were issued before. */
+  emailChangeIndex: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),

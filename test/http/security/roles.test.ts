@@ -76,7 +76,7 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or GET /api/admin/withdrawals/{id}
     o-o- PATCH /api/admin/withdrawals/{id}
     ocor GET /api/admin/legal
-    oc-- PUT /api/admin/legal
+    o--- PUT /api/admin/legal
     o-o- POST /api/admin/orders/{id}/payments
     o-o- POST /api/admin/orders/{id}/refunds
     o-or POST /api/admin/orders/{id}/refunds/preview
@@ -109,9 +109,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     ocor GET /api/admin/shop
     oc-- PUT /api/admin/shop
     ocor GET /api/admin/pages
-    oc-- PUT /api/admin/pages
+    o--- PUT /api/admin/pages
     ocor GET /api/admin/checkout-settings
-    oc-- PUT /api/admin/checkout-settings
+    o--- PUT /api/admin/checkout-settings
     ocor GET /api/admin/payment-methods
     o--- PUT /api/admin/payment-methods
     ocor GET /api/admin/discounts
@@ -243,31 +243,31 @@ test('admin pages have the same permissions as the API', () => {
     ocor GET /admin/shop
     oc-- POST /admin/shop
     ocor GET /admin/pages
-    oc-- POST /admin/pages
+    o--- POST /admin/pages
     ocor GET /admin/pages/:name
-    oc-- POST /admin/pages/:name
+    o--- POST /admin/pages/:name
     ocor GET /admin/legal
-    oc-- POST /admin/legal
+    o--- POST /admin/legal
     ocor GET /admin/checkout
-    oc-- POST /admin/checkout
+    o--- POST /admin/checkout
     ocor GET /admin/payments
     o--- POST /admin/payments
     ocor GET /admin/shipping
-    oc-- GET /admin/shipping/new
-    oc-- POST /admin/shipping/new
+    o--- GET /admin/shipping/new
+    o--- POST /admin/shipping/new
     ocor GET /admin/shipping/:id
-    oc-- POST /admin/shipping/:id
-    oc-- POST /admin/shipping/:id/delete
+    o--- POST /admin/shipping/:id
+    o--- POST /admin/shipping/:id/delete
     ocor GET /admin/tax
     ocor GET /admin/tax/table
-    oc-- POST /admin/tax/table
-    oc-- GET /admin/tax/new
+    o--- POST /admin/tax/table
+    o--- GET /admin/tax/new
     ocor GET /admin/tax/:country
-    oc-- GET /admin/tax/:country/new
-    oc-- POST /admin/tax/:country/new
+    o--- GET /admin/tax/:country/new
+    o--- POST /admin/tax/:country/new
     ocor GET /admin/tax/:country/:id
-    oc-- POST /admin/tax/:country/:id
-    oc-- POST /admin/tax/:country/:id/delete
+    o--- POST /admin/tax/:country/:id
+    o--- POST /admin/tax/:country/:id/delete
     ocor GET /admin/discounts
     oc-- GET /admin/discounts/new
     oc-- POST /admin/discounts/new

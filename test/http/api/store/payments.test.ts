@@ -171,17 +171,17 @@ describe('a payment reference', () => {
   const key = (id: string): string => `${id}:${Buffer.alloc(32, id).toString('base64')}`
   const order = { id: `o${'1'.repeat(32)}` as OrderId }
   const at = (keyring: Keyring, nowMs: number) => new OrderLinks(keyring, 'https://shop.example', () => nowMs)
-  const referenceBy = (keyring: Keyring): string => at(keyring, 0).sign('payment', order.id)
+  const referenceBy = (keyring: Keyring): string => at(keyring, 0).sign('payment', order)
 
   test('survives a secret rotation, and expires after 30 days', () => {
     const [old, both, fresh] = [key('a'), `${key('a')}\n${key('b')}`, key('b')].map(
       (text) => new Keyring(text),
     )
     if (!old || !both || !fresh) throw new Error('three keyrings')
-    expect(at(both, 1).resolveReference(referenceBy(old))).toBe(order.id)
-    expect(at(fresh, paymentLinkLifetimeMs - 1).resolveReference(referenceBy(both))).toBe(order.id)
-    expect(() => at(fresh, 1).resolveReference(referenceBy(old))).toThrow('reference is invalid')
-    expect(() => at(both, paymentLinkLifetimeMs).resolveReference(referenceBy(both))).toThrow('has expired')
+    expect(at(both, 1).verify(referenceBy(old))?.id).toBe(order.id)
+    expect(at(fresh, paymentLinkLifetimeMs - 1).verify(referenceBy(both))?.id).toBe(order.id)
+    expect(at(fresh, 1).verify(referenceBy(old))).toBeNull()
+    expect(at(both, paymentLinkLifetimeMs).verify(referenceBy(both))).toBeNull()
   })
 
   test('is rejected if tampered with, and is not a session token', async () => {

@@ -1,11 +1,13 @@
 /** The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that it reports. */
 
+import { orderDetailFields } from '../../crdt/order-details.ts'
 import type { EventType } from '../../node/api.ts'
 import { getLedger, isAborted, listShippedLines } from '../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { addressLines } from '../addresses/address.ts'
 import { trackingUrl } from '../common/carriers.ts'
 import type { I18n } from '../i18n/messages.ts'
+import { isLinkable } from '../security/order-links.ts'
 import { listRefusalDetails } from '../storefront/orders/components.ts'
 import { formatEmail } from '../ui/email.ts'
 import { paragraph, section, table, type Block, type Content, type MailContext } from './content.ts'
@@ -27,7 +29,12 @@ const placed: Compose = (shop, order, number) => {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
     intro: i18n.t(payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
-    blocks: [...nextSteps(shop, order), ...orderSummary(i18n, order), ...orderDetails(shop, order)],
+    blocks: [
+      ...nextSteps(shop, order),
+      ...orderSummary(i18n, order),
+      ...orderDetails(shop, order),
+      ...paragraph(isLinkable(order) ? i18n.t('mail.placed.address') : ''),
+    ],
     appendix: listLegalTexts(shop),
   }
 }
@@ -171,8 +178,18 @@ const byType: { readonly [type in EventType]?: Compose } = {
   'order.refunded': refunded,
 }
 
+/** Anybody can order in a stranger's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
+function omitTypedText(order: OrderRecord): OrderRecord {
+  const details: ReadonlySet<string> = new Set(orderDetailFields)
+  const rest = Object.fromEntries(
+    Object.entries(order).filter(([field]) => !details.has(field)),
+  ) as OrderRecord
+  return order.contact === undefined ? rest : { ...rest, contact: {} }
+}
+
 /** Returns what the customer is told about an event of their order, or null if nothing. */
-export function describeOrderEvent(shop: MailContext, type: string, order: OrderRecord): Content | null {
+export function describeOrderEvent(shop: MailContext, type: string, record: OrderRecord): Content | null {
+  const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
   // At `order.refused`, nobody knows yet whether the response will report the refusal.
   if (order.isRefusedLate === true) return type === 'order.changed' ? refused(shop, order) : null
   return order.number === null ? null : (byType[type as EventType]?.(shop, order, order.number) ?? null)

@@ -17,7 +17,7 @@ function receiptPanel(shop: MailContext, { id, receivedAt }: Withdrawal, stateme
 export function describeReceipt(shop: MailContext, withdrawal: Withdrawal, typed: Statement): Content {
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
-  // Anybody can name any address, so an address that matches no order gets none of the typed text.
+  // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed text.
   const statement = isFull
     ? typed
     : {

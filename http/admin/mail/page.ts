@@ -1,7 +1,13 @@
 /** The email page: delivery state, addresses, and the shop's e-mails. */
 
 import { html } from 'hono/html'
-import { mailAddressLengthMax, mailSetting, type Audience } from '../../../node/shop/mail/mail.ts'
+import {
+  defaultMailLimits,
+  mailAddressLengthMax,
+  mailLimitMax,
+  mailSetting,
+  type Audience,
+} from '../../../node/shop/mail/mail.ts'
 import type { MailStatus } from '../../../node/shop/mail/status.ts'
 import { eventIdField, mayReadMail } from '../../api/admin/mail.ts'
 import { emailField } from '../../common/request-schemas.ts'
@@ -14,7 +20,7 @@ import { bestEffort, readForm, seeOther } from '../../ui/pages.ts'
 import { notice, relativeTime, renderWithError } from '../components.ts'
 import { deliveriesHtml, readerStateHtml } from '../deliveries.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
-import { createForm, FormReader, section, submit, type SettingsForm } from '../settings-form.ts'
+import { createForm, FormReader, numberField, section, submit, type SettingsForm } from '../settings-form.ts'
 import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 
@@ -24,11 +30,24 @@ const listTimeoutMs = 5_000
 const deliveriesShown = 20
 const audienceNames = { customer: 'To customer', merchant: 'To you' } as const
 const notices = new Map([
-  ['saved', 'Email addresses saved.'],
+  ['saved', 'Email settings saved.'],
   ['queued', 'The email is queued.'],
   ['discarded', 'Waiting emails discarded.'],
   ['tested', 'The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.'],
 ])
+
+const limitFields = [
+  {
+    name: 'unverifiedPerHourMax',
+    label: 'Limit per hour',
+    hint: 'For emails about unpaid orders, which anybody can place. Further ones wait. Emails about accounts are counted separately.',
+  },
+  {
+    name: 'unverifiedPerAddressMax',
+    label: 'Limit per address',
+    hint: 'Per day for unpaid orders, and per hour for accounts.',
+  },
+] as const
 
 type Overview = Awaited<ReturnType<typeof loadOverview>>
 
@@ -120,6 +139,7 @@ function addressesHtml(form: SettingsForm, status: MailStatus): Html {
     <div class="pair">
       ${field(form, { ...input, ...sender })} ${field(form, { ...input, ...merchant, isOptional: true })}
     </div>
+    <div class="pair">${limitFields.map((limit) => numberField(form, limit))}</div>
     <div class="toolbar">
       <button>Save</button> ${status.nodes.some(({ hasSmtp }) => hasSmtp) ? testButton : ''}
     </div>
@@ -152,7 +172,7 @@ function mailView(visit: AdminVisit, { status, page }: Overview, form: SettingsF
   const body = html`<div class="settings mail">
     <h1>Email</h1>
     ${form.message} ${section('Status', statusHtml(visit, status))} ${failedHtml(visit, status)}
-    ${hasPermission(staff, 'system') ? section('Addresses', addressesHtml(form, status)) : ''}
+    ${hasPermission(staff, 'system') ? section('Addresses and limits', addressesHtml(form, status)) : ''}
     ${status.isOn ? section('Recent emails', list, recentIntro) : section('Emails that would have been sent', list)}
     ${status.isOn ? section('Recent deliveries', deliveries) : ''}
   </div>`
@@ -163,7 +183,13 @@ function storedForm({ shop }: AdminVisit, message: Html | ''): SettingsForm {
   const { value, revision } = shop.node.settings.read(mailSetting)
   const senderAddress = formatEmail(value.senderAddress ?? '')
   const merchantAddress = formatEmail(value.merchantAddress ?? '')
-  return createForm({ senderAddress, merchantAddress, revision: String(revision) }, message)
+  const limits = limitFields.map(
+    ({ name }) => [name, String(value[name] ?? defaultMailLimits[name])] as const,
+  )
+  return createForm(
+    { senderAddress, merchantAddress, ...Object.fromEntries(limits), revision: String(revision) },
+    message,
+  )
 }
 
 function readAddress(reader: FormReader, name: string, ifEmpty?: string): string | null {
@@ -189,14 +215,21 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const reader = new FormReader(shop, await readForm(context))
   const senderAddress = readAddress(reader, 'senderAddress', 'Enter the address that emails are sent from.')
   const merchantAddress = readAddress(reader, 'merchantAddress')
+  const limits = limitFields.map(
+    ({ name }) => [name, reader.integer(name, 1, mailLimitMax) ?? undefined] as const,
+  )
   const { revision = '' } = reader.typed
   const overview = await loadOverview(visit)
   const stale =
-    'Not saved. Someone else changed these addresses while you were editing. Save again to overwrite them.'
+    'Not saved. Someone else changed these settings while you were editing. Save again to overwrite them.'
   const result = await submit(reader, {
     save: async () => {
       const seen = /^\d{1,15}$/.test(revision) ? Number(revision) : 0
-      await settings.write(mailSetting, { senderAddress, merchantAddress }, seen)
+      await settings.write(
+        mailSetting,
+        { senderAddress, merchantAddress, ...Object.fromEntries(limits) },
+        seen,
+      )
       return seeOther(shop, `${path}?done=saved`)
     },
     toInput: () => undefined,

@@ -22,6 +22,8 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   deferred: 'The SMTP server asked to try again later. If this lasts, check its response on the Email page.',
   content: 'An email could not be rendered. If this lasts, check the primary’s log.',
   recipient: 'The SMTP server refused the recipient. Check the address.',
+  limit:
+    'Too many emails went to unverified addresses. Cancel spam orders, or raise the limits on the Email page.',
 }
 
 /** A problem as a headline and its remedy. */

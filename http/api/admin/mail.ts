@@ -1,7 +1,14 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ShopEvent } from '../../../node/api.ts'
-import { audiences, mailSetting, type Audience, type Mail } from '../../../node/shop/mail/mail.ts'
+import {
+  audiences,
+  defaultMailLimits,
+  mailLimitMax,
+  mailSetting,
+  type Audience,
+  type Mail,
+} from '../../../node/shop/mail/mail.ts'
 import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { pathId } from '../../common/input.ts'
@@ -14,6 +21,7 @@ import { administrator } from '../endpoint.ts'
 
 const timestamp = z.iso.datetime()
 const audienceField = z.enum(audiences)
+const limitField = z.int().min(1).max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
 
 /** An event id in a path or a query. */
@@ -23,6 +31,12 @@ const settingsBody = z
   .strictObject({
     senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
     merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
+    unverifiedPerAddressMax: limitField.describe(
+      `The most emails to one address: per day about unpaid orders, and per hour about accounts. Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
+    ),
+    unverifiedPerHourMax: limitField.describe(
+      `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
+    ),
     revision: revisionField,
   })
   .openapi('MailSettings')
@@ -138,7 +152,7 @@ export const mailRoutes = [
     },
   }),
   administrator('orders:read').get('/api/admin/mail/settings', {
-    summary: 'Get the sender’s and the merchant’s email address',
+    summary: 'Get the sender’s and the merchant’s email address, and the limits',
     responses: { 200: settingsBody },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(mailSetting)
@@ -146,7 +160,7 @@ export const mailRoutes = [
     },
   }),
   administrator('system').put('/api/admin/mail/settings', {
-    summary: 'Set the sender’s and the merchant’s email address',
+    summary: 'Set the sender’s and the merchant’s email address, and the limits',
     headers: ifMatchHeader,
     body: settingsBody.partial({ revision: true }).openapi('MailSettingsInput'),
     responses: { 200: settingsBody },

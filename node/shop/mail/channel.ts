@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
+import { dayMs, hourMs, type OrderId } from '../../util/ids.ts'
 import { runSchema, type Checkpoint, type Run } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
@@ -10,10 +11,14 @@ import type { DeliveryOutcome, NextStep, QueuePolicy } from '../events/delivery/
 import type { FeedEvent } from '../events/event.ts'
 import type { FeedRows } from '../events/events-table.ts'
 import type { EventFeed } from '../events/feed.ts'
+import { isPaidOrShipped, isSale } from '../orders/ledger.ts'
+import type { OrderRecord } from '../orders/order.ts'
+import type { OrderRows } from '../orders/orders-table.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
+import { MailLimiter } from './limiter.ts'
 import { audiences, mailedEvents, mailSetting, type Audience, type Mail } from './mail.ts'
 import type { MailPorts } from './port.ts'
 import { failedMailsMax, type MailDelivery } from './status.ts'
@@ -36,7 +41,7 @@ export const mailPolicy: QueuePolicy = {
 }
 
 /** The dependencies of the mail services. */
-export type MailContext = Core<FeedRows & { readonly mail: ProgressTable }> &
+export type MailContext = Core<FeedRows & Pick<OrderRows, 'orders'> & { readonly mail: ProgressTable }> &
   MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
 
 /** `delivery` is null if the event has no e-mail for the audience. */
@@ -52,6 +57,8 @@ export class MailChannel implements Channel<Attempt> {
   readonly attemptsPerTick = 80
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
+  /** Each kind has its own, so that orders never hold up a password reset, nor a stranger's resets for more than an hour. */
+  readonly #limiters = { order: new MailLimiter(dayMs), account: new MailLimiter(hourMs) }
 
   constructor(context: MailContext) {
     this.#context = context
@@ -81,7 +88,10 @@ export class MailChannel implements Channel<Attempt> {
     try {
       const mail = await composeMail(event, audience)
       if (mail === null) return { outcome: 'skipped', delivery: null }
-      result = await this.#transmit(mail, key)
+      result =
+        audience === 'customer'
+          ? await this.#transmitLimited(event, mail, key)
+          : await this.#transmit(mail, key)
     } catch (error) {
       const answer = sanitizeResponse(redactAddresses(String(error)))
       if (!isSoukError(error))
@@ -89,6 +99,8 @@ export class MailChannel implements Channel<Attempt> {
       result = { problem: 'content', status: null, answer }
     }
     const delivery = this.#record(source, result, startedAtMs)
+    // The rest of a flood would otherwise use up the limits for days.
+    if (result.problem === 'limit' && this.#isVoidOrder(event)) return { outcome: 'skipped', delivery }
     return { outcome: result.problem === null ? 'accepted' : outcomes[result.problem], delivery }
   }
 
@@ -107,12 +119,41 @@ export class MailChannel implements Channel<Attempt> {
   onAttempt(audience: string, { delivery }: Attempt, next: NextStep): void {
     if (delivery === null) return
     const { metrics, logger } = this.#context
-    metrics.add('mail_attempts_total')
-    if (next !== 'done') metrics.add('mail_attempts_failed_total')
+    const isLimited = delivery.problem === 'limit'
+    metrics.add(isLimited ? 'mail_attempts_limited_total' : 'mail_attempts_total')
+    if (next !== 'done' && !isLimited) metrics.add('mail_attempts_failed_total')
     if (next !== 'drop') return
     const { event, type, answer } = delivery
     metrics.add('mails_undeliverable_total')
     logger.warn({ audience, event, type, reason: answer }, 'an e-mail is undeliverable; see /admin/mail')
+  }
+
+  #findOrder({ type, subject }: FeedEvent): OrderRecord | null {
+    return type.startsWith('order.') ? this.#context.stores.shop.orders.get(subject as OrderId) : null
+  }
+
+  #isVoidOrder(event: FeedEvent): boolean {
+    const order = this.#findOrder(event)
+    return order !== null && !isSale(order.status)
+  }
+
+  /** Sends a customer's e-mail, unless it exceeds a limit on unverified addresses. Withdrawals have limits of their own. */
+  async #transmitLimited(event: FeedEvent, mail: Mail, key: string): Promise<Result> {
+    const { settings, clock } = this.#context
+    const order = this.#findOrder(event)
+    const limiter = order === null ? this.#limiters.account : this.#limiters.order
+    const isExempt = order === null ? event.type.startsWith('withdrawal.') : isPaidOrShipped(order)
+    if (isExempt) {
+      // Its confirmation went to a customer after all, so a sale does not use up the limits.
+      if (order !== null) limiter.release(order.id, mail.to)
+      return await this.#transmit(mail, key)
+    }
+    const id = event.type === 'order.placed' ? event.subject : String(event.number)
+    if (!limiter.acquire(id, mail.to, settings.read(mailSetting).value, clock.monotonicMs()))
+      return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
+    const result = await this.#transmit(mail, key)
+    if (result.problem !== null) limiter.release(id, mail.to)
+    return result
   }
 
   /** Sends an e-mail under a Message-ID that is derived from `key`. It is a hash, so it does not reveal the shop's volume. */

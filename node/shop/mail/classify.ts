@@ -14,6 +14,7 @@ export const outcomes: { readonly [problem in MailProblem]: DeliveryOutcome } = 
   deferred: 'rejected',
   content: 'rejected',
   recipient: 'undeliverable',
+  limit: 'held',
 }
 
 /** Reply codes (RFC 5321, RFC 4954) that concern the session, at whichever command they arrive. */

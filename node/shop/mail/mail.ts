@@ -56,13 +56,21 @@ export type ComposeMail = (event: FeedEvent, audience: Audience) => Promise<Mail
 /** Maximum length of an e-mail address, in characters (RFC 5321). */
 export const mailAddressLengthMax = 254
 
+/** The limits on e-mails to unverified addresses, unless the merchant sets others. */
+export const defaultMailLimits = { unverifiedPerAddressMax: 10, unverifiedPerHourMax: 100 } as const
+/** The highest such limit. It bounds the limiter's memory. */
+export const mailLimitMax = 100_000
+const limitSchema = z.int().min(1).max(mailLimitMax).optional()
+
 const mailSettingsSchema = z.object({
   /** The address that e-mails are sent from. Until it is set, e-mails wait. */
   senderAddress: text().max(mailAddressLengthMax).nullable(),
   /** The address that gets the merchant's copies, or null for no copies. */
   merchantAddress: text().max(mailAddressLengthMax).nullable(),
+  unverifiedPerAddressMax: limitSchema,
+  unverifiedPerHourMax: limitSchema,
 })
-/** The merchant's e-mail addresses. */
+/** The merchant's e-mail addresses and limits. */
 export type MailSettings = z.infer<typeof mailSettingsSchema>
 
 /** The setting that stores the merchant's e-mail addresses. The SMTP server is a flag, because its URL holds a password. */

@@ -153,7 +153,10 @@ export class MailService {
     const failing = primary.queues.filter(({ state }) => state.failingSince !== null)
     const latest = mergeDeliveries([primary]).find(
       ({ event, audience, problem }) =>
-        event !== null && problem !== 'recipient' && failing.some((queue) => queue.audience === audience),
+        event !== null &&
+        problem !== 'recipient' &&
+        problem !== 'limit' &&
+        failing.some((queue) => queue.audience === audience),
     )
     return latest?.problem ?? null
   }

@@ -1,6 +1,7 @@
 import { defineModule } from '../../core/module.ts'
 import { ProgressTable } from '../events/delivery/progress-table.ts'
 import { eventsModule } from '../events/module.ts'
+import { ordersModule } from '../orders/module.ts'
 import { settingsModule } from '../settings/module.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailService } from './mailer.ts'
@@ -10,7 +11,7 @@ import type { MailPorts } from './port.ts'
 /** At-least-once delivery of e-mails about the event feed. */
 export const mailModule = defineModule({
   name: 'mail',
-  needs: [settingsModule, eventsModule],
+  needs: [settingsModule, eventsModule, ordersModule],
   meta: { mail_progress: 'voters' },
   rows: ({ connection, meta }) => ({ mail: new ProgressTable(connection, meta, 'mail_progress') }),
   rpcs: [mailReportRpc, resendMailRpc],
@@ -19,6 +20,7 @@ export const mailModule = defineModule({
   counters: {
     mail_attempts_total: 'E-mail deliveries that this node attempted as primary.',
     mail_attempts_failed_total: 'E-mail deliveries that failed.',
+    mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
   create: (core, { settings, feed }, { smtp, composeMail }: MailPorts) => {

@@ -17,6 +17,7 @@ export const mailProblems = [
   'deferred',
   'content',
   'recipient',
+  'limit',
 ] as const
 /** The reason why an attempt failed. */
 export type MailProblem = (typeof mailProblems)[number]

@@ -35,6 +35,11 @@ type Step = Ledger & {
   readonly before: OrderStatus
 }
 
+/** Returns whether money has arrived or goods have left. Until then, anybody may have placed the order in any name, for free. */
+export function isPaidOrShipped(order: LedgerOrder): boolean {
+  return getLedger(order).paid > 0 || order.history.some(({ status }) => status === 'shipped')
+}
+
 /** Returns whether an order with this status has yet to ship. */
 export function isOpenStatus(status: OrderStatus): boolean {
   return status === 'placed' || status === 'paid'

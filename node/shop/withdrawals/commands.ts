@@ -3,6 +3,7 @@ import { command } from '../../core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
+import { isPaidOrShipped } from '../orders/ledger.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
@@ -10,7 +11,7 @@ const hourMs = 3_600_000
 const dayMs = 24 * hourMs
 /** The most receipts of each kind that one address gets in a day. */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
-/** The most receipts in an hour to all addresses that belong to no order. */
+/** The most receipts in an hour to all addresses that belong to no paid or shipped order. */
 const hourlyShortReceiptsMax = 20
 /** The most withdrawals that are linked to one order or account, which bounds its reads and its erasure. */
 const linkedMax = 100
@@ -72,6 +73,8 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       account !== null &&
       accounts.get(account) !== null &&
       withdrawals.countOfAccount(account) < linkedMax
+    const matched = link.order === null ? null : rows.orders.get(link.order)
+    const isVerified = matched !== null && isPaidOrShipped(matched)
     withdrawals.insert({
       id,
       receivedAtMs,
@@ -79,7 +82,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       emailKey,
       account: isOfAccount ? account : null,
       ...link,
-      receipt: limitReceipt(rows, link.order === null ? 'short' : 'full', emailKey, receivedAtMs),
+      receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
       resolvedAtMs: null,
     })
     return succeeded({ receivedAt: formatInstant(receivedAtMs) })

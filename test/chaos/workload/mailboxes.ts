@@ -43,7 +43,9 @@ export class Mailboxes {
   }
 
   async #setSender(senderAddress: string, revision: number): Promise<void> {
-    const json = { senderAddress, merchantAddress: null, revision }
+    // The shoppers place more unpaid orders than the default limits would confirm.
+    const limits = { unverifiedPerAddressMax: 100_000, unverifiedPerHourMax: 100_000 }
+    const json = { senderAddress, merchantAddress: null, ...limits, revision }
     await this.#cluster.administer('/api/admin/mail/settings', { method: 'PUT', json })
   }
 

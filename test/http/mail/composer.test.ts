@@ -81,15 +81,15 @@ test('a confirmation has the legal texts in full only if the shop sells in the E
   expect(domestic?.text).not.toMatch(/Period|\/withdraw/)
 })
 
-test('a withdrawal’s receipt repeats typed text only to the address of the order', async () => {
+test('a withdrawal’s receipt repeats typed text only to the address of a paid order', async () => {
   const app = await mailingShop()
-  await order(app)
+  await app.node.orders.change((await order(app)).id, { to: 'paid', reference: 'p' })
   for (const email of [contact.email, 'stranger@example.org']) {
     const json = { name: 'Buy pills', email, order: 'S-000001', items: 'pills.example' }
     await fetchFrom(app, '/api/withdrawals', { json, headers: { 'idempotency-key': randomUUID() } })
   }
 
-  const [, full, short] = await readMails(app)
+  const [full, short] = (await readMails(app)).slice(2)
   expect(full?.text).toMatch(/Received: .*\d:\d\d.*UTC[^]*Buy pills[^]*pills\.example/)
   expect(short).toMatchObject({ to: 'stranger@example.org', text: expect.stringContaining('S-000001') })
   expect([full, short].map((mail) => mail?.text.includes('leaves out'))).toEqual([false, true])
@@ -114,4 +114,24 @@ test('a reset link is mailed while it works, and the previous address learns of 
     { to: account.email, subject: 'Your email address at Souk was changed' },
   ])
   expect(await readMails(app, 'merchant')).toEqual([])
+})
+
+test('no e-mail about an unpaid order repeats what was typed, and the parcel of a paid one names its address', async () => {
+  const app = await mailingShop()
+  const text = 'pills.example'
+  const typed = { name: text, address: text, city: text, region: text, postalCode: text, phone: text }
+  const request = { contact: { ...contact, ...typed }, note: text }
+  const { orders } = app.node
+  await orders.change((await order(app, request)).id, { to: 'cancelled' })
+  await orders.change((await order(app, { ...request, paymentMethod: 'on-delivery' })).id, { to: 'shipped' })
+  const { id, number } = await order(app, request)
+  const json = { name: text, email: contact.email, order: number, items: text }
+  await fetchFrom(app, '/api/withdrawals', { json, headers: { 'idempotency-key': randomUUID() } })
+
+  const mails = await readMails(app)
+  expect(mails).toHaveLength(6)
+  expect(JSON.stringify(mails)).not.toContain(text)
+  await orders.change(id, { to: 'paid', reference: 'p' })
+  await orders.change(id, { to: 'shipped' })
+  expect((await readMails(app)).at(-1)?.text).toContain(text)
 })

@@ -33,8 +33,7 @@ test('the confirmation has the totals, how to pay, and a link that opens the ord
       'Please pay $102.02 by bank transfer',
       'IBAN DE02',
       'Please pay by',
-      'Albany',
-      'Ring twice',
+      'check your address',
     )
   expectTexts(
     mail?.text,
@@ -51,7 +50,14 @@ test('the confirmation has the totals, how to pay, and a link that opens the ord
 
   const [copy, ...others] = await readMails(app, 'merchant')
   expect([copy, others]).toMatchObject([{ to: 'owner@shop.example', replyTo: contact.email }, []])
-  expectTexts(copy?.text, `https://shop.example/admin/orders/${id}`, 'Ada Lovelace', 'Total: $102.02')
+  expectTexts(
+    copy?.text,
+    `https://shop.example/admin/orders/${id}`,
+    'Ada Lovelace',
+    'Albany',
+    'Ring twice',
+    'Total: $102.02',
+  )
   expect(copy?.text).not.toContain('token=')
 })
 

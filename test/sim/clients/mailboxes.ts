@@ -1,4 +1,4 @@
-import { mailSetting } from '../../../node/shop/mail/mail.ts'
+import { mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
 import { allOrders, voters } from '../checkers/convergence.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SeededRandom } from '../machines/random.ts'
@@ -8,6 +8,8 @@ const [outageMinMs, outageMaxMs] = [1_000, 12_000]
 const setupAttemptsMax = 20
 const setupPauseMs = 500
 const merchantAddress = 'merchant@sim.test'
+/** The shoppers place more unpaid orders than the default limits would confirm. */
+const limits = { unverifiedPerAddressMax: mailLimitMax, unverifiedPerHourMax: mailLimitMax }
 
 /** Returns whether the SMTP server defers this e-mail until the end of the run. It does so for a quarter of the orders. */
 function isDeferred(subject: string): boolean {
@@ -42,7 +44,7 @@ export class Mailboxes {
   async #setSender(senderAddress: string): Promise<boolean> {
     for (let attempt = 0; attempt < setupAttemptsMax; attempt += 1) {
       const { outcome } = await this.#client.callAnyNode(async ({ settings, mail }) => {
-        await settings.update(mailSetting, () => ({ senderAddress, merchantAddress }))
+        await settings.update(mailSetting, () => ({ senderAddress, merchantAddress, ...limits }))
         return mail.isConfigured()
       })
       if (outcome.kind === 'done' && outcome.value) return true

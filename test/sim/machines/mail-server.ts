@@ -28,9 +28,15 @@ export class SimMailServer {
   }
 }
 
-/** Replaces the HTTP layer's e-mails. Each order event has one whose subject is its type and the order's id. */
-export const composePlainMail: ComposeMail = async ({ type, subject, order }: ShopEvent, audience) => {
-  if (order === undefined) return null
-  const to = audience === 'merchant' ? 'merchant@sim.test' : (order.contact?.email ?? 'guest@sim.test')
+/** Replaces the HTTP layer's e-mails. Each event of an order or account has one whose subject is its type and that id. */
+export const composePlainMail: ComposeMail = async (
+  { type, subject, order, account }: ShopEvent,
+  audience,
+) => {
+  if (order === undefined && account === undefined) return null
+  const to =
+    audience === 'merchant'
+      ? 'merchant@sim.test'
+      : (account?.email ?? order?.contact?.email ?? 'guest@sim.test')
   return { to, senderName: 'Shop', subject: `${type} ${subject}`, text: '', html: '', attachments: [] }
 }

@@ -155,6 +155,35 @@ test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => 
   expect(network.mailServer.mails).toHaveLength(6)
 })
 
+test('e-mails about unpaid orders wait at a limit, which a payment lifts and a password reset does not share', async () => {
+  const cluster = await switchOn(await stockedCluster(1))
+  const { settings, orders, users } = first(cluster).api
+  const limits = { unverifiedPerAddressMax: 2, unverifiedPerHourMax: 3 }
+  await cluster.run(settings.update(mailSetting, () => ({ ...addresses, ...limits })))
+  const ids: OrderId[] = []
+  for (const name of ['ada', 'Ada+1', 'a.da', 'bo', 'cy', 'di'])
+    ids.push(await order(cluster, `${name}@sim.test`))
+  const settle = async (): Promise<string[]> => {
+    await cluster.runFor(3_000)
+    const names = cluster.network.mailServer.mails.splice(0).map(({ to }) => to.split('@')[0] ?? '')
+    return names.filter((name) => name !== 'merchant')
+  }
+  expect((await settle()).toSorted()).toEqual(['Ada+1', 'ada', 'bo'])
+  expect(await status(cluster)).toMatchObject({ problem: null, queues: [{ state: { waiting: 3 } }, {}] })
+
+  await cluster.run(users.register({ email: 'ada@sim.test', password: 'correct horse' }))
+  for (let count = 0; count < 3; count += 1)
+    await cluster.run(users.requestPasswordReset({ email: 'ada@sim.test' }))
+  await cluster.run(orders.change(ids[2]!, { to: 'paid', reference: 'p' }))
+  await cluster.run(orders.change(ids[4]!, { to: 'cancelled' }))
+  expect((await settle()).toSorted()).toEqual(['a.da', 'a.da', 'ada', 'ada'])
+
+  // The payment of a confirmed order makes room for one that waits. The canceled order's e-mails are dropped.
+  await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
+  await cluster.runFor(10_000)
+  expect(await settle()).toEqual(['bo', 'di'])
+})
+
 test('an e-mail that fails to render is retried', async () => {
   const cluster = await switchOn(await stockedCluster(1))
   cluster.mayLog = /failed to render an e-mail/

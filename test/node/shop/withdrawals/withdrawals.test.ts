@@ -42,7 +42,7 @@ test('a withdrawal is recorded once, with its first time of receipt, across a fa
   const cluster = await stockedCluster(3)
   const order = await place(cluster)
   const first = await withdraw(cluster, 1, { email: 'ERIKA@example.org' })
-  expect(first).toMatchObject({ order: { id: order, number: 'S-000001' }, isLate: false, receipt: 'full' })
+  expect(first).toMatchObject({ order: { id: order, number: 'S-000001' }, isLate: false, receipt: 'short' })
   cluster.primary!.kill()
   await cluster.waitFor('a new primary', () => Boolean(cluster.primary))
   const host = cluster.up.find((one) => one !== cluster.primary)!
@@ -71,7 +71,7 @@ test('a withdrawal is late only after the delivery time and the period', async (
   ])
 })
 
-test('receipts are limited, and statements that match no order do not use up those of an order', async () => {
+test('receipts are limited, and statements that match no paid order do not use up those of one', async () => {
   const cluster = await stockedCluster(1)
   const receipts: string[] = []
   const send = async (email: string) =>
@@ -80,10 +80,13 @@ test('receipts are limited, and statements that match no order do not use up tho
   expect(receipts).toEqual(['short', 'short', 'none'])
   for (let count = 0; count < 19; count++) await send(`victim+${count}@example.org`)
   expect(receipts.slice(-2)).toEqual(['short', 'none'])
-  await place(cluster)
+  const order = await place(cluster)
+  await send(buyerContact.email)
+  expect(receipts.at(-1)).toBe('none')
+  await cluster.run(cluster.primary!.api.orders.change(order, { to: 'paid', reference: 'p' }))
   for (let count = 0; count < 6; count++) await send(buyerContact.email)
   expect(receipts.slice(-6)).toEqual(['full', 'full', 'full', 'full', 'full', 'none'])
-  expect(await cluster.run(cluster.primary!.api.withdrawals.countOpen())).toBe(28)
+  expect(await cluster.run(cluster.primary!.api.withdrawals.countOpen())).toBe(29)
 })
 
 test('a statement stays while its order is open, and is erased when the order closes', async () => {

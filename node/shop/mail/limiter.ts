@@ -1,0 +1,62 @@
+import { hash } from 'node:crypto'
+import { toComparableEmail } from '../../util/email.ts'
+import { hourMs } from '../../util/ids.ts'
+import { LruMap } from '../../util/lru.ts'
+import { defaultMailLimits, type MailSettings } from './mail.ts'
+
+/** The most mailboxes that are counted, at about 300 bytes each. The default limits reach 2,400 in a day. */
+const mailboxesMax = 50_000
+
+/** When each counted e-mail was sent, by its id, oldest first. */
+type SlidingLog = Map<string, number>
+
+/** Returns a key that is equal for the aliases of a mailbox, which differ in dots or after a `+`. It holds no address. */
+function toMailboxKey(address: string): string {
+  const email = toComparableEmail(address)
+  const at = email.lastIndexOf('@')
+  const local = email.slice(0, at).replaceAll(/\+.*|[."]/g, '')
+  return hash('sha256', local + email.slice(at), 'base64url')
+}
+
+/** Drops the entries up to `startMs`, and returns whether fewer than `max` remain. */
+function hasRoom(log: SlidingLog, startMs: number, max: number): boolean {
+  for (const [id, atMs] of log) {
+    if (atMs > startMs) break
+    log.delete(id)
+  }
+  return log.size < max
+}
+
+/** Limits e-mails that a stranger can cause for free: for each mailbox, and per hour in all. */
+export class MailLimiter {
+  readonly #mailboxWindowMs: number
+  readonly #all: SlidingLog = new Map()
+  readonly #byMailbox = new LruMap<string, SlidingLog>(mailboxesMax)
+
+  constructor(mailboxWindowMs: number) {
+    this.#mailboxWindowMs = mailboxWindowMs
+  }
+
+  /** Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a limit. */
+  acquire(id: string, to: string, settings: MailSettings, nowMs: number): boolean {
+    const key = toMailboxKey(to)
+    const own = this.#byMailbox.get(key) ?? new Map<string, number>()
+    if (own.has(id)) return true
+    const perAddress = settings.unverifiedPerAddressMax ?? defaultMailLimits.unverifiedPerAddressMax
+    const perHour = settings.unverifiedPerHourMax ?? defaultMailLimits.unverifiedPerHourMax
+    if (
+      !hasRoom(own, nowMs - this.#mailboxWindowMs, perAddress) ||
+      !hasRoom(this.#all, nowMs - hourMs, perHour)
+    )
+      return false
+    this.#byMailbox.set(key, own.set(id, nowMs))
+    this.#all.getOrInsert(id, nowMs)
+    return true
+  }
+
+  /** Stops counting an e-mail. */
+  release(id: string, to: string): void {
+    this.#all.delete(id)
+    this.#byMailbox.peek(toMailboxKey(to))?.delete(id)
+  }
+}

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest'
+import { MailLimiter } from '../../../../node/shop/mail/limiter.ts'
+import { mailSetting } from '../../../../node/shop/mail/mail.ts'
+import { dayMs, hourMs } from '../../../../node/util/ids.ts'
+
+test('by default, a mailbox gets 10 e-mails in its window, and all together 100 in an hour', () => {
+  const limiter = new MailLimiter(dayMs)
+  const send = (nowMs: number, toAddress: (index: number) => string): number =>
+    Array.from({ length: 120 }, (_, index) => toAddress(index)).filter((to) =>
+      limiter.acquire(`${nowMs} ${to}`, to, mailSetting.initial, nowMs),
+    ).length
+  const toOne = (index: number): string => `ada+${index}@example.org`
+  const toMany = (index: number): string => `${index}@example.org`
+  expect([send(0, toOne), send(1, toMany), send(hourMs - 1, toMany)]).toEqual([10, 90, 0])
+  expect([send(2 * hourMs, toOne), send(2 * hourMs, toMany), send(dayMs, toOne)]).toEqual([0, 100, 10])
+})

@@ -1,6 +1,5 @@
 /** A product as items of Google's product data specification: https://support.google.com/merchants/answer/7052112 */
 
-import { hash } from 'node:crypto'
 import { fullTitle, type Product } from '../../../node/shop/catalog/product.ts'
 import { convertMeasure, type Measure, type Unit } from '../../../node/shop/catalog/unit-price.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
@@ -13,7 +12,7 @@ import { findImageUrl, fullImageUrl } from '../../ui/image.ts'
 import { createPhotoFinder } from './gallery.ts'
 import { variantPath } from './options.ts'
 import { findFormerPrice } from './price.ts'
-import { mapOptions, toGtin } from './structured-data.ts'
+import { mapOptions, toFeedId, toGtin } from './structured-data.ts'
 
 /** Google's limits, in characters. */
 const lengthsMax: { readonly [attribute: string]: number } = {
@@ -37,11 +36,6 @@ export function escapeXml(text: string): string {
 /** Renders an attribute, cut to its limit. An empty one is left out. */
 function attribute(name: string, value: string | undefined): string {
   return value ? `<g:${name}>${escapeXml(value.slice(0, lengthsMax[name]))}</g:${name}>` : ''
-}
-
-/** Google allows 50 characters, and recommends ASCII. Any other id is replaced by its hash. */
-function toFeedId(id: string): string {
-  return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
 }
 
 /** Shortens the product's title rather than the variant's, which tells the items apart. */

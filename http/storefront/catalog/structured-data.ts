@@ -3,6 +3,7 @@
  * https://developers.google.com/search/docs/appearance/structured-data/product-variants
  */
 
+import { hash } from 'node:crypto'
 import { fullTitle, type Product } from '../../../node/shop/catalog/product.ts'
 import type { Measurement, Unit } from '../../../node/shop/catalog/unit-price.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
@@ -49,6 +50,11 @@ export function toGtin(barcode: string | null): string | undefined {
     (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
   )
   return weighted.reduce((sum, one) => sum + one) % 10 === 0 ? digits : undefined
+}
+
+/** Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII. Any other id is replaced by its hash. */
+export function toFeedId(id: string): string {
+  return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
 }
 
 function toAbsolute({ publicUrl }: AppContext, url: string): string {
@@ -115,13 +121,13 @@ function describeOffer(shop: AppContext, variant: Variant, url: string): object 
 }
 
 function describeVariant(shop: AppContext, product: Product, variant: Variant): object {
-  const { sku, barcode, weightGrams } = variant
+  const { id, barcode, weightGrams } = variant
   const url = toAbsolute(shop, variantPath(product, variant))
   return {
     '@type': 'Product',
     url,
-    // Google rejects whitespace in a SKU.
-    sku: sku?.replace(/\s+/g, '-'),
+    // Google matches this with the feed's id. The merchant's own SKU is optional, may repeat, and may change.
+    sku: toFeedId(id),
     gtin: toGtin(barcode),
     weight: weightGrams ? { '@type': 'QuantitativeValue', value: weightGrams, unitCode: 'GRM' } : undefined,
     offers: describeOffer(shop, variant, url),
@@ -149,7 +155,7 @@ function describeGroup(shop: AppContext, product: Product, chosen: Variant): obj
   return {
     '@type': 'ProductGroup',
     url: toAbsolute(shop, productPath(product.handle)),
-    productGroupID: product.handle,
+    productGroupID: toFeedId(product.handle),
     variesBy: product.options.map(({ name }) =>
       properties.has(name) ? `https://schema.org/${properties.get(name)}` : name,
     ),

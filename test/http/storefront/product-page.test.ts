@@ -88,7 +88,7 @@ test('structured data has a ProductGroup whose variants have their own URL, imag
     name: 'Hat – ochre / Wide',
     url,
     image: photo(1),
-    sku: 'HAT-1',
+    sku: 'ochre',
     gtin: '4006381333931',
     color: 'ochre',
     additionalProperty: [{ '@type': 'PropertyValue', name: 'Fit', value: 'Wide' }],
@@ -107,7 +107,15 @@ test('structured data has a ProductGroup whose variants have their own URL, imag
       },
     },
   })
-  expect(JSON.stringify(data.hasVariant[1])).not.toMatch(/gtin|sku|weight|priceSpecification/)
+  expect(JSON.stringify(data.hasVariant[1])).not.toMatch(/gtin|weight|priceSpecification/)
+})
+
+test('the feed and the page give each variant and its product the same id', async () => {
+  const feed = await get('/feeds/google.xml')
+  const [group, single] = [readData(await get('/products/hat')), readData(await get('/products/cap'))]
+  for (const { sku } of [...group.hasVariant, single] as { sku?: string }[])
+    expect(feed).toContain(`<g:id>${sku}</g:id>`)
+  expect(group).toMatchObject({ productGroupID: findAll(feed, /<g:item_group_id>(hat)</g)[0] })
 })
 
 test('a product with one variant is a plain Product', async () => {

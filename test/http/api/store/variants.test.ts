@@ -150,7 +150,7 @@ describe('a cart', () => {
 test('the storefront selects by id or SKU, and shows no id', async () => {
   const { app, admin, ids } = await visit()
   const shopper = new Shopper(app)
-  const readText = (): string => shopper.text.replace(/<[^>]*>/g, '')
+  const readText = (): string => shopper.text.replace(/<script[^]*?<\/script>|<[^>]*>/g, '')
   for (const query of [`variant=${ids[2]}`, 'variant=CLOG-40', 'sku=CLOG-40'])
     expect((await shopper.open(`/products/clog?${query}`)).text).toMatch(/value="40"\s+checked/)
   await shopper.post('/cart/items', { product: 'clog', option1: '41', quantity: '1', key: 'a' })

@@ -16,7 +16,8 @@ import { parseOrderId } from '../../node/util/ids.ts'
 import { addressSchema } from '../../node/util/postal-address.ts'
 import type { AppContext } from '../context.ts'
 import { resolvePeriod } from './days.ts'
-import { exportQuery, orderFilterQuery, pageQuery } from './request-schemas.ts'
+import { reportQuery } from './report-queries.ts'
+import { orderFilterQuery, pageQuery } from './request-schemas.ts'
 import { createListSchema, moneyResponse, timeField, totalsFields } from './response-schemas.ts'
 import { serializeMoney } from './serializers.ts'
 
@@ -34,7 +35,7 @@ export const invoicePageQuery = pageQuery.extend({ cursor: numberField.optional(
 export const invoicesQuery = invoicePageQuery.extend(filterQuery.shape)
 /** The query of the export of documents. */
 export const invoiceExportQuery = filterQuery.extend({
-  ...exportQuery.shape,
+  ...reportQuery.shape,
   sort: z.enum(['newest', 'oldest']).default('oldest'),
 })
 

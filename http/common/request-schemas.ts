@@ -191,8 +191,6 @@ export const importQuery = dryRunQuery.extend({
 })
 /** The query of an export. */
 export const exportQuery = z.object({ format: z.enum(['csv', 'jsonl']).default('csv') })
-/** The query of the order export. */
-export const orderExportQuery = orderFilterQuery.extend(exportQuery.shape)
 
 /** The schema of a read-only field. It is accepted and ignored, so a client can send a response back with PUT or PATCH. */
 export const readOnlyField = z

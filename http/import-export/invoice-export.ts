@@ -1,5 +1,4 @@
 import type { z } from '@hono/zod-openapi'
-import { stringify } from 'csv-stringify/sync'
 import type { Context } from 'hono'
 import type { Invoice } from '../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../node/shop/quotes/totals.ts'
@@ -8,21 +7,27 @@ import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } fro
 import { orderExportPageMax } from '../common/limits.ts'
 import { formatPrice } from '../common/price.ts'
 import type { AppContext } from '../context.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from './csv/report.ts'
 
-/** A number, whose minus sign must not be escaped like the start of a formula. */
-type Amount = { readonly value: string }
-type Row = Invoice & TaxLine & { readonly money: (amount: number) => Amount }
+type Row = Invoice & TaxLine & { readonly money: (amount: number) => Cell }
+
+function dateColumn(read: (row: Row) => string | null | undefined) {
+  return (row: Row): Cell => {
+    const time = read(row)
+    return time && { value: toDay(time, row.timeZone) }
+  }
+}
 
 /** One row per document and tax rate. A credit note is negative, so that each column of amounts can be summed. */
-const columns: { readonly [title: string]: (row: Row) => Amount | string | null | undefined } = {
+const columns: Columns<Row> = {
   Number: ({ number }) => number,
   Type: ({ kind }) => kind,
-  Date: ({ issuedAt, timeZone }) => toDay(issuedAt, timeZone),
+  Date: dateColumn(({ issuedAt }) => issuedAt),
   Corrects: ({ corrects }) => corrects,
   Order: ({ orderNumber }) => orderNumber,
-  'Order date': ({ orderedAt, timeZone }) => toDay(orderedAt, timeZone),
-  'Shipping date': ({ shippedAt, timeZone }) => shippedAt && toDay(shippedAt, timeZone),
-  'Payment date': ({ paidAt, timeZone }) => paidAt && toDay(paidAt, timeZone),
+  'Order date': dateColumn(({ orderedAt }) => orderedAt),
+  'Shipping date': dateColumn(({ shippedAt }) => shippedAt),
+  'Payment date': dateColumn(({ paidAt }) => paidAt),
   'Buyer name': ({ buyer }) => buyer?.name,
   'Buyer address': ({ buyer }) => buyer?.address,
   'Buyer postal code': ({ buyer }) => buyer?.postalCode,
@@ -30,44 +35,41 @@ const columns: { readonly [title: string]: (row: Row) => Amount | string | null 
   'Buyer region': ({ buyer }) => buyer?.region,
   'Buyer country': ({ buyer }) => buyer?.country,
   Currency: ({ currency }) => currency,
-  'Tax rate': ({ rate }) => rate,
+  'Tax rate': ({ rate }) => ({ value: rate }),
   Net: ({ net, money }) => money(net),
   Tax: ({ tax, money }) => money(tax),
   Gross: ({ net, tax, money }) => money(net + tax),
 }
 
-function csvText(rows: unknown[][]): string {
-  const object = ({ value }: Partial<Amount>) => ({ value: value ?? '', escape_formulas: false })
-  return stringify(rows, { escape_formulas: true, cast: { object } })
-}
-
-function toRows(invoice: Invoice, digits: number): unknown[][] {
+function toRows(invoice: Invoice, digits: number): Row[] {
   const sign = invoice.kind === 'invoice' ? 1 : -1
-  const money = (amount: number): Amount => ({
+  const money = (amount: number): Cell => ({
     value: `${sign * amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`,
   })
   const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
   // An invoice for nothing keeps a row, or its number would seem to be missing.
-  return (used.length > 0 ? used : invoice.taxes.slice(0, 1)).map((taxLine) =>
-    Object.values(columns).map((cell) => cell({ ...invoice, ...taxLine, money }) ?? ''),
-  )
+  return (used.length > 0 ? used : invoice.taxes.slice(0, 1)).map((taxLine) => ({
+    ...invoice,
+    ...taxLine,
+    money,
+  }))
 }
 
 /** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */
 export async function exportInvoices(
   shop: AppContext,
   context: Context,
-  { format, ...query }: z.output<typeof invoiceExportQuery>,
+  { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,
 ): Promise<Response> {
   const { invoices, catalog } = shop.node
   const filter = toInvoiceQuery({ ...query, limit: orderExportPageMax }, shop.i18n.timeZone)
   const first = await invoices.list(filter)
   const toText = (invoice: Invoice): string =>
     format === 'csv'
-      ? csvText(toRows(invoice, catalog.currency().digits))
+      ? formatRows(columns, toRows(invoice, catalog.currency().digits), decimalMark)
       : `${JSON.stringify(serializeInvoiceForStaff(shop, invoice))}\n`
   const texts = async function* (): AsyncGenerator<string> {
-    if (format === 'csv') yield csvText([Object.keys(columns)])
+    if (format === 'csv') yield formatHeader(columns, decimalMark)
     for (let page = first; ; page = await invoices.list({ ...filter, cursor: page.next })) {
       yield page.items.map(toText).join('')
       if (page.next === null) return

@@ -1,5 +1,4 @@
 import type { z } from '@hono/zod-openapi'
-import { stringify } from 'csv-stringify/sync'
 import type { Context } from 'hono'
 import { countReturned, getLedger, getQuote, listCredits } from '../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../node/shop/orders/order.ts'
@@ -10,10 +9,10 @@ import { SoukError } from '../../node/util/errors.ts'
 import { toLocalTimestamp } from '../common/days.ts'
 import { orderExportPageMax } from '../common/limits.ts'
 import { formatPrice } from '../common/price.ts'
-import type { orderExportQuery } from '../common/request-schemas.ts'
-import type { FileFormat } from '../common/responses.ts'
+import type { orderExportQuery } from '../common/report-queries.ts'
 import { serializeOrder, staleHeaders } from '../common/serializers.ts'
 import type { AppContext } from '../context.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from './csv/report.ts'
 import { toOrderQuery } from './order-query.ts'
 
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
@@ -23,7 +22,7 @@ type Row = {
   readonly index: number
   /** Null for an order that was never placed. */
   readonly accounts: Accounts | null
-  readonly price: (amount: number) => string
+  readonly price: (amount: number) => Cell
   readonly time: (iso: string | undefined) => string | undefined
 }
 type Accounts = ReturnType<typeof computeAccounts>
@@ -63,7 +62,7 @@ function joinReferences(order: OrderRecord, step: OrderStep): string {
 }
 
 /** One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows. */
-const columns: { readonly [title: string]: (row: Row) => string | null | undefined } = {
+const columns: Columns<Row> = {
   Number: ({ order }) => order.number,
   Id: ({ order }) => order.id,
   User: ({ order }) => order.user,
@@ -76,7 +75,7 @@ const columns: { readonly [title: string]: (row: Row) => string | null | undefin
   Total: ({ order, price }) => price(order.total),
   'Line SKU': ({ line }) => line?.sku,
   'Line title': ({ line }) => line?.title,
-  'Line quantity': ({ line }) => line && String(line.quantity),
+  'Line quantity': ({ line }) => line && { value: String(line.quantity) },
   'Line price': ({ line, price }) => line && price(line.unitPrice),
   'Line total': ({ line, price }) => line && price(line.unitPrice * line.quantity),
   'Contact name': ({ order }) => order.contact?.name,
@@ -107,36 +106,22 @@ const columns: { readonly [title: string]: (row: Row) => string | null | undefin
   'Credited tax': amountColumn(({ creditedTax }) => creditedTax),
   Paid: amountColumn(({ paid }) => paid),
   Refunded: amountColumn(({ refunded }) => refunded),
-  // The balance has two columns, because a leading minus sign would be escaped as a formula.
   'Amount due': amountColumn(({ balance }) => Math.max(0, balance)),
   'Refund due': amountColumn(({ balance }) => Math.max(0, -balance)),
-  'Line number': ({ index }) => String(index + 1),
+  'Line number': ({ index }) => ({ value: String(index + 1) }),
   'Line discount': amountColumn(({ quote }, line) => quote.lines[line]!.discount),
-  'Line tax rate': ({ accounts, index }) => accounts?.quote.lines[index]?.rate,
+  'Line tax rate': ({ accounts, index }) => accounts && { value: accounts.quote.lines[index]?.rate ?? '' },
   'Line tax': amountColumn(({ taxes }, line) => taxes.lines[line]!),
-  'Line returned': ({ accounts, index }) => accounts && String(accounts.returned[index]),
+  'Line returned': ({ accounts, index }) => accounts && { value: String(accounts.returned[index]) },
   'Payment method': ({ order }) => order.paymentMethod,
 }
 
-/** Escapes cells that start with =, +, - or @, to prevent CSV formula injection through names and notes. */
-function csvText(rows: string[][]): string {
-  return stringify(rows, { escape_formulas: true })
-}
-
-function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): string[][] {
-  const price = (amount: number): string => formatPrice(amount, digits)
+function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {
+  const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
   const lines = order.lines.length === 0 ? [undefined] : order.lines
   const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
   const accounts = order.number === null ? null : computeAccounts(order)
-  return lines.map((line, index) =>
-    Object.values(columns).map((cell) => cell({ order, line, index, accounts, price, time }) ?? ''),
-  )
-}
-
-function formatOrders(orders: readonly OrderRecord[], format: FileFormat, shop: AppContext): string {
-  const currency = shop.node.catalog.currency()
-  if (format === 'csv') return csvText(orders.flatMap((order) => toRows(order, currency, shop.i18n.timeZone)))
-  return orders.map((order) => `${JSON.stringify(serializeOrder(order, currency))}\n`).join('')
+  return lines.map((line, index) => ({ order, line, index, accounts, price, time }))
 }
 
 /**
@@ -146,14 +131,19 @@ function formatOrders(orders: readonly OrderRecord[], format: FileFormat, shop: 
 export async function exportOrders(
   shop: AppContext,
   context: Context,
-  { format, ...query }: z.output<typeof orderExportQuery>,
+  { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
 ): Promise<Response> {
   const filter = toOrderQuery(shop, { ...query, limit: orderExportPageMax })
   const first = await shop.node.orders.list(filter)
+  const currency = shop.node.catalog.currency()
+  const toText = (order: OrderRecord): string =>
+    format === 'csv'
+      ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone), decimalMark)
+      : `${JSON.stringify(serializeOrder(order, currency))}\n`
   const texts = async function* (): AsyncGenerator<string> {
-    if (format === 'csv') yield csvText([Object.keys(columns)])
+    if (format === 'csv') yield formatHeader(columns, decimalMark)
     for (let page: OrderPage = first; ;) {
-      yield formatOrders(page.items, format, shop)
+      yield page.items.map(toText).join('')
       if (page.next === null) return
       page = await shop.node.orders.list({ ...filter, cursor: page.next })
       // Abort the download if a later page is stale, because the headers that would mark it so are already sent.

@@ -87,11 +87,13 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     text,
     isCurrent: own === kind,
   }))
-  const exportLink = (format: string, text: string): Html =>
-    html`<a href="${path}/export${toQueryString({ kind, from, to, ...search, format })}">${text}</a>`
+  const exportLink = (format: string, text: string, decimalMark?: string): Html =>
+    html`<a href="${path}/export${toQueryString({ kind, from, to, ...search, format, decimalMark })}"
+      >${text}</a
+    >`
   const body = html`<header class="page-head">
       <h1>Invoices</h1>
-      ${page.items.length === 0 ? '' : html`<p>Export ${exportLink('csv', 'CSV')} or ${exportLink('jsonl', 'JSON Lines')}</p>`}
+      ${page.items.length === 0 ? '' : html`<p>Export ${exportLink('csv', 'CSV')}, ${exportLink('csv', 'CSV with decimal commas', 'comma')} or ${exportLink('jsonl', 'JSON Lines')}</p>`}
     </header>
     ${tabs('Kind', links)} ${filterForm(filter)} ${listHtml(shop, page, toQueryString(filter) !== '')}
     ${nextPageLink(path, filter, page.next)}`

@@ -7,7 +7,8 @@ import { getDeadline } from '../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { checkQuery } from '../../common/input.ts'
-import { adminOrdersQuery, orderExportQuery } from '../../common/request-schemas.ts'
+import { orderExportQuery } from '../../common/report-queries.ts'
+import { adminOrdersQuery } from '../../common/request-schemas.ts'
 import { staleHeaders } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import { exportOrders } from '../../import-export/order-export.ts'
@@ -168,11 +169,16 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
     text,
     isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),
   }))
-  const exportHref = (format: string): string => `/admin/orders/export${toQueryString({ ...filter, format })}`
+  const exportHref = (format: string, decimalMark?: string): string =>
+    `/admin/orders/export${toQueryString({ ...filter, format, decimalMark })}`
   const { user } = filter
   const body = html`<header class="page-head">
       <h1>Orders</h1>
-      <p>Export <a href="${exportHref('csv')}">CSV</a> or <a href="${exportHref('jsonl')}">JSON Lines</a></p>
+      <p>
+        Export <a href="${exportHref('csv')}">CSV</a>,
+        <a href="${exportHref('csv', 'comma')}">CSV with decimal commas</a> or
+        <a href="${exportHref('jsonl')}">JSON Lines</a>
+      </p>
     </header>
     ${shippedNotice(shipped)} ${staleNotice(found)} ${tabs('Status', links)} ${filterForm(filter)}
     ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}

@@ -6,12 +6,8 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../node/util/ids.ts'
 import { invalidRequest, pathId, pathOrder } from '../../common/input.ts'
-import {
-  adminOrdersQuery,
-  orderExportQuery,
-  orderStatusBody,
-  changeHeaders,
-} from '../../common/request-schemas.ts'
+import { orderExportQuery } from '../../common/report-queries.ts'
+import { adminOrdersQuery, orderStatusBody, changeHeaders } from '../../common/request-schemas.ts'
 import {
   cartResponse,
   orderResponse,

@@ -23,6 +23,11 @@ export function escapeCode(code: string): string {
   return unsafeCode.test(code) ? `'${code}` : code
 }
 
+/** Marks text that may be a code, such as a postal code or a tracking number. A short integer survives as a number. */
+export function escapeCell(text: string): string {
+  return /^[\d.]/.test(text) && !/^[1-9]\d{0,10}$/.test(text) ? escapeCode(text) : escapeText(text)
+}
+
 /** Returns the SKU or barcode in a cell, or null if a spreadsheet program has rounded it, as in 4.00638E+12. */
 export function parseCode(cell: string): string | null {
   const text = cell.trim()

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { toDay } from '../../../../http/common/days.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { buyer, buyerContact, buyLamps, configure, returnLamp } from '../../../fixtures/invoices.ts'
-import { adminToken, fetchFrom, stockedShop, type Json } from '../../../fixtures/shop.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type Json } from '../../../fixtures/shop.ts'
 
 async function setUp() {
   const shop = await stockedShop()
@@ -62,6 +62,21 @@ test('the export has a row per document and rate, with negative credit notes and
   expect(rows[2]).toMatch(/^CN-000001,credit-note,[\d-]+,INV-000001,.*,19,-109\.24,-20\.75,-129\.99$/)
   const { text } = await get('/api/admin/invoices/export?format=jsonl&kind=invoice')
   expect(text.trim()).toBe((await get('/api/admin/invoices/INV-000001')).text)
+})
+
+test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s unchanged', async (name) => {
+  const { app } = await setUp()
+  await buyLamps(app, { contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof' } })
+  const download = async (query: string): Promise<string> => {
+    const response = await app.app.fetch(
+      new Request(`http://shop.test/api/admin/${name}/export${query}`, { headers: asAdmin }),
+      {},
+    )
+    // `text()` would drop the byte order mark.
+    return Buffer.from(await response.arrayBuffer()).toString()
+  }
+  expect(await download('')).toMatch(/^\uFEFFNumber,(?=[^]*,264\.88\b)[^]*,"Weg 1; Hof",'01067,/)
+  expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
 })
 
 test('shoppers read their own documents, and no others', async () => {

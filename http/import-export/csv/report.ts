@@ -1,0 +1,45 @@
+/** Writes the CSV exports of orders and invoices, so that a spreadsheet program reads numbers as numbers, and changes no text. */
+
+import { stringify } from 'csv-stringify/sync'
+import { escapeCell } from './cells.ts'
+
+/** Text, or a number or date, which is written unescaped. A number has a decimal point. */
+export type Cell = string | { readonly value: string } | null | undefined
+
+/** The cell of each column, by the column's title. */
+export type Columns<Row> = { readonly [title: string]: (row: Row) => Cell }
+
+/** With `comma`, semicolons separate the cells, as spreadsheet programs expect where people write 9,50. */
+export type DecimalMark = 'point' | 'comma'
+
+function formatLines(lines: readonly (readonly Cell[])[], decimalMark: DecimalMark, bom = false): string {
+  const hasCommas = decimalMark === 'comma'
+  const format = (cell: Cell): string => {
+    if (typeof cell === 'string') return escapeCell(cell)
+    return cell?.value.replace('.', hasCommas ? ',' : '.') ?? ''
+  }
+  // LibreOffice starts a cell at every unquoted comma, semicolon and tab, unless the user says otherwise.
+  const options = { bom, delimiter: hasCommas ? ';' : ',', quoted_match: /[\r\n,;\t]/ }
+  return stringify(
+    lines.map((cells) => cells.map(format)),
+    options,
+  )
+}
+
+/** Returns the header row. Without the byte order mark, Excel would not read UTF-8. */
+export function formatHeader<Row>(columns: Columns<Row>, decimalMark: DecimalMark): string {
+  return formatLines([Object.keys(columns)], decimalMark, true)
+}
+
+/** Returns one line for each row. */
+export function formatRows<Row>(
+  columns: Columns<Row>,
+  rows: readonly Row[],
+  decimalMark: DecimalMark,
+): string {
+  const cells = Object.values(columns)
+  return formatLines(
+    rows.map((row) => cells.map((cell) => cell(row))),
+    decimalMark,
+  )
+}

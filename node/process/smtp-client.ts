@@ -1,3 +1,5 @@
+import { hostname } from 'node:os'
+import { domainToASCII } from 'node:url'
 import type { NodemailerError } from 'nodemailer'
 import type { OutgoingMail, SendMail, SmtpResponse } from '../shop/mail/port.ts'
 import type { SmtpServer } from './smtp-url.ts'
@@ -12,15 +14,26 @@ const timeouts = {
 /** The time limit for one e-mail, which also ends a server that keeps sending a byte at a time. */
 const sendTimeoutMs = 60_000
 
-async function connect({ host, port, tls, auth }: SmtpServer) {
+/**
+ * Returns the name for EHLO (RFC 5321, section 4.1.1.1): the machine's if it is fully qualified, and otherwise the sender's
+ * domain. nodemailer would send `[127.0.0.1]`, which spam filters penalize.
+ */
+function chooseClientName(machine: string, from: string): string {
+  const isQualified = /\.(?!(?:local|localdomain|internal|lan)$)[a-z][\w-]*$/i.test(machine)
+  return isQualified ? machine : domainToASCII(from.slice(from.lastIndexOf('@') + 1))
+}
+
+async function connect({ host, port, tls, auth }: SmtpServer, name: string) {
   // Imported here, so that a node without an SMTP server never loads it.
   const { createTransport } = await import('nodemailer')
   return createTransport({
     host,
     port,
+    name,
     secure: tls === 'implicit',
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'off',
+    tls: { rejectUnauthorized: tls !== 'opportunistic' },
     ...(auth === null ? {} : { auth }),
     ...timeouts,
     disableFileAccess: true,
@@ -61,13 +74,13 @@ function redactPassword(text: string, { auth }: SmtpServer): string {
   return [...encoded, auth.pass].reduce((rest, secret) => rest.replaceAll(secret, '[password]'), text)
 }
 
-/** Returns a client that sends each e-mail over a connection of its own. */
-export function createSmtpClient(server: SmtpServer): SendMail {
-  let transport: ReturnType<typeof connect> | undefined
+/** Returns a client that sends each e-mail over a connection of its own. `machine` is this machine's host name. */
+export function createSmtpClient(server: SmtpServer, machine = hostname()): SendMail {
   return async (mail) => {
     try {
+      const transport = await connect(server, chooseClientName(machine, mail.from))
       // With one recipient, a refusal always rejects, so `rejected` needs no check.
-      const { response } = await (await (transport ??= connect(server))).sendMail(toMessage(mail))
+      const { response } = await transport.sendMail(toMessage(mail))
       return { failedAt: null, status: 250, text: redactPassword(response ?? '', server) }
     } catch (caught) {
       const error = caught as NodemailerError

@@ -4,8 +4,11 @@ import { UsageError } from './command-line.ts'
 export type SmtpServer = {
   readonly host: string
   readonly port: number
-  /** `implicit` is TLS from the first byte. With `starttls`, the server must upgrade the connection. */
-  readonly tls: 'implicit' | 'starttls' | 'off'
+  /**
+   * `implicit` is TLS from the first byte. With `starttls`, the server must upgrade the connection.
+   * `opportunistic` upgrades it if the server offers that, and accepts any certificate.
+   */
+  readonly tls: 'implicit' | 'starttls' | 'opportunistic' | 'off'
   readonly auth: { readonly user: string; readonly pass: string } | null
 }
 
@@ -44,5 +47,7 @@ export function parseSmtpUrl(text: string, flag: string): SmtpServer {
   }
   const isLocal = loopback.test(host)
   if (isPlain && auth !== null && !isLocal) throw invalid('a password is sent only over TLS; remove tls=off')
-  return { host, port: Number(url.port || 587), tls: isPlain || isLocal ? 'off' : 'starttls', auth }
+  // A local server may accept a password only over TLS, with a certificate for its public name.
+  const upgrade = isLocal ? 'opportunistic' : 'starttls'
+  return { host, port: Number(url.port || 587), tls: isPlain ? 'off' : upgrade, auth }
 }

@@ -38,7 +38,7 @@ test.each([
   ],
   ['smtps://mail.test', { port: 465, tls: 'implicit', auth: null }],
   ['smtp://mail.test:465/', { port: 465, tls: 'implicit' }],
-  ['smtp://[::1]:1025', { host: '::1', tls: 'off' }],
+  ['smtp://[::1]:1025', { host: '::1', tls: 'opportunistic' }],
   ['smtp://localhost.evil.test:25', { tls: 'starttls' }],
   ['smtp://relay:25?tls=off', { host: 'relay', tls: 'off' }],
 ])('parses %s', (url, server) => expect(parse(url)).toMatchObject(server))
@@ -62,6 +62,26 @@ test('sends both parts and the logo to one recipient, and no text adds a header'
   const source = server.mails[0]?.source
   for (const part of ['text/plain', 'text/html', 'Content-ID: <logo>']) expect(source).toContain(part)
   expect(source).not.toMatch(/^Bcc:/m)
+})
+
+test('logs in to a local server that takes a password only over TLS', async () => {
+  const server = await start({ allowInsecureAuth: false })
+  server.password = 'hunter2'
+  const send = createSmtpClient(parse(server.url.replace('//', '//me:hunter2@')))
+  expect(await send(mail)).toMatchObject({ failedAt: null })
+})
+
+test.each([
+  ['web1', 'example.org'],
+  ['ip-10-0-0-1.ec2.internal', 'example.org'],
+  ['web1.example.net', 'web1.example.net'],
+])('the machine %s greets as %s', async (machine, name) => {
+  const names: string[] = []
+  const server = await start({
+    onMailFrom: (_address, { hostNameAppearsAs }, respond) => respond(void names.push(hostNameAppearsAs)),
+  })
+  await createSmtpClient(parse(server.url), machine)(mail)
+  expect(names).toEqual([name])
 })
 
 test('reports the step that failed, and never the password', async () => {

@@ -142,14 +142,13 @@ function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
 /** Adds an endpoint to the document. */
 function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
   const { method, path, summary, query, headers } = endpoint
-  const schemes = toSecurity(endpoint)
   shop.app.openAPIRegistry.registerPath({
     method,
     path,
     operationId: toOperationId(endpoint),
     summary,
     tags: [tag],
-    ...(schemes.length === 0 ? {} : { security: schemes }),
+    security: toSecurity(endpoint),
     request: {
       ...pathParameters(path),
       ...(query === undefined ? {} : { query }),

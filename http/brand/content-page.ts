@@ -14,8 +14,12 @@ const contentLengthMax = 60_000
 const contentPageSchema = z.strictObject({
   name: z
     .string()
-    .regex(/^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u, 'expected letters, digits and hyphens')
-    .openapi({ description: 'The last segment of its URL: `/pages/imprint`', example: 'imprint' }),
+    // Not a pattern, because the regular expressions of many clients lack Unicode properties.
+    .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
+    .openapi({
+      description: 'The last segment of its URL: `/pages/imprint`. Up to 100 letters, digits and hyphens',
+      example: 'imprint',
+    }),
   title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'contains invalid characters'),
   text: z.string().max(contentLengthMax).refine(isCleanText, 'contains invalid characters').describe('HTML'),
 })

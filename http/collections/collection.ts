@@ -31,7 +31,7 @@ export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] 
 function defineSchemas(object: typeof z.object) {
   const image = object({
     src: text(2_000).regex(
-      /^(https?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/i,
+      /^([Hh][Tt][Tt][Pp][Ss]?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/,
       'expected the `src` of an uploaded image, or an absolute URL',
     ),
     alt: text(lengthsMax.alt).default(''),
@@ -59,7 +59,7 @@ function defineSchemas(object: typeof z.object) {
   const button = object({
     label: text(lengthsMax.label).min(1),
     href: text(lengthsMax.href).regex(
-      /^(https?:\/\/[^\s\\]|\/(?!\/))[^\s\\]*$/i,
+      /^([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/(?!\/))[^\s\\]*$/,
       'expected a URL such as /collections/sale or https://example.com',
     ),
   })

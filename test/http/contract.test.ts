@@ -2,6 +2,7 @@
 
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { createConfig, lintFromString } from '@redocly/openapi-core'
 import { describe, expect, test } from 'vitest'
 import { errorCodes } from '../../node/util/errors.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestResponse } from '../fixtures/shop.ts'
@@ -84,6 +85,19 @@ describe('the OpenAPI document', () => {
     parameters: { name: string; in: string; required?: boolean }[]
     responses: { [status: string]: { headers?: object } }
   }
+
+  test(
+    'passes Redocly’s linter, and has no pattern with the flags of a JavaScript literal',
+    { tags: 'scale' },
+    async () => {
+      const { text: source } = await fetchFrom((await stockedShop()).app, '/openapi.json')
+      const config = await createConfig({ extends: ['recommended'] })
+      const problems = await lintFromString({ source, config })
+      const errors = problems.filter(({ severity }) => severity === 'error')
+      expect(errors.map(({ message, location }) => `${location[0]?.pointer}: ${message}`)).toEqual([])
+      expect(source.match(/"pattern":"[^"]*\/[dgimsuvy]+"/g)).toBeNull()
+    },
+  )
 
   test(
     'lists every problem type, the common headers, and every path parameter',

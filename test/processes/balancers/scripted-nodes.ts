@@ -21,6 +21,10 @@ export class ScriptedNodes {
   readonly received: Received[] = []
   /** Nodes whose /readyz fails. */
   readonly notReady = new Set<string>()
+  /** Nodes that accept connections and never respond, like a paused process. */
+  readonly paused = new Set<string>()
+  /** How many requests they got, without health checks. */
+  stuckCount = 0
   readonly #servers = names.map((name) =>
     createServer((request, response) => void this.#receive(name, request, response)),
   )
@@ -54,6 +58,7 @@ export class ScriptedNodes {
 
   async #receive(node: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = '', url: path = '', headers } = request
+    if (this.paused.has(node)) return void (this.stuckCount += Number(path !== '/readyz'))
     if (path === '/readyz') return void response.writeHead(this.notReady.has(node) ? 503 : 200).end()
     const step = this.#steps.shift() ?? 'ok'
     if (typeof step === 'function') return step(request, response)

@@ -1,7 +1,7 @@
 /** Which requests nginx and HAProxy retry with the configurations in deploy/, and which they never retry. */
 
 import { once } from 'node:events'
-import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { imageUploadSizeBytesMax } from '../../../http/common/limits.ts'
 import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
 import { WebClient, shopHost, type WebRequest } from '../../fixtures/web-client.ts'
@@ -16,6 +16,35 @@ const order: WebRequest = { method: 'POST', headers: { ...json, ...key }, body: 
 const withoutKey: WebRequest = { method: 'POST', headers: json, body: '{"sku":"LAMP"}' }
 
 for (const shipped of shippedBalancers) {
+  test(
+    `${shipped.name} soon stops giving requests to a paused node`,
+    needs(...shipped.requirements),
+    async () => {
+      const [nodes, ports] = [new ScriptedNodes(), await claimBasePort()]
+      const places = { port: ports.port + 1, plainPort: ports.port + 2 }
+      const balancer = await shipped.start({ nodes: await nodes.open(), ...places })
+      const client = new WebClient(balancer.address)
+      onTestFinished(async () => {
+        client.close()
+        await nodes.close()
+        await balancer.close()
+        await ports.release()
+      })
+      nodes.paused.add('b')
+      await vi.waitFor(
+        async () => {
+          for (let count = 0; count < 12; count += 1) {
+            const [stuckCount, receivedCount] = [nodes.stuckCount, nodes.received.length]
+            client.request('/').catch(() => undefined)
+            await vi.waitUntil(() => nodes.stuckCount > stuckCount || nodes.received.length > receivedCount)
+            expect(nodes.stuckCount).toBe(stuckCount)
+          }
+        },
+        { timeout: 20_000, interval: 250 },
+      )
+    },
+  )
+
   describe(`${shipped.name} with the configuration in deploy/`, needs(...shipped.requirements), () => {
     const nodes = new ScriptedNodes()
     let ports: BasePort

@@ -133,9 +133,23 @@ function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
   throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
 }
 
-function findInPath(shop: AppContext, context: Context): VariantInfo {
+/** Repeats a lookup that finds nothing on the newest catalog, because a client takes 404 as final. */
+async function findCurrent<Found>({ node }: AppContext, find: () => Found): Promise<Found> {
+  try {
+    return find()
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    await node.catalog.catchUp()
+    return find()
+  }
+}
+
+function findInPath(shop: AppContext, context: Context): Promise<VariantInfo> {
   const name = pathId(context, 'variant', parseSku, 'variant')
-  return shop.node.catalog.variant(name as string as VariantId) ?? findBySku(shop, name, 'variant')
+  return findCurrent(
+    shop,
+    () => shop.node.catalog.variant(name as string as VariantId) ?? findBySku(shop, name, 'variant'),
+  )
 }
 
 function findInBatch(
@@ -233,10 +247,12 @@ export const stockRoutes = [
     responses: { 200: z.object({ items: z.array(stockResponse) }) },
     problems: catalogWriteProblems,
     handler: async ({ shop, context, body }) => {
-      const requested = body.changes.map((fields, at) => {
-        const path = `changes.${at}.`
-        return { info: findInBatch(shop, fields, path), fields, path }
-      })
+      const requested = await findCurrent(shop, () =>
+        body.changes.map((fields, at) => {
+          const path = `changes.${at}.`
+          return { info: findInBatch(shop, fields, path), fields, path }
+        }),
+      )
       return shop.responses.json({ items: await update(shop, context, requested) })
     },
   }),
@@ -245,7 +261,7 @@ export const stockRoutes = [
     responses: { 200: stockResponse },
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context }) => {
-      const [item] = await readLevels(shop, [toStockItem(findInPath(shop, context), null)])
+      const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)])
       return shop.responses.json(serializeStock(item!))
     },
   }),
@@ -257,7 +273,7 @@ export const stockRoutes = [
     problems: catalogWriteProblems,
     handler: async ({ shop, context, body }) => {
       const [item] = await update(shop, context, [
-        { info: findInPath(shop, context), fields: body, path: '' },
+        { info: await findInPath(shop, context), fields: body, path: '' },
       ])
       return shop.responses.json(item!)
     },

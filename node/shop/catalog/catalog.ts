@@ -206,6 +206,22 @@ export class CatalogService {
     return this.#waitUntilApplied(version, behindWaitMs)
   }
 
+  /** Waits until this node has the newest committed version. @throws SoukError `no-primary`, `behind` */
+  async catchUp(): Promise<void> {
+    const { items } = await this.#options.log.query(
+      historyQuery,
+      { limit: 1 },
+      { timeoutMs: historyTimeoutMs },
+    )
+    if (await this.#waitUntilApplied(items[0]?.version ?? 0, behindWaitMs)) return
+    throw new SoukError(
+      'behind',
+      'this node does not have the newest catalog yet',
+      {},
+      { retryAfterSeconds: 1 },
+    )
+  }
+
   async #waitUntilApplied(version: number, waitMs: number): Promise<boolean> {
     const own = this.#options.replicator.version
     return (

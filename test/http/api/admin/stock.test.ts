@@ -1,7 +1,7 @@
 /** The admin API for stock. */
 
-import { expect, test } from 'vitest'
-import { asAdmin, fetchFrom, lamp, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { expect, test, vi } from 'vitest'
+import { asAdmin, fetchFrom, lamp, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 const get = (app: TestNode, path: string) => fetchFrom(app, `/api/admin/${path}`, { headers: asAdmin })
 
@@ -14,6 +14,17 @@ function send(app: TestNode, name: string, json: object, key?: string) {
 
 const put = (app: TestNode, handle: string, json: object) =>
   fetchFrom(app, `/api/admin/products/${handle}`, { method: 'PUT', headers: asAdmin, json })
+
+test('a node that may lack a variant does not say that there is none', { tags: 'scale' }, async () => {
+  const { cluster, apps } = await startShop({ nodes: 3 })
+  const [first, , last] = apps as [TestNode, TestNode, TestNode]
+  await vi.waitUntil(() => cluster.voters().length === 3, 10_000)
+  cluster.isolate(cluster.host('n3'))
+  await put(first, 'lamp', lamp)
+  const change = { quantity: 3, expectedQuantity: '*' }
+  expect((await send(last, 'LAMP', change)).status).toBe(503)
+  expect((await send(first, 'VASE', change)).status).toBe(404)
+})
 
 test('a quantity is set only by a client that has seen the current one', async () => {
   const { app } = await stockedShop()

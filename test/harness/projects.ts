@@ -98,7 +98,7 @@ const projects: readonly Project[] = [
   {
     name: 'load',
     globs: [
-      'chaos/{chaos,harness/leftovers}.test.ts',
+      'chaos/{chaos,healing,harness/leftovers}.test.ts',
       'processes/{snapshot,flash-sale,balancers/balanced-shoppers}.test.ts',
     ],
     isQuick: false,

@@ -133,6 +133,12 @@ export class ConnectionTracker {
     })
   }
 
+  /** Aborts a connection, without waiting for what it has queued. */
+  abort(entry: PeerConnection, reason: string): void {
+    const connection = this.findConnection(entry)
+    if (connection !== undefined) this.#abort(connection, reason)
+  }
+
   /**
    * Pings connections that received nothing since the last call, and aborts those that time out. Replaces libp2p's
    * connection monitor, which also pings busy connections.

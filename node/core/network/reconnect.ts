@@ -82,6 +82,19 @@ export class Reconnector {
     return [...this.#targets].filter(([, target]) => target.isDisconnected).map(([id]) => id)
   }
 
+  /** The members other than this node. */
+  get peers(): Peer[] {
+    return [...this.#targets.values()].map(({ peer }) => peer)
+  }
+
+  /** Resets the peer's backoff, because it accepts connections again. */
+  onReachable(id: MemberId): void {
+    const target = this.#targets.get(id)
+    if (target === undefined || !this.#running) return
+    target.attempts = 0
+    if (this.#options.selfId < id) this.#schedule(target, this.#nextDelayMs(target))
+  }
+
   /** Resets the peer's backoff after a successful handshake. */
   onConnected(id: MemberId): void {
     const target = this.#targets.get(id)

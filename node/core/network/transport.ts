@@ -30,6 +30,7 @@ import {
 } from './libp2p-node.ts'
 import { findListenHosts } from './listen.ts'
 import type { PeerRequest } from './messages.ts'
+import { PathMonitor } from './path-monitor.ts'
 import type { PeerConnection } from './peer-connection.ts'
 import { PeerTable } from './peer-table.ts'
 import { PendingConnections } from './pending-connections.ts'
@@ -43,7 +44,7 @@ import type {
 } from './port.ts'
 import { probe } from './probe.ts'
 import { Reconnector, type Peer } from './reconnect.ts'
-import { Router } from './relay/router.ts'
+import { Router, isSilent } from './relay/router.ts'
 import { notSentError } from './requests.ts'
 
 export { createIdentity } from './identity.ts'
@@ -91,6 +92,9 @@ class Libp2pTransport implements Transport {
   readonly #gossipPeers = new GossipPeerFilter((connection) => this.#awaitHandshake(connection))
   /** In-flight dials to addresses whose peer id is unknown. */
   readonly #dials = new Map<string, Promise<PeerConnection>>()
+  /** Cancels the in-flight dial to each member. */
+  readonly #memberDials = new Map<MemberId, AbortController>()
+  readonly #paths: PathMonitor
   #node: Libp2pNode | null = null
   #gossip: Gossip | null = null
   #cancelMaintenance: CancelTimer = () => undefined
@@ -131,6 +135,12 @@ class Libp2pTransport implements Transport {
       dial: (peer) => this.#connect(peer.p2p, peer.id, dialTimeoutMs),
       hasConnection: (peer) => this.#table.directConnections(peer).length > 0,
     })
+    this.#paths = new PathMonitor({
+      clock,
+      listSilent: () => this.#listSilent(),
+      probe: (p2p) => this.probe(p2p),
+      onHealed: (peer) => this.#redial(peer),
+    })
   }
 
   async start(handlers: TransportHandlers): Promise<void> {
@@ -163,6 +173,7 @@ class Libp2pTransport implements Transport {
     this.#joinGossip()
     this.#reconnector.start()
     this.routing.start()
+    this.#paths.start()
     this.#scheduleMaintenance()
   }
 
@@ -171,6 +182,7 @@ class Libp2pTransport implements Transport {
     this.#connections.stop()
     this.#reconnector.stop()
     this.routing.stop()
+    this.#paths.stop()
     this.#cancelMaintenance()
     await this.#gossip?.flushed()
     this.#table.stop()
@@ -252,20 +264,41 @@ class Libp2pTransport implements Transport {
   async #open(p2p: string, peer: MemberId | null, timeoutMs: number): Promise<PeerConnection> {
     if (this.#node === null || this.#stopped) throw notSentError('internal', 'this node is not started')
     let connection: Connection
+    const canceler = new AbortController()
+    if (peer !== null) this.#memberDials.set(peer, canceler)
     try {
       const addresses = await resolveDialTargets(p2p, peer, this.#resolver, AbortSignal.timeout(timeoutMs))
       // libp2p dials addresses sequentially, so extend the deadline in case the first ones drop packets.
       const signal = AbortSignal.timeout(timeoutMs + (addresses.length - 1) * dialTimeoutMs)
-      connection = await this.#node.dial(addresses, { signal })
+      connection = await this.#node.dial(addresses, { signal: AbortSignal.any([signal, canceler.signal]) })
     } catch (error) {
       if (isSoukError(error)) throw error
       const data = { notSent: true, self: isSelfDial(error) }
       throw new SoukError('internal', `can't connect to ${p2p}: ${String(error)}`, data, { cause: error })
+    } finally {
+      if (peer !== null) this.#memberDials.delete(peer)
     }
     const entry = this.#connections.findEntry(connection)
     if (entry === undefined) throw notSentError('internal', `${p2p} closed the connection at once`)
     entry.address = p2p
     return entry
+  }
+
+  #listSilent(): Peer[] {
+    const { peers, disconnected } = this.#reconnector
+    return peers.filter(({ id }) => {
+      const connections = this.#table.directConnections(id)
+      // A member that is being dialed for the first time has no outage.
+      return connections.length === 0 ? disconnected.includes(id) : connections.every(isSilent)
+    })
+  }
+
+  /** Replaces the connections and the dial that wait for TCP's next retransmission. */
+  #redial(peer: MemberId): void {
+    this.#reconnector.onReachable(peer)
+    this.#memberDials.get(peer)?.abort()
+    for (const connection of this.#table.directConnections(peer).filter(isSilent))
+      this.#connections.abort(connection, 'the path works again, but this connection is silent')
   }
 
   #joinGossip(): void {

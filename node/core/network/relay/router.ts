@@ -139,12 +139,17 @@ export class Router {
   }
 }
 
+/** Returns whether a connection has received nothing for longer than a healthy one would. */
+export function isSilent({ idleTicks }: PeerConnection): boolean {
+  return idleTicks >= pingAfterTicks
+}
+
 /** Runs one liveness check: increments `idleTicks`, pings if due, and returns whether the connection is alive. */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
   // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout covers that.
   if (connection.relay === null && link?.hasProof !== true) return true
   connection.idleTicks += 1
-  if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })
+  if (connection.open && isSilent(connection)) link?.send({ kind: 'ping' })
   return connection.idleTicks < failAfterTicks
 }

@@ -35,18 +35,22 @@ export class Mailboxes {
 
   /** Sets the sender, and waits until e-mail is on. Call it before any order is placed. */
   async open(): Promise<void> {
-    await this.#setSender('shop@chaos.test', 0)
+    await this.#setSender('shop@chaos.test')
     await until('e-mail is on', async () => {
       const status = await this.#cluster.administer('/api/admin/mail', { method: 'GET' })
       return (status.json as { enabled: boolean }).enabled ? null : 'it is off'
     })
   }
 
-  async #setSender(senderAddress: string, revision: number): Promise<void> {
+  async #setSender(senderAddress: string): Promise<void> {
     // The shoppers place more unpaid orders than the default limits would confirm.
     const limits = { unverifiedPerAddressMax: 100_000, unverifiedPerHourMax: 100_000 }
-    const json = { senderAddress, merchantAddress: null, ...limits, revision }
-    await this.#cluster.administer('/api/admin/mail/settings', { method: 'PUT', json })
+    const json = { senderAddress, merchantAddress: null, ...limits }
+    await this.#cluster.administer('/api/admin/mail/settings', {
+      method: 'PUT',
+      headers: { 'if-match': '*' },
+      json,
+    })
   }
 
   /** Ends the failures, because each one doubles the wait for an e-mail. */
@@ -79,7 +83,7 @@ export class Mailboxes {
     )
     this.#server.defers = () => false
     // A changed setting ends the backoff.
-    await this.#setSender('orders@chaos.test', 1)
+    await this.#setSender('orders@chaos.test')
     await noteStuck(this.#cluster, () =>
       until('every order is confirmed', async () => [...compareWithMailbox(read())][0] ?? null),
     )

@@ -82,6 +82,7 @@ const requiredResponses = [
   'orders decided refused discount-invalid',
   'orders decided refused not-shippable',
   'orders decided refused total-changed',
+  'orders decided refused unpaid-limit',
   'orders sold out without a log entry',
   'restocks done',
   'cancellations done',

@@ -2,7 +2,7 @@
 
 import { productionLimits } from '../../node/core/log/limits.ts'
 import type { UserId } from '../../node/util/ids.ts'
-import { checkShopBooks } from './checkers/book-checks.ts'
+import { checkShopBooks, checkUnpaidUnits } from './checkers/book-checks.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { InvariantChecker } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
@@ -20,6 +20,7 @@ import { BackupClient } from './clients/backup-client.ts'
 import { Cashier } from './clients/cashier.ts'
 import { Client, type Tally } from './clients/client.ts'
 import { EventConsumers } from './clients/event-consumers.ts'
+import { Hoarder } from './clients/hoarder.ts'
 import { ImageUploader } from './clients/image-uploader.ts'
 import { Mailboxes } from './clients/mailboxes.ts'
 import { Merchant } from './clients/merchant.ts'
@@ -107,6 +108,7 @@ class Simulation {
   readonly merchant: Merchant
   readonly manager: StoreManager
   readonly shoppers: SimShopper[]
+  readonly hoarder: SimShopper
   readonly owner: AccountOwner
   readonly officer: PrivacyOfficer
   readonly backups: BackupClient
@@ -134,6 +136,8 @@ class Simulation {
     this.shoppers = Array.from({ length: count }, (_, index) =>
       this.#shopper(`s${index + 1}`, index % 3 === 0),
     )
+    this.hoarder = this.#shopper('hoarder', false, Hoarder)
+    this.shoppers.push(this.hoarder)
     const device = new Client(this.cluster, random.fork('owner’s devices'), this.tally)
     this.owner = new AccountOwner(this.cluster, device, random.fork('owner'))
     this.backups = new BackupClient(this.cluster, random.fork('archivist'), this.shoppers)
@@ -194,6 +198,7 @@ class Simulation {
     checkCatalogRows(cluster)
     checkOrderPrices(cluster)
     checkShopBooks(cluster, this.manager, this.cashier.documents)
+    checkUnpaidUnits(cluster, this.manager, this.hoarder)
     await this.#checkEventConsumers()
     await this.#checkNewOrder()
     await checkCutLink(this.scene, cluster.random.pick(this.merchant.variants))
@@ -343,10 +348,10 @@ class Simulation {
       )
   }
 
-  #shopper(name: string, hasAccount: boolean): SimShopper {
+  #shopper(name: string, hasAccount: boolean, Shopper = SimShopper): SimShopper {
     const { cluster, client, merchant: shop, manager } = this
     const random = cluster.random.fork(name)
-    return new SimShopper({ name, cluster, client, shop, manager, random, hasAccount })
+    return new Shopper({ name, cluster, client, shop, manager, random, hasAccount })
   }
 
   result(): SimulationResult {

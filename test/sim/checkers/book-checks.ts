@@ -1,9 +1,11 @@
-/** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20). */
+/** Reads the books of a simulated shop from its voters' tables, and checks them (P7, P17 to P20, P23). */
 
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { hoarderClient } from '../clients/hoarder.ts'
 import { wasPlaced } from '../clients/order-book.ts'
-import type { StoreManager } from '../clients/store-manager.ts'
+import type { SimShopper } from '../clients/shopper.ts'
+import { unpaidUnitsMax, type StoreManager } from '../clients/store-manager.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
 import { checkBooks, countCoverage, type BookedDocument, type BookedOrder, type Books } from './books.ts'
@@ -64,6 +66,22 @@ export function checkShopBooks(
     cluster.violation(text)
   for (const [what, count] of Object.entries(countCoverage(first))) if (count > 0) cluster.count(what)
   if (earlier.length > 0) cluster.count('documents read twice')
+}
+
+/** Checks that the hoarder's unpaid orders are within the limit, and that every voter counts exactly their units (P23). */
+export function checkUnpaidUnits(cluster: Cluster, { supplied }: StoreManager, hoarder: SimShopper): void {
+  for (const { incarnation } of voters(cluster.incarnations())) {
+    // An order that was canceled and is open again has the consent of staff.
+    const units = [...allOrders(incarnation).values()]
+      .filter(({ user, status }) => user === hoarder.user && status === 'placed')
+      .filter(({ history }) => history.every(({ status }) => status !== 'cancelled'))
+      .flatMap(({ lines }) => lines.filter(({ variant }) => supplied.has(variant)))
+      .reduce((sum, { quantity }) => sum + quantity, 0)
+    const totals = incarnation.stores.shop.unpaid.getTotals(hoarderClient, 'variant')
+    const counted = totals.values().reduce((sum, count) => sum + count, 0)
+    if (units > unpaidUnitsMax || units !== counted)
+      cluster.violation(`P23: the hoarder has ${units} unpaid units of ${unpaidUnitsMax}, and ${counted} are counted`)
+  }
 }
 
 /** Describes a variant that a node has oversold, or a code that it has used too often. Returns null if there is none. */

@@ -24,7 +24,7 @@ export type SimShopperOptions = {
 }
 
 /** What a shopper chooses at checkout. */
-export type Choices = Pick<OrderRequest, 'contact' | 'shippingMethod' | 'discountCode'>
+export type Choices = Pick<OrderRequest, 'contact' | 'shippingMethod' | 'discountCode' | 'client'>
 
 /** Attempts are 500 ms apart. */
 const buyingAttemptsMax = 5

@@ -10,6 +10,8 @@ import type { Client } from './client.ts'
 
 type Restock = { readonly id: CommandId; readonly change: StockChange; readonly units: number }
 
+/** The limit on the units in one client's unpaid orders. */
+export const unpaidUnitsMax = 3
 const trackedCount = 3
 /** Attempts at a request that must succeed, 200 ms apart. */
 const attemptsMax = 20
@@ -82,7 +84,7 @@ export class StoreManager {
   /** Sets other rates and another seller. Returns true if the change was acknowledged. */
   async configure(): Promise<boolean> {
     this.isOpen = true
-    const settings = drawCheckoutSettings(this.#random)
+    const settings = { ...drawCheckoutSettings(this.#random), unpaidUnitsMax }
     return await this.#call('checkout settings', ({ quotes }) =>
       quotes.configure(settings, quotes.settings().revision),
     )

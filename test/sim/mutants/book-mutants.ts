@@ -10,6 +10,8 @@ import { InvoiceTable } from '../../../node/shop/invoices/invoices-table.ts'
 import * as orderApply from '../../../node/shop/orders/apply.ts'
 import * as ledger from '../../../node/shop/orders/ledger.ts'
 import * as stateMachine from '../../../node/shop/orders/state-machine.ts'
+import * as unpaidLimits from '../../../node/shop/orders/unpaid-limits.ts'
+import { UnpaidTable } from '../../../node/shop/orders/unpaid-table.ts'
 import type { Seller } from '../../../node/shop/quotes/checkout-settings.ts'
 import { PricingTable } from '../../../node/shop/quotes/pricing-table.ts'
 import * as totals from '../../../node/shop/quotes/totals.ts'
@@ -17,8 +19,9 @@ import { AvailabilityTable } from '../../../node/shop/stock/availability-table.t
 import * as stockRules from '../../../node/shop/stock/stock.ts'
 import { hourMs, type OrderId } from '../../../node/util/ids.ts'
 import { takeBackup } from '../../fixtures/backups.ts'
-import { checkShopBooks } from '../checkers/book-checks.ts'
+import { checkShopBooks, checkUnpaidUnits } from '../checkers/book-checks.ts'
 import { checkOrders } from '../checkers/convergence.ts'
+import { hoarderClient } from '../clients/hoarder.ts'
 import type { Choices } from '../clients/shopper.ts'
 import { restoreTwice } from '../faults/second-restore.ts'
 import { mutate } from './mutations.ts'
@@ -86,6 +89,20 @@ const lastUse: Scenario = {
     await buy(simulation, 1, withCode)
     await buy(simulation, 1, withCode)
     await check(simulation)
+  },
+}
+
+/** One client may have three units unpaid. It pays for two, and then orders two more twice. */
+const hoarding: Scenario = {
+  async run(simulation) {
+    const { cashier, cluster, manager, shopper } = simulation
+    const hoard = (): Promise<OrderId> => buy(simulation, 2, { client: hoarderClient })
+    await openShop(simulation, 20)
+    assert(await simulation.finish(cashier.send(await hoard(), { to: 'paid' })))
+    await hoard()
+    await hoard()
+    await check(simulation)
+    checkUnpaidUnits(cluster, manager, shopper)
   },
 }
 
@@ -166,7 +183,7 @@ const invoicing: Scenario = {
   },
 }
 
-/** Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds or invoices (P7, P17 to P20). */
+/** Mutants that charge an unseen total, or break a guarantee of stock, codes, refunds or invoices (P7, P17 to P20, P23). */
 export const bookMutants: readonly Mutant[] = [
   {
     name: 'applying an order accepts a total that has changed',
@@ -209,6 +226,18 @@ export const bookMutants: readonly Mutant[] = [
     scenario: expiry,
     violation: /P18: the code CODE-1 counts 1 uses, and 0 orders hold it/,
     apply: () => mutate(DiscountTable.prototype, 'release', () => undefined),
+  },
+  {
+    name: 'a client may reserve any number of units',
+    scenario: hoarding,
+    violation: /P23: the hoarder has 4 unpaid units of 3/,
+    apply: () => mutate(unpaidLimits, 'checkUnpaidUnits', () => null),
+  },
+  {
+    name: 'a paid order still counts against its client',
+    scenario: hoarding,
+    violation: /P23: the hoarder has 0 unpaid units of 3, and 2 are counted/,
+    apply: () => mutate(UnpaidTable.prototype, 'delete', () => undefined),
   },
   {
     name: 'a refund ignores earlier refunds',

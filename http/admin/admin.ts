@@ -21,6 +21,7 @@ import { loginPages } from './login.ts'
 import { mailPages } from './mail/page.ts'
 import { memberPages } from './member-pages.ts'
 import { orderAddressPages } from './orders/address.ts'
+import { cancelPages } from './orders/cancel.ts'
 import { invoiceListPages } from './orders/invoice-list.ts'
 import { invoicePages } from './orders/invoices.ts'
 import { orderListPages } from './orders/list.ts'
@@ -62,8 +63,9 @@ export const adminPages = [
   ...feedPages,
   ...stockPages,
   ...orderListPages,
-  // `shipPages` and `printPages` must precede `orderPages`, whose `:id` route would also match their paths.
+  // `shipPages`, `cancelPages` and `printPages` must precede `orderPages`, whose `:id` route would also match their paths.
   ...shipPages,
+  ...cancelPages,
   ...printPages,
   ...orderPages,
   ...refundPages,

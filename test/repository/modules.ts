@@ -168,6 +168,7 @@ export const pureFiles = [
   'shop/monitoring/health',
   'shop/monitoring/replication-issues',
   'shop/orders/apply-change',
+  'shop/orders/deletion',
   'shop/orders/intent',
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',

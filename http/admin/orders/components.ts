@@ -70,6 +70,7 @@ export const paymentLabels = {
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
   const { status, history, lines } = order
+  if (order.isDeleted === true) return 'Deleted as spam'
   if (status === 'placed' && order.isPaymentProcessing === true) return 'Payment processing'
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return 'Awaiting payment'
   if (status === 'cancelled' && history.some((entry) => entry.status === status && entry.by === 'system'))

@@ -1,4 +1,4 @@
-/** The admin order list, with filters and bulk actions for shipping and printing. */
+/** The admin order list, with filters and bulk actions for shipping, printing, canceling and deleting. */
 
 import { randomUUID } from 'node:crypto'
 import { getCookie } from 'hono/cookie'
@@ -113,12 +113,17 @@ const printButton = (sheet: string, label: string): Html =>
     ${label}
   </button>`
 
+const endButton = (action: string, label: string): Html =>
+  html`<button class="secondary outline" formaction="/admin/orders/${action}">${label}</button>`
+
 /** Renders the order list's bulk actions. The ship buttons appear only on tabs that can list shippable orders. */
 const actions = ({ status = '', payment }: FormValues): Html =>
   html`<div class="actions" role="toolbar" aria-label="Bulk actions">
     <span class="count" role="status"></span>
     ${payment !== 'refund-due' && payment !== 'refunded' && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
     ${printButton('slip', 'Packing slips')} ${printButton('invoice', 'Invoices')}
+    ${['', 'placed', 'paid'].includes(status) && payment !== 'refund-due' ? endButton('cancel', 'Cancel…') : ''}
+    ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? endButton('delete', 'Delete as spam…') : ''}
   </div>`
 
 function emptyText({ payments }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
@@ -140,10 +145,10 @@ function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html 
   </form>`
 }
 
-/** Renders the success notice after the redirect from bulk shipping. */
-function shippedNotice(count: string | undefined): Html | '' {
+/** Renders the success notice after the redirect from a bulk action. */
+function doneNotice([done, count]: [string, string | undefined]): Html | '' {
   if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
-  return html`<p class="notice done" role="status">${formatCount(Number(count), 'order')} shipped.</p>`
+  return html`<p class="notice done" role="status">${formatCount(Number(count), 'order')} ${done}.</p>`
 }
 
 /** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
@@ -157,7 +162,7 @@ function restoreFilter(text: string | undefined): FormValues {
 async function ordersView({ shop, context }: AdminVisit): Promise<View | Response> {
   if (Object.keys(context.req.query()).length === 0)
     return seeOther(shop, listHref(restoreFilter(getCookie(context, filterCookie))))
-  const { shipped, ...given } = nonEmptyQuery(context)
+  const { shipped, canceled, deleted, ...given } = nonEmptyQuery(context)
   const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
   const found = await shop.node.orders.list(toOrderQuery(shop, query))
   const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
@@ -180,7 +185,8 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
         <a href="${exportHref('jsonl')}">JSON Lines</a>
       </p>
     </header>
-    ${shippedNotice(shipped)} ${staleNotice(found)} ${tabs('Status', links)} ${filterForm(filter)}
+    ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
+    ${tabs('Status', links)} ${filterForm(filter)}
     ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
     ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())

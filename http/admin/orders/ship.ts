@@ -42,7 +42,7 @@ export function parseShipment(carrier = '', tracking = ''): Shipment {
 }
 
 /** Returns the form's `back` URL if it is an order list URL, else `/admin/orders`, to prevent an open redirect. */
-function returnHref({ back = '' }: FormValues): string {
+export function returnHref({ back = '' }: FormValues): string {
   return back.startsWith('/admin/orders?') ? back : '/admin/orders'
 }
 
@@ -88,7 +88,8 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
   return { title, body }
 }
 
-function emptySelectionView(form: FormValues): View {
+/** Renders the response to a bulk action without any order. */
+export function emptySelectionView(form: FormValues): View {
   const body = html`<h1>No orders selected</h1>
     <p>Select at least one order. <a href="${returnHref(form)}">Back to orders</a></p>`
   return { title: 'No orders selected', body, status: 400 }

@@ -129,6 +129,16 @@ export const adminOrderRoutes = [
       return respondWithOrder(shop, order)
     },
   }),
+  administrator('orders:write').delete('/api/admin/orders/{id}', {
+    summary:
+      'Delete an order as spam: cancel it without an email, erase its contact, and take it off all lists',
+    responses: { 204: 'Deleted' },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, staff }) => {
+      await shop.node.orders.delete(pathOrder(context), staff.name)
+      return shop.responses.empty(204)
+    },
+  }),
   administrator('orders:read').get('/api/admin/carts/{user}', {
     summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
     query: adminOrdersQuery.pick({ local: true }),

@@ -6,8 +6,9 @@ import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { applyCorrection, applyExpiry, applyInvoice, applyTransition } from './apply-change.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
+import { applyDeletion } from './deletion.ts'
 import { orderIntentSchema } from './intent.ts'
-import { correctionBody, transitionBody } from './order-change.ts'
+import { correctionBody, deletionBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getOrderAtRevision } from './state-machine.ts'
@@ -72,6 +73,9 @@ export const correctOrder = command('order.correct', {
   ...resultByReference,
 })
 
+/** Deletes an order as spam. It is idempotent per order id, forever. */
+export const deleteOrder = command('order.delete', { level: 1, body: deletionBody, apply: applyDeletion })
+
 /** Cancels an order if it is still unpaid after its deadline. */
 export const expireOrder = command('order.expire', {
   level: 1,
@@ -93,6 +97,7 @@ export const orderCommands = [
   markLateRefusal,
   transitionOrder,
   correctOrder,
+  deleteOrder,
   expireOrder,
   invoiceOrder,
 ]

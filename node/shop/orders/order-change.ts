@@ -52,3 +52,8 @@ export const correctionBody = transitionBody
   .extend({ contact: contactSchema })
 /** The body of `order.correct`. */
 export type CorrectionBody = z.infer<typeof correctionBody>
+
+/** Schema of the body of `order.delete`. */
+export const deletionBody = transitionBody.pick({ order: true, by: true })
+/** The body of `order.delete`. */
+export type DeletionBody = z.infer<typeof deletionBody>

@@ -30,6 +30,8 @@ const isOpen = `status IN ('placed', 'paid')`
 /** How an open order has yet to be paid: its method, `none` if it has no method, or `paid` if nothing is due. */
 const dueMethod = `iif(status = 'placed' AND json_extract(json, '$.total') > 0,
   ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')`
+/** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
+const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
 
 /** A stored order joined with its personal data. */
 export type OrderRow = {
@@ -211,7 +213,7 @@ function selectMatches(
   candidates: readonly LogIndex[],
   { pass, limit }: { readonly pass: Pass; readonly limit: number },
 ): LogIndex[] {
-  const checks = ['true', ...filters.map(({ check }) => check)].join(' AND ')
+  const checks = [isListed, ...filters.map(({ check }) => check)].join(' AND ')
   const bound = [JSON.stringify(candidates), ...filters.flatMap(({ values }) => values), limit]
   const select = 'SELECT log_index FROM (SELECT value AS log_index FROM json_each(?))'
   if (search === null)

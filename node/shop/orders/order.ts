@@ -144,6 +144,8 @@ export const orderRecordSchema = z.object({
   newTotal: z.int().optional(),
   /** Set on a refused order whose request ended without that result, as with a 202. The shopper must be told. */
   isRefusedLate: z.literal(true).optional(),
+  /** Set if staff deleted the order as spam. It is in no list, unless money arrives for it. */
+  isDeleted: z.literal(true).optional(),
   /** Absent until a payment is recorded. */
   payment: orderPaymentSchema.optional(),
   /** The length is the order's revision. */
@@ -155,6 +157,12 @@ export const orderRecordSchema = z.object({
 })
 /** An order with its lines, status history and personal data. */
 export type OrderRecord = z.infer<typeof orderRecordSchema>
+
+/** Returns why the shop must keep an order, or null. An invoice is another reason, which the order does not show. */
+export function findReasonToKeep({ payment, isPaymentProcessing, history }: OrderRecord): string | null {
+  if (payment !== undefined || isPaymentProcessing === true) return 'it has a payment'
+  return history.some(({ status }) => status === 'shipped') ? 'it has shipped' : null
+}
 
 /** Returns whether the shop owes neither goods nor money for the order, so its contact data may be erased. */
 export function isClosed(order: { status: OrderStatus; payment?: OrderPayment | null | undefined }): boolean {

@@ -20,7 +20,7 @@ import {
   pendingOrder,
   withContact,
 } from './checkout.ts'
-import { correctOrder, invoiceOrder, transitionOrder } from './commands.ts'
+import { correctOrder, deleteOrder, invoiceOrder, transitionOrder } from './commands.ts'
 import { expireUnpaidOrders } from './expiry.ts'
 import { findImpliedStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
@@ -341,6 +341,11 @@ export class OrderService {
   /** Replaces an order's contact. Throws like `change`. */
   async correctContact(id: OrderId, correction: Omit<CorrectionBody, 'order'>): Promise<OrderRecord> {
     return await this.#addContact(await this.#context.log.submit(correctOrder, { order: id, ...correction }))
+  }
+
+  /** Deletes an order as spam. @throws `conflict` if it has a payment or an invoice, or has shipped */
+  async delete(id: OrderId, by: string): Promise<void> {
+    await this.#context.log.submit(deleteOrder, { order: id, by })
   }
 
   /**

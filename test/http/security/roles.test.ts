@@ -66,6 +66,7 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or GET /api/admin/orders/export
     o-or GET /api/admin/orders/{id}
     o-o- PATCH /api/admin/orders/{id}
+    o-o- DELETE /api/admin/orders/{id}
     o-or GET /api/admin/carts/{user}
     o-or GET /api/admin/invoices
     o-or GET /api/admin/invoices/export
@@ -201,6 +202,8 @@ test('admin pages have the same permissions as the API', () => {
     o-or GET /admin/orders/export
     o-o- POST /admin/orders/ship
     o-o- POST /admin/orders/parcels
+    o-o- POST /admin/orders/cancel
+    o-o- POST /admin/orders/delete
     o-o- POST /admin/orders/print
     o-or GET /admin/orders/:id/slip
     o-or GET /admin/orders/:id

@@ -80,7 +80,9 @@ export function checkUnpaidUnits(cluster: Cluster, { supplied }: StoreManager, h
     const totals = incarnation.stores.shop.unpaid.getTotals(hoarderClient, 'variant')
     const counted = totals.values().reduce((sum, count) => sum + count, 0)
     if (units > unpaidUnitsMax || units !== counted)
-      cluster.violation(`P23: the hoarder has ${units} unpaid units of ${unpaidUnitsMax}, and ${counted} are counted`)
+      cluster.violation(
+        `P23: the hoarder has ${units} unpaid units of ${unpaidUnitsMax}, and ${counted} are counted`,
+      )
   }
 }
 

@@ -20,7 +20,7 @@ import {
   type SessionDocument,
 } from './workload/responses.ts'
 import type { ChaosShopper } from './workload/shopper.ts'
-import type { StoreManager } from './workload/store-manager.ts'
+import { unpaidUnitsMax, type StoreManager } from './workload/store-manager.ts'
 
 /** Ample for anti-entropy, which runs every two seconds, and for deciding pending orders. */
 const settleTimeoutMs = 60_000
@@ -197,6 +197,7 @@ export async function recordBooks(
         uses: discounts.find(({ code }) => code === sent.code)?.uses ?? 0,
       })),
       documents: await readDocuments(cluster, host),
+      unpaidUnitsMax,
     }
     recorder.add({ type: 'final', of: 'books', books, earlier: cashier.documents, atMs: recorder.nowMs() })
   })

@@ -63,6 +63,15 @@ export const bookCorruptions: CorruptionCase[] = [
     corrupt: corruptBooks(() => ({ stock: [{ variant: 'A', quantity: 0, supplied: 6 }] })),
   },
   {
+    what: 'a client reserves more than the limit',
+    guarantee: 'P23',
+    words: /3 unpaid units of 2/,
+    corrupt: corruptBooks(({ orders }) => ({
+      orders: orders.with(0, { ...orders[0]!, status: 'placed', history: [{ status: 'placed' }] }),
+      unpaidUnitsMax: 2,
+    })),
+  },
+  {
     what: 'a variant is oversold',
     guarantee: 'P17',
     words: /oversold/,

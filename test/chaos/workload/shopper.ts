@@ -263,6 +263,7 @@ export class ChaosShopper {
     const { shortages = [] } = (done.response.json ?? {}) as { shortages?: { sku: string }[] }
     for (const { sku } of shortages)
       if (!this.#isLost) await this.#change('cart.remove', 'DELETE', `/api/cart/items/${sku}`, { sku })
+    if (done.attempt.problem === 'unpaid-limit' && !this.#isLost) await this.#act('clear')
   }
 
   /** Resends an earlier order with the same idempotency key, which must not change it. */

@@ -11,6 +11,8 @@ import { toMoney } from './responses.ts'
 
 const [thinkMinMs, thinkMaxMs] = [500, 2_500]
 const timeoutMs = 3_000
+/** All shoppers have one IP address, and leave many orders unpaid, so together they hoard up to this limit (P23). */
+export const unpaidUnitsMax = 20
 
 /** What an admin client needs. */
 export type StaffOptions = {
@@ -76,7 +78,7 @@ export class StoreManager {
         freeFrom: freeFrom === null ? null : toMoney(freeFrom),
       }
     })
-    const json = { ...settings, shippingRates }
+    const json = { ...settings, shippingRates, unpaidUnitsMax }
     return { path: '/api/admin/checkout-settings', request: { method: 'PUT', json } }
   }
 

@@ -2,13 +2,21 @@
 
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
 import { hoarderClient } from '../clients/hoarder.ts'
 import { wasPlaced } from '../clients/order-book.ts'
 import type { SimShopper } from '../clients/shopper.ts'
 import { unpaidUnitsMax, type StoreManager } from '../clients/store-manager.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { SimIncarnation } from '../machines/host.ts'
-import { checkBooks, countCoverage, type BookedDocument, type BookedOrder, type Books } from './books.ts'
+import {
+  checkBooks,
+  countCoverage,
+  countUnpaidUnits,
+  type BookedDocument,
+  type BookedOrder,
+  type Books,
+} from './books.ts'
 import { allOrders, voters } from './convergence.ts'
 
 /** Converts an invoice or credit note for the checks. The mark of a retained buyer is not part of the document. */
@@ -69,14 +77,12 @@ export function checkShopBooks(
 }
 
 /** Checks that the hoarder's unpaid orders are within the limit, and that every voter counts exactly their units (P23). */
-export function checkUnpaidUnits(cluster: Cluster, { supplied }: StoreManager, hoarder: SimShopper): void {
+export function checkUnpaidUnits(cluster: Cluster, manager: StoreManager, hoarder: SimShopper): void {
   for (const { incarnation } of voters(cluster.incarnations())) {
-    // An order that was canceled and is open again has the consent of staff.
-    const units = [...allOrders(incarnation).values()]
-      .filter(({ user, status }) => user === hoarder.user && status === 'placed')
-      .filter(({ history }) => history.every(({ status }) => status !== 'cancelled'))
-      .flatMap(({ lines }) => lines.filter(({ variant }) => supplied.has(variant)))
-      .reduce((sum, { quantity }) => sum + quantity, 0)
+    const all = allOrders(incarnation)
+    const books = readBooks(incarnation, manager)
+    const orders = books.orders.filter(({ id }) => all.get(id as OrderId)?.user === hoarder.user)
+    const units = countUnpaidUnits({ ...books, orders })
     const totals = incarnation.stores.shop.unpaid.getTotals(hoarderClient, 'variant')
     const counted = totals.values().reduce((sum, count) => sum + count, 0)
     if (units > unpaidUnitsMax || units !== counted)

@@ -1,6 +1,7 @@
 /**
- * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19) and invoices (P20). The simulator and
- * the chaos run share it. It imports nothing from the product, so an error in the product's arithmetic can't hide itself.
+ * Checks a shop's books: totals (P7), stock (P17), discount codes (P18), refunds (P19), invoices (P20) and unpaid units (P23).
+ * The simulator and the chaos run share it. It imports nothing from the product, so an error in the product's arithmetic
+ * can't hide itself.
  */
 
 /** The net amount at one tax rate, and its tax. All amounts are in minor units. */
@@ -57,6 +58,8 @@ export type Books = {
   }[]
   readonly codes: readonly { readonly code: string; readonly uses: number; readonly usesMax: number }[]
   readonly documents: readonly BookedDocument[]
+  /** The limit on unpaid units, if all orders are from one client. */
+  readonly unpaidUnitsMax?: number
 }
 
 /** A violation of the guarantee with this id in ARCHITECTURE.md. */
@@ -136,6 +139,21 @@ function countTaken(balances: readonly Balance[], variant: string): number {
   return sum(
     balances.flatMap(({ order, taken }) => taken.filter((_, line) => order.lines[line]?.variant === variant)),
   )
+}
+
+/** Counts the tracked units in orders that are neither paid nor shipped. One that was canceled and is open again has the consent of staff. */
+export function countUnpaidUnits({ orders, stock }: Books): number {
+  const lines = orders
+    .filter(
+      ({ status, history }) => status === 'placed' && history.every((entry) => entry.status !== 'cancelled'),
+    )
+    .flatMap((order) => order.lines.filter((line) => stock.some(({ variant }) => variant === line.variant)))
+  return sum(lines.map(({ quantity }) => quantity))
+}
+
+function* checkUnpaid(books: Books): Generator<string> {
+  const [units, max = Infinity] = [countUnpaidUnits(books), books.unpaidUnitsMax]
+  if (units > max) yield `one client has ${units} unpaid units of ${max}`
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {
@@ -218,6 +236,7 @@ export function checkBooks(books: Books, earlier: readonly BookedDocument[]): Fi
       ...lost.map(({ number }) => `the document ${number} is lost`),
       ...balances.flatMap((balance) => [...checkOrderDocuments(books, balance)]),
     ],
+    P23: [...checkUnpaid(books)],
   }
   return Object.entries(texts).flatMap(([guarantee, found]) => found.map((text) => ({ guarantee, text })))
 }

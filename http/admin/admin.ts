@@ -28,6 +28,7 @@ import { orderListPages } from './orders/list.ts'
 import { orderPages } from './orders/page.ts'
 import { printPages } from './orders/print.ts'
 import { refundPages } from './orders/refund.ts'
+import { reviewPages } from './orders/review.ts'
 import { shipPages } from './orders/ship.ts'
 import { adminWithdrawalPages } from './orders/withdrawals.ts'
 import { paymentPages } from './payments.ts'
@@ -63,10 +64,11 @@ export const adminPages = [
   ...feedPages,
   ...stockPages,
   ...orderListPages,
-  // `shipPages`, `cancelPages` and `printPages` must precede `orderPages`, whose `:id` route would also match their paths.
+  // These four must precede `orderPages`, whose `:id` route would also match their paths.
   ...shipPages,
   ...cancelPages,
   ...printPages,
+  ...reviewPages,
   ...orderPages,
   ...refundPages,
   ...orderAddressPages,

@@ -8,6 +8,7 @@ import { table } from '../ui/components.ts'
 import type { Html } from '../ui/layout.ts'
 import { relativeTime } from './components.ts'
 import { orderHref } from './orders/components.ts'
+import { reviewPath } from './orders/holds.ts'
 
 const ordersShown = 5
 const webhookEvents = [
@@ -18,6 +19,9 @@ const webhookEvents = [
   'refund.created',
   'refund.updated',
   'refund.failed',
+  'charge.dispute.created',
+  'charge.dispute.updated',
+  'charge.dispute.closed',
 ]
 
 const outage = [
@@ -34,7 +38,7 @@ const explanations = {
   ],
   forbidden: [
     'The Stripe key lacks a permission',
-    'It must write Checkout Sessions and Refunds, and read Payment Intents and Events.',
+    'It must write Checkout Sessions and Refunds, and read Payment Intents, Disputes and Events.',
   ],
   missing: [
     'Stripe doesn’t know one of this shop’s payments',
@@ -71,7 +75,7 @@ function listFailures(nodes: readonly StripeConnection[]): Html[] {
 function listMisconfigurations({ nodes, backlog }: StripeStatus): Html[] {
   const keyless = nodes.filter(({ mode }) => mode === null)
   const testing = nodes.filter(({ mode }) => mode === 'test')
-  const unmatched = [...new Set(nodes.flatMap(({ unmatchedPayments }) => unmatchedPayments))]
+  const unmatched = backlog?.unmatchedPayments ?? []
   const problems: Html[] = []
   if (keyless.length > 0 && (keyless.length < nodes.length || (backlog?.openOrders ?? 0) > 0))
     problems.push(
@@ -89,27 +93,28 @@ function listMisconfigurations({ nodes, backlog }: StripeStatus): Html[] {
     )
   if (unmatched.length > 0)
     problems.push(
-      problemHtml(
-        `Stripe has ${formatCount(unmatched.length, 'payment')} without an order`,
-        'This can follow a restore from a backup. Find them in the Stripe Dashboard, and refund or fulfill them.',
-        unmatched.join(', '),
-      ),
+      html`<li>
+        <a href="${reviewPath}#payments"
+          >Stripe has ${formatCount(unmatched.length, 'payment')} without an order</a
+        >. This can follow a restore from a backup. Refund or fulfill them.
+      </li>`,
     )
   return problems
 }
 
 function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Html[] {
   const { code } = node.catalog.currency()
-  const { failedRefunds = [], pendingRefunds = [] } = backlog ?? {}
-  const list = (orders: typeof failedRefunds, outcome: string): Html[] =>
+  const { failedRefunds = [], pendingRefunds = [], openDisputes = [] } = backlog ?? {}
+  const list = (orders: typeof failedRefunds, outcome: string, what = 'refund'): Html[] =>
     orders.slice(0, ordersShown).map(
       ({ order, number, amount }) =>
         html`<li>
-          The refund of ${i18n.money(amount, code)} for
+          The ${what} of ${i18n.money(amount, code)} for
           <a href="${orderHref(order)}">order ${number}</a> ${outcome}
         </li>`,
     )
   return [
+    ...list(openDisputes, 'is disputed. Respond in Stripe.', 'payment'),
     ...list(failedRefunds, 'failed. Try again, or send the money another way.'),
     ...list(pendingRefunds, 'is pending at Stripe. You don’t need to send it again.'),
   ]

@@ -19,6 +19,7 @@ import { adminOrderRoutes } from './admin/orders.ts'
 import { paymentMethodRoutes } from './admin/payment-methods.ts'
 import { productRoutes } from './admin/products.ts'
 import { remoteImageRoutes } from './admin/remote-images.ts'
+import { reviewRoutes } from './admin/review.ts'
 import { setupRoutes } from './admin/setup.ts'
 import { stockRoutes } from './admin/stock.ts'
 import { stripeRoutes } from './admin/stripe.ts'
@@ -63,6 +64,7 @@ export const endpoints = {
     ...adminWithdrawalRoutes,
     ...orderChangeRoutes,
     ...stripeRoutes,
+    ...reviewRoutes,
     ...accountExportRoutes,
     ...erasureRoutes,
     ...webhookRoutes,

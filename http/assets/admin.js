@@ -1,4 +1,4 @@
-/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts and a rich-text editor. */
+/** Progressive enhancement for the admin pages: row selection, keyboard shortcuts, Enter in rows, and a rich-text editor. */
 
 for (const list of document.querySelectorAll('form.selectable')) {
   const all = list.querySelector('.pick-all')
@@ -32,6 +32,25 @@ for (const list of document.querySelectorAll('form.selectable')) {
   // Update the selection on `pageshow`: after Back, the browser restores checkboxes only after this script has run.
   addEventListener('pageshow', updateSelection)
 }
+
+// A barcode scanner sends Enter after each code. In a form with rows it goes to the same field of the next row, and never submits.
+addEventListener('keydown', (event) => {
+  const { target: input, key, isComposing } = event
+  const rows = 'tbody tr, .variant-row'
+  if (key !== 'Enter' || isComposing || !input.matches?.(`form[method=post] :is(${rows}) input`)) return
+  event.preventDefault()
+  // The name of a row's field is that of its column, and then the row's id or index.
+  const toColumn = ({ name }) => name.split(/[.-]/)[0]
+  const column = [...input.form.querySelectorAll(`:is(${rows}) input:enabled:not([type=hidden])`)].filter(
+    (other) => toColumn(other) === toColumn(input),
+  )
+  const next = column
+    .slice(column.indexOf(input))
+    .find((other) => other.closest(rows) !== input.closest(rows))
+  next?.closest('details')?.setAttribute('open', '')
+  next?.focus()
+  next?.select()
+})
 
 addEventListener('keydown', (event) => {
   const isTyping = event.target.matches?.('input, textarea, select, [contenteditable]') === true

@@ -5,12 +5,7 @@ import { contactSchema, orderDetailsSchema } from '../../crdt/order-details.ts'
 import { shownCartLengthMax } from '../../node/shop/carts/cart.ts'
 import { productFieldsSchema, productStatusSchema } from '../../node/shop/catalog/product.ts'
 import { taxClassSchema, variantSchema, variantsMax } from '../../node/shop/catalog/variant.ts'
-import {
-  openOrdersSchema,
-  orderPaymentSchema,
-  orderStatusSchema,
-  referenceLengthMax,
-} from '../../node/shop/orders/order.ts'
+import { openOrdersSchema, orderPaymentSchema, orderStatusSchema } from '../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../node/shop/orders/payment-methods.ts'
 import { isEmail, toStoredEmail } from '../../node/util/email.ts'
 import { idSchema } from '../../node/util/id-schemas.ts'
@@ -155,7 +150,10 @@ export const orderFilterQuery = z.object({
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema
     .optional()
-    .describe('Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery'),
+    .describe(
+      'Only open orders. `paid` includes free ones, and `to-ship` also those paid on delivery. An order with `holds` is only in `on-hold` and `any`',
+    ),
+  review: z.literal('true').optional().describe('Only the orders that await review after a restore'),
   user: idSchema(parseUserId).optional().openapi(text),
   number: z.string().min(1).max(40).optional().describe('The exact order number'),
   q: z
@@ -273,26 +271,6 @@ const shipmentText = z.string().trim().min(1).max(100)
 export const shipmentFields = z
   .strictObject({ carrier: shipmentText.optional(), tracking: shipmentText.optional() })
   .openapi('Shipment')
-/** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
-export const orderStatusBody = z
-  .strictObject({
-    status: orderStatusSchema,
-    reference: z
-      .string()
-      .trim()
-      .min(1)
-      .max(referenceLengthMax)
-      .optional()
-      .describe(
-        'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. For other amounts than the whole, use `payments` and `refunds`',
-      ),
-    shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
-  })
-  .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
-    path: ['shipment'],
-    message: 'only with the status shipped',
-  })
-  .openapi('OrderStatus')
 /** The body that sets a log level. */
 export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
 /** A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport unchanged. */

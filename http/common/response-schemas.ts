@@ -2,7 +2,12 @@ import { z } from '@hono/zod-openapi'
 import { orderDetailsSchema } from '../../crdt/order-details.ts'
 import { productStatusSchema } from '../../node/shop/catalog/product.ts'
 import { unitNames } from '../../node/shop/catalog/unit-price.ts'
-import { orderPaymentSchema, orderStatusSchema, refusalReasonSchema } from '../../node/shop/orders/order.ts'
+import {
+  holdSchema,
+  orderPaymentSchema,
+  orderStatusSchema,
+  refusalReasonSchema,
+} from '../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../node/shop/orders/payment-methods.ts'
 import { addressSchema } from '../../node/util/postal-address.ts'
 import { measurementField } from './unit-price.ts'
@@ -210,6 +215,10 @@ export const orderResponse = z
       .describe(
         'A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile',
       ),
+    holds: z
+      .array(z.enum(holdSchema.options))
+      .optional()
+      .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
     catalogVersion: z.int(),
     createdAt: timeField,
     placedAt: timeField.optional(),

@@ -213,9 +213,9 @@ export function serializeOrder(order: OrderRecord, currency: Currency): object {
   })
 }
 
-/** Serializes an order for its shopper, without staff names, payment references and the erasure flag. */
+/** Serializes an order for its shopper, without staff names, payment references, holds and the erasure flag. */
 export function serializeOrderForShopper(
-  { erasure: _erasure, ...order }: OrderRecord,
+  { erasure: _erasure, holds: _holds, ...order }: OrderRecord,
   currency: Currency,
 ): object {
   const history = order.history.map(

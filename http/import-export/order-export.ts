@@ -114,6 +114,7 @@ const columns: Columns<Row> = {
   'Line tax': amountColumn(({ taxes }, line) => taxes.lines[line]!),
   'Line returned': ({ accounts, index }) => accounts && { value: String(accounts.returned[index]) },
   'Payment method': ({ order }) => order.paymentMethod,
+  Holds: ({ order }) => order.holds?.join(', '),
 }
 
 function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {

@@ -11,12 +11,13 @@ type OrderListParams = z.output<typeof orderFilterQuery> &
 /** Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone. */
 export function toOrderQuery(
   { i18n, payments }: AppContext,
-  { sort, ...query }: OrderListParams,
+  { sort, review, ...query }: OrderListParams,
 ): OrderPageQuery {
   return {
     ...omitUndefined(query),
     ...resolvePeriod(query, i18n.timeZone),
     ...(sort === 'oldest' ? { oldest: true } : {}),
+    ...(review === undefined ? {} : { review: true }),
     hasProvider: payments.provider !== null,
   }
 }

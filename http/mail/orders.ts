@@ -2,6 +2,7 @@
 
 import { orderDetailFields } from '../../crdt/order-details.ts'
 import type { EventType } from '../../node/api.ts'
+import { hasHold } from '../../node/shop/orders/holds.ts'
 import { getLedger, isAborted, listShippedLines } from '../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../node/shop/orders/order.ts'
 import { addressLines } from '../addresses/address.ts'
@@ -154,6 +155,26 @@ const refunded: Compose = (shop, order, number) => {
   }
 }
 
+const refundFailed: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const { by, amount = 0 } = order.history.at(-1)!
+  // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the money itself.
+  if (by !== 'system' || hasHold(order, 'disputed')) return null
+  return {
+    subject: i18n.t('mail.refundFailed.subject', { number }),
+    title: i18n.t('mail.refundFailed.title'),
+    intro: i18n.t('mail.refundFailed.text', { number, amount: i18n.money(amount, order.currency) }),
+    blocks: orderLink(shop, order, 'button'),
+  }
+}
+
+const reopened: Compose = (shop, order, number) => ({
+  subject: shop.i18n.t('mail.reopened.subject', { number }),
+  title: shop.i18n.t('mail.reopened.title'),
+  intro: shop.i18n.t('mail.reopened.text', { number }),
+  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+})
+
 function refused({ i18n, orderLinks, branding }: MailContext, order: OrderRecord): Content {
   const { reason = 'cart-changed', lines } = order
   return {
@@ -176,6 +197,8 @@ const byType: { readonly [type in EventType]?: Compose } = {
   'order.changed': trackingChanged,
   'order.cancelled': cancelled,
   'order.refunded': refunded,
+  'order.refund-failed': refundFailed,
+  'order.reopened': reopened,
 }
 
 /** Anybody can order in a stranger's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */

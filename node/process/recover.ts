@@ -9,6 +9,7 @@ import type { RecoveryStores as CoreRecoveryStores } from '../core/state/recover
 import { forkTimeline, skipOrderNumbers } from '../shop/backup/fork.ts'
 import type { ShopTimeline } from '../shop/events/timeline.ts'
 import { application, type ShopStores } from '../shop/modules.ts'
+import { holdOldOrders } from '../shop/old-orders.ts'
 import { formatOrderNumber } from '../shop/orders/order-number.ts'
 import { recoverStock } from '../shop/stock/recovery.ts'
 import type { Logger, Random } from '../util/clock.ts'
@@ -185,6 +186,8 @@ function recover(stores: RecoveryStores, ports: RecoveryPorts): ClusterId {
     // other voters may have given the old numbers to different entries.
     forkOnce(stores, marker)
     if (hasOrders) applyThrough(stores, stores.log.lastIndex(), ports.logger)
+    // The review comes last, so that those entries have the results that the old cluster may have reported.
+    holdOldOrders(stores)
     const member = { ...survivor.member, eligible: true, draining: false }
     stores.rebindShop(marker.to, member, computeLogStart(stores, survivor, marker.to))
   }
@@ -256,6 +259,7 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
     return (
       `recovered as cluster ${clusterId}:\n${facts}${listRenumbered(stores).join('')}` +
       `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
+      'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
       'Start this node as before. Every other node: empty its directory, then start it as before, with this node’s address\n' +
       'among those of --join. An old member that comes back stops as soon as it contacts this\n' +
       'cluster.\n'

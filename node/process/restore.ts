@@ -71,6 +71,7 @@ export function runRestore(
     ...facts,
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
     'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
+    'older orders wait at /admin/orders/review until staff release them; e-mails that were waiting are not sent',
     'start this node as usual, and all others with empty directories',
   ]
 }

@@ -3,7 +3,7 @@
 import { hash } from 'node:crypto'
 import type { Stripe } from 'stripe'
 import { refundsMax } from '../shop/payments/commands.ts'
-import { messageLengthMax, type Failure, type RefundReport } from '../shop/payments/payment.ts'
+import { messageLengthMax, type Dispute, type Failure, type RefundReport } from '../shop/payments/payment.ts'
 import {
   getFailure,
   stripeError,
@@ -30,7 +30,17 @@ const listedEvents = [
   'refund.created',
   'refund.updated',
   'refund.failed',
+  'charge.dispute.created',
+  'charge.dispute.updated',
+  'charge.dispute.closed',
 ]
+/** The final statuses of a dispute. One that is `prevented` may have ended in a refund by the card network. */
+const disputeOutcomes: Readonly<Record<string, Dispute['status']>> = {
+  won: 'won',
+  warning_closed: 'won',
+  lost: 'lost',
+  prevented: 'lost',
+}
 /** The languages of the storefront that Checkout also has. For any other, it follows the browser. */
 const languages = new Set(['de', 'en', 'es', 'fr', 'it', 'nl', 'pl', 'pt'])
 
@@ -104,15 +114,27 @@ function toRefund({ id, amount, status, metadata, failure_reason: reason }: Stri
   return { ...refund, status: 'failed', failure: redact((reason ?? status).replaceAll('_', ' ')) }
 }
 
+function toDispute({ id, amount, status, reason }: Stripe.Dispute, payment: string): Dispute {
+  return {
+    id,
+    payment,
+    amount,
+    status: disputeOutcomes[status] ?? 'open',
+    reason: redact(reason.replaceAll('_', ' ')),
+  }
+}
+
 function toNotice({ data }: Stripe.Event): Notice | null {
-  const object = data.object as Stripe.Checkout.Session | Stripe.Refund | { object: 'other' }
+  const object = data.object as Stripe.Checkout.Session | Stripe.Refund | Stripe.Dispute | { object: 'other' }
   if (object.object === 'checkout.session') {
     const { souk_shop: shop = '', souk_order: order = '' } = object.metadata ?? {}
     return { kind: 'session', id: object.id, shop, order }
   }
-  if (object.object !== 'refund') return null
+  if (object.object !== 'refund' && object.object !== 'dispute') return null
   const payment = toId(object.payment_intent)
-  return payment === null ? null : { kind: 'refund', id: object.id, payment, status: toRefund(object).status }
+  if (payment === null) return null
+  if (object.object === 'dispute') return { kind: 'dispute', ...toDispute(object, payment) }
+  return { kind: 'refund', id: object.id, payment, status: toRefund(object).status }
 }
 
 function toSessionParams(session: NewSession): Stripe.Checkout.SessionCreateParams {
@@ -228,6 +250,13 @@ export class SdkGateway implements StripeGateway {
       sdk.refunds.list({ payment_intent: payment, limit: pageSize }).autoPagingToArray({ limit: refundsMax }),
     )
     return refunds.map(toRefund).toReversed()
+  }
+
+  async listDisputes(payment: string): Promise<Dispute[]> {
+    const { data } = await this.#send((sdk) =>
+      sdk.disputes.list({ payment_intent: payment, limit: pageSize }),
+    )
+    return data.map((dispute) => toDispute(dispute, payment)).toReversed()
   }
 
   async listNotices(sinceSeconds: number, cursor: string | null): Promise<NoticePage> {

@@ -13,6 +13,7 @@ import { eraseRestored } from './erasure/commands.ts'
 import { computeImageName } from './images/file.ts'
 import type { ImageName } from './images/image.ts'
 import { application, type ShopStores } from './modules.ts'
+import { holdOldOrders } from './old-orders.ts'
 
 type RestoringStores = CoreRestoringStores & ShopStores
 
@@ -44,6 +45,7 @@ export function restore(backup: Backup, directory: string | null, ports: Restore
     restoreCarts(stores, backup, ports.random)
     restoreImages(backup, ports)
     startNewTimeline(stores, backup.summary, ports)
+    holdOldOrders(stores)
     return stores
   } catch (error) {
     stores.close(false)

@@ -50,7 +50,10 @@ describe('in a browser', needs(chromium), () => {
     await printed.close()
     await page.getByRole('button', { name: 'Ship with tracking numbers' }).click()
     await page.getByLabel('Carrier').fill('DHL')
-    await page.getByLabel('Tracking number for S-000001').fill('0034')
+    // A barcode scanner ends each code with Enter, which must not ship the other orders.
+    await page.getByLabel('Tracking number for S-000001').focus()
+    await page.keyboard.type('0034\n0035\n')
+    expect(await page.getByLabel('Tracking number for S-000002').inputValue()).toBe('0035')
     await page.getByRole('button', { name: 'Ship', exact: true }).click()
     await page.getByText('2 orders shipped.').waitFor()
     await page.waitForLoadState()

@@ -43,6 +43,7 @@ const adminPaths = [
   '/admin/new',
   '/admin/products/shirt',
   '/admin/orders',
+  '/admin/orders/review',
   '/admin/history',
   '/admin/setup',
   '/admin/stock',

@@ -60,6 +60,7 @@ const requiredEvents = [
   'images acknowledged',
   'removals checked for images',
   'second restores',
+  'open orders restored',
   'plain shops',
   'documents read twice',
   ...Object.keys(countCoverage({ orders: [], stock: [], codes: [], documents: [] })),

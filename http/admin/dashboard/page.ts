@@ -12,6 +12,7 @@ import { notice, relativeTime } from '../components.ts'
 import { adminPage, type AdminVisit } from '../login.ts'
 import { listMailProblems } from '../mail/problems.ts'
 import { formatCustomer, itemsHtml, orderLink, refusalMessages } from '../orders/components.ts'
+import { reviewNotice } from '../orders/review.ts'
 import { openWithdrawalItems } from '../orders/withdrawals.ts'
 import { productHref } from '../products/history.ts'
 import { soldOutSection } from '../stock/summaries.ts'
@@ -39,7 +40,8 @@ async function loadDashboard(shop: AppContext) {
   const nowMs = shop.now()
   const { timeZone } = shop.i18n
   const hasProvider = shop.payments.provider !== null
-  const [withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
+  const [review, withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
+    shop.node.review.get({ isLinearizable: false }).catch(ignoreExpected),
     shop.node.withdrawals.countOpen().catch(ignoreExpected),
     shop.node.stripe.status(),
     orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider }).catch(ignoreExpected),
@@ -54,6 +56,7 @@ async function loadDashboard(shop: AppContext) {
   const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
   return {
     sales: summary === null ? null : { summary, days: groupByDay(summary.hours, nowMs, daysShown, timeZone) },
+    review,
     withdrawals: withdrawals ?? 0,
     stripe,
     toShip: toShip?.items ?? null,
@@ -81,7 +84,7 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
   const today = sumSales(days.slice(-1))
   const thisWeek = sumSales(days.slice(-week))
   const lastWeek = sumSales(days.slice(-2 * week, -week))
-  const { toShip, awaitingPayment: unpaid } = summary
+  const { toShip, awaitingPayment: unpaid, onHold } = summary
   const figure = (name: string, value: string, more: string | Html): Html =>
     html`<div>
       <dt>${name}</dt>
@@ -92,7 +95,8 @@ function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
       'To ship',
       toShip.toLocaleString('en'),
       html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref('to-ship')}">View orders</a>`}
-      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}`,
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}
+      ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${onHold.toLocaleString('en')} on hold</a>`}`,
     )}
     ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
     ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
@@ -217,7 +221,8 @@ async function dashboardView(visit: AdminVisit): Promise<View> {
         Dashboard <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small>
       </h1>
     </header>
-    ${checklist} ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
+    ${reviewNotice(dashboard.review)} ${checklist}
+    ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
     <div class="columns even">
       ${toShipHtml(shop, toShip)}
       <div>

@@ -5,10 +5,11 @@ import {
   countReturned,
   getAmountDue,
   getExpectedLedger,
+  isExpired,
   isOpenStatus,
   listShippedLines,
 } from '../../../node/shop/orders/ledger.ts'
-import type { OrderRecord, OrderStatus } from '../../../node/shop/orders/order.ts'
+import type { Hold, OrderRecord, OrderStatus } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { FieldError } from '../../../node/util/field-errors.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
@@ -34,9 +35,25 @@ export const statusLabels = {
   refused: 'Rejected',
 } as const satisfies { [status in OrderStatus]: string }
 
-/** Returns whether the order is open, and paid if it must be paid first. */
+/** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
 export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boolean {
-  return isOpenStatus(order.status) && !payments.isAwaited(order)
+  return isOpenStatus(order.status) && order.holds === undefined && !payments.isAwaited(order)
+}
+
+/** The label of each hold in the admin UI. */
+const holdLabels = {
+  restored: 'In review',
+  disputed: 'Disputed',
+  withdrawn: 'Withdrawn',
+  credited: 'Fully credited',
+} as const satisfies { [hold in Hold]: string }
+
+/** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
+export function explainNotPacked(order: OrderRecord): string | null {
+  const { status, holds = [] } = order
+  if (status === 'shipped') return null
+  if (!isOpenStatus(status)) return statusLabels[status]
+  return holds.length === 0 ? null : holds.map((hold) => holdLabels[hold]).join(', ')
 }
 
 /** Returns what the carrier must collect for an order that is paid on delivery, in minor units. For others it is 0. */
@@ -69,23 +86,24 @@ export const paymentLabels = {
 } as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
 
 function nameStatus(shop: AppContext, order: OrderRecord): string {
-  const { status, history, lines } = order
+  const { status, lines } = order
   if (order.isDeleted === true) return 'Deleted as spam'
   if (status === 'placed' && order.isPaymentProcessing === true) return 'Payment processing'
+  if (isOpenStatus(status) && order.holds !== undefined) return getAmountDue(order) > 0 ? 'Unpaid' : 'Paid'
   if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return 'Awaiting payment'
-  if (status === 'cancelled' && history.some((entry) => entry.status === status && entry.by === 'system'))
-    return 'Expired'
+  if (isExpired(order)) return 'Expired'
   const isReturned =
     status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
   return isReturned ? 'Returned' : statusLabels[status]
 }
 
-/** Renders an order's status badge, plus badges for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
+/** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
 export function statusBadge(shop: AppContext, order: OrderRecord): Html {
   const { status, payment } = order
   const isPlain = payment === undefined || payment === 'paid' || payment === status
   const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
   return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
+    ${order.holds?.map((hold) => html`<span class="badge hold">${holdLabels[hold]}</span> `)}
     ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? 'Refund pending' : paymentLabels[payment]}</span>`}
     ${getAmountToCollect(order) > 0 ? html`<span class="badge">Due on delivery</span>` : ''}
     ${order.erasure === undefined ? '' : html`<span class="badge">Erasure pending</span>`}`
@@ -178,7 +196,9 @@ export const staleMessage = 'This order has changed since you opened the page. C
 export function describeOrderError(error: unknown): string {
   if (!isSoukError(error)) throw error
   if (error.code === 'precondition-failed') return staleMessage
-  const { status } = error.data as { status?: OrderStatus }
+  const { status, errors } = error.data as { status?: OrderStatus; errors?: FieldError[] }
+  if (errors?.[0]?.path === 'ignoreHolds')
+    return 'The order is on hold. To ship it anyway, open it and confirm that.'
   const isTooLate = status !== undefined && error.message.startsWith(`an order that is ${status}`)
   return isTooLate ? `The order’s status has changed to “${statusLabels[status]}”.` : describeError(error)
 }

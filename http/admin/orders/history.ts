@@ -13,6 +13,7 @@ const historyLabels = {
   credited: 'Credited',
   'refund-requested': 'Refund requested',
   'refund-failed': 'Refund failed',
+  reopened: 'Reopened',
   changed: 'Address corrected',
 } as const
 const actorLabels = { user: 'the customer', admin: 'staff', system: null } as const
@@ -21,7 +22,12 @@ function describeEvent(entry: HistoryEntry, hasShipped: boolean): string {
   const { status, by, name } = entry
   if (status === 'cancelled' && by === 'system') return 'Expired without payment'
   if (by === 'system' && name !== undefined) return `${historyLabels[status]} at ${name}`
-  const label = status === 'shipped' && hasShipped ? 'Tracking updated' : historyLabels[status]
+  const labels = {
+    ...historyLabels,
+    'refund-failed': 'Refund withdrawn',
+    ...(hasShipped ? { shipped: 'Tracking updated' } : {}),
+  }
+  const label = labels[status]
   const person = name ?? actorLabels[by]
   return person === null ? label : `${label} by ${person}`
 }

@@ -2,6 +2,7 @@
 
 import { html } from 'hono/html'
 import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
+import { isInReview } from '../../../node/shop/orders/holds.ts'
 import { isSale } from '../../../node/shop/orders/ledger.ts'
 import type { OrderReadResult, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
@@ -39,10 +40,28 @@ export function formatInvoiceTotal(
   return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
 }
 
+/** Returns whether a restore may have lost an invoice of an order that has none now. */
+function mayHaveLostInvoice(order: OrderRecord): boolean {
+  return isInReview(order) || order.withheldDocuments?.includes(0) === true
+}
+
+function withheldNotesForm(order: OrderRecord): Html | '' {
+  const { id, withheldDocuments = [] } = order
+  if (withheldDocuments.length === 0 || mayHaveLostInvoice(order)) return ''
+  return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
+    <p>
+      ${formatCount(withheldDocuments.length, 'credit note')} may have been issued before the restore, and
+      lost in it.
+    </p>
+    <button class="secondary" name="issueDocuments" value="true">Issue anyway</button>
+  </form>`
+}
+
 function issueForm({ node }: AppContext, order: OrderRecord): Html {
   if (!isSale(order.status)) return html`<p>This order has no invoice.</p>`
-  const hint =
-    node.quotes.settings().value.seller === null
+  const hint = mayHaveLostInvoice(order)
+    ? 'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.'
+    : node.quotes.settings().value.seller === null
       ? html`To have invoices issued automatically, with your address and tax ID,
           <a href="/admin/checkout">add the seller’s details</a>.`
       : order.status === 'shipped'
@@ -72,10 +91,11 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
       ? html`<p>Invoices are temporarily unavailable.</p>`
       : rows.length === 0
         ? issueForm(shop, order)
-        : table('list amounts', [], rows)
+        : html`${table('list amounts', [], rows)}
+          ${rows.length === order.voidedDocuments ? issueForm(shop, order) : ''}`
   return await html`<section class="box">
     <h2>Invoices</h2>
-    ${content}
+    ${content} ${withheldNotesForm(order)}
   </section>`
 }
 
@@ -116,11 +136,13 @@ function backToOrder(id: OrderId, number: string): Html {
 
 /** Issues the invoices that the orders lack, and returns the printout of all their documents. */
 export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
-  const reason = 'An order that was canceled, refunded or never placed gets none.'
+  const reason =
+    'An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.'
   const load = async (order: OrderRecord): Promise<Invoice[]> => {
     const issued = await loadInvoices(shop, order.id)
     // Nobody wants an invoice that a credit note voids at once.
-    if (issued.length > 0 || !isSale(order.status)) return issued
+    if (issued.length > (order.voidedDocuments ?? 0) || !isSale(order.status) || mayHaveLostInvoice(order))
+      return issued
     await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
     return await loadInvoices(shop, order.id)
   }

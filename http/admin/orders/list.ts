@@ -19,7 +19,7 @@ import type { FormValues } from '../../ui/fields.ts'
 import { toQueryString } from '../../ui/format.ts'
 import type { Html, View } from '../../ui/layout.ts'
 import { seeOther } from '../../ui/pages.ts'
-import { notice, relativeTime, rowCheckbox, searchInput, selectAllCheckbox, tabs } from '../components.ts'
+import { notice, relativeTime, searchInput, selectAllCheckbox, tabs } from '../components.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '../login.ts'
 import {
   statusBadge,
@@ -29,6 +29,7 @@ import {
   paymentLabels,
   shipmentHtml,
 } from './components.ts'
+import { noImplicitSubmit, shipmentCheckbox } from './ship.ts'
 
 /** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
 const filterCookie = 'souk_admin_orders'
@@ -39,6 +40,7 @@ function listTabs({ payments }: AppContext): readonly (readonly [string, FormVal
   return [
     ['To ship', { open: 'to-ship' }],
     ...(payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
+    ['On hold', { open: 'on-hold' }],
     ['Shipped', { status: 'shipped' }],
     ['Canceled', { status: 'cancelled' }],
     ['Refund due', { payment: 'refund-due' }],
@@ -86,9 +88,9 @@ function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
 }
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
-  const { id, contact, total, currency, createdAt } = order
+  const { contact, total, currency, createdAt } = order
   return [
-    rowCheckbox(id, order.number ?? 'this order'),
+    shipmentCheckbox(shop, order),
     html`${orderLink(order)}<small>${relativeTime(shop, createdAt)}</small>`,
     html`${formatCustomer(order)}<small
         >${contact?.name === undefined ? '' : formatEmail(contact.email ?? '')}</small
@@ -140,7 +142,7 @@ function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html 
   const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
-    ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
+    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
     ${table('list orders amounts', heads, rows)}
   </form>`
 }

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
+import { isInReview } from '../../../node/shop/orders/holds.ts'
 import { countReturned, getDeadline, getQuote, isOpenStatus } from '../../../node/shop/orders/ledger.ts'
 import {
   orderStepSchema,
@@ -39,12 +40,20 @@ import {
   type Failure,
 } from './components.ts'
 import { historyHtml } from './history.ts'
+import { holdCards } from './holds.ts'
 import { invoicesCard } from './invoices.ts'
 import { staleNotice } from './list.ts'
 import { paymentCard, readMoney } from './payment.ts'
 import { refundLink } from './refund.ts'
 import { carrierField, parseShipment } from './ship.ts'
-import { countRefundable, isStripeRefund, loadStripeRecord, stripeCard, toRefundReference } from './stripe.ts'
+import {
+  countRefundable,
+  disputeNotices,
+  isStripeRefund,
+  loadStripeRecord,
+  stripeCard,
+  toRefundReference,
+} from './stripe.ts'
 import { withdrawalNotices } from './withdrawals.ts'
 
 const erasureNotice =
@@ -94,7 +103,9 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   const { id, status, shipment } = order
   if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
-  const isEarly = isFirst && !isReadyToShip(shop, order)
+  const isEarly = isFirst && shop.payments.isAwaited(order)
+  const isHeld = isFirst && order.holds !== undefined && !isInReview(order)
+  const action = isInReview(order) ? 'Record shipment' : isEarly ? 'Ship without payment' : 'Ship'
   const { carrier, tracking } = typed['status'] === 'shipped' ? typed : { ...shipment }
   const method = order.quote?.shippingMethod?.name
   const collect = isFirst ? getAmountToCollect(order) : 0
@@ -109,8 +120,9 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
       <label
         >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
       /></label>
-      <button ${isFirst && !isEarly ? '' : html`class="secondary"`}>
-        ${isFirst ? (isEarly ? 'Ship without payment' : 'Ship') : 'Save'}
+      ${isHeld ? html`<label><input type="checkbox" name="ignoreHolds" value="true" required /> Ship although it is on hold</label>` : ''}
+      <button ${isReadyToShip(shop, order) ? '' : html`class="secondary"`}>
+        ${isFirst ? action : 'Save'}
       </button>
     </form>
   </section>`
@@ -163,7 +175,8 @@ async function orderView(
     paymentCard(shop, order, { typed, errors, optional: '' }, countRefundable(atStripe)),
   ]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
-  const orderedCards = isOpenStatus(order.status) && !isReadyToShip(shop, order) ? cards.toReversed() : cards
+  const orderedCards =
+    isOpenStatus(order.status) && shop.payments.isAwaited(order) ? cards.toReversed() : cards
   const body = html`${breadcrumb('/admin/orders', 'Orders')}
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
@@ -174,13 +187,14 @@ async function orderView(
         ${refundLink(order)} ${cancelForm(shop, order)}
       </div>
     </header>
-    ${staleNotice(found)} ${alert(message)} ${await withdrawalNotices(shop, order)}
+    ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}
+    ${await withdrawalNotices(shop, order)}
     ${reason === undefined ? '' : html`<p class="notice">${refusalMessages[reason]} The items are back in the cart.</p>`}
     ${order.erasure === undefined ? '' : html`<p class="notice">${erasureNotice}</p>`}
     <div class="columns">
       <div>
-        ${itemsTable(shop, order)} ${stripeCard(shop, order, atStripe)} ${invoicesCard(shop, found)}
-        ${historyHtml(shop, order)}
+        ${holdCards(shop, order)} ${itemsTable(shop, order)} ${stripeCard(shop, order, atStripe)}
+        ${invoicesCard(shop, found)} ${historyHtml(shop, order)}
       </div>
       <div>${orderedCards} ${customerCard(shop, order)}</div>
     </div>`
@@ -188,12 +202,13 @@ async function orderView(
 }
 
 const formSchema = z.object({
-  status: orderStepSchema,
+  status: z.enum([...orderStepSchema.options, 'reopened']),
   /** The order's revision when the page was rendered, for optimistic concurrency control. */
   revision: z.coerce.number().pipe(z.int().min(0)).optional(),
   reference: z.string().trim().max(referenceLengthMax).default(''),
   amount: z.string().optional(),
   restock: z.stringbool().optional(),
+  ignoreHolds: z.stringbool().optional(),
   key: keyField.default(''),
   carrier: z.string().default(''),
   tracking: z.string().default(''),
@@ -203,7 +218,7 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
   const id = pathOrder(context)
   const typed = await readForm(context)
   const form = check(formSchema, typed, 'form')
-  const { status: to, key, carrier, tracking, restock } = form
+  const { status: to, key, carrier, tracking, restock, ignoreHolds } = form
   const { orders, stripe } = shop.node
   const isMoney = to === 'paid' || to === 'refunded'
   const isAtStripe = to === 'refunded' && isStripeRefund((await orders.get(id)).order, typed)
@@ -217,7 +232,7 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
     return await orderView(shop, await orders.get(id), typed, { status: 400, errors })
   try {
     const shipment = to === 'shipped' ? parseShipment(carrier, tracking) : undefined
-    const options = omitUndefined({ amount, restock })
+    const options = omitUndefined({ amount, restock, ignoreHolds })
     const content = [key, id, to, reference, shipment, ...Object.values(options)]
     const revision = parseRevision(shop, form.revision)
     const step = { to, by: staff.name, ...omitUndefined({ revision, reference, shipment }), ...options }
@@ -238,4 +253,13 @@ export const orderPages = [
     orderView(shop, await shop.node.orders.get(pathOrder(context))),
   ),
   adminPage('orders:write').post('/admin/orders/:id', change),
+  adminPage('orders:write').post('/admin/orders/:id/refunds/withdraw', async ({ shop, context, staff }) => {
+    const id = pathOrder(context)
+    try {
+      await shop.node.stripe.withdrawRefunds(id, staff.name)
+      return seeOther(shop, orderHref(id))
+    } catch (error) {
+      return await orderView(shop, await shop.node.orders.get(id), {}, describeFailure(shop, error))
+    }
+  }),
 ]

@@ -10,7 +10,13 @@ import type { Html, View } from '../../ui/layout.ts'
 import { readForm } from '../../ui/pages.ts'
 import { selectedIds } from '../components.ts'
 import { adminPage } from '../login.ts'
-import { addressHtml, formatOrderNumber, getAmountToCollect, loadOrders } from './components.ts'
+import {
+  addressHtml,
+  explainNotPacked,
+  formatOrderNumber,
+  getAmountToCollect,
+  loadOrders,
+} from './components.ts'
 import { printInvoices } from './invoices.ts'
 
 const sheetSchema = z.enum(['slip', 'invoice'])
@@ -47,11 +53,16 @@ function slipHtml(shop: AppContext, order: OrderRecord): Html {
   </article>`
 }
 
-function slipsView(shop: AppContext, orders: readonly OrderRecord[]): View {
+function slipsView(shop: AppContext, selected: readonly OrderRecord[]): View {
+  const orders = selected.filter((order) => explainNotPacked(order) === null)
+  const others = selected
+    .filter((order) => !orders.includes(order))
+    .map((order) => `${formatOrderNumber(order)} (${explainNotPacked(order)})`)
   const pages = orders.length === 1 ? 'One page' : `${orders.length} pages, one per order`
   const body = html`<p class="on-screen">
       <button class="print" hidden>Print</button>
-      ${orders.length === 0 ? 'Select at least one order.' : `${pages}.`}
+      ${selected.length === 0 ? 'Select at least one order.' : orders.length === 0 ? '' : `${pages}.`}
+      ${others.length === 0 ? '' : `No packing slip for ${others.join(', ')}.`}
     </p>
     ${orders.map((order) => slipHtml(shop, order))}`
   return { title: 'Packing slips', body, scripts: ['print.js'] }

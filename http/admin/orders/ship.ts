@@ -2,13 +2,14 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
+import { isOpenStatus, isSale } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord, Shipment } from '../../../node/shop/orders/order.ts'
 import type { OrderId } from '../../../node/util/ids.ts'
 import { carrierNames } from '../../common/carriers.ts'
 import { check, computeCommandId } from '../../common/input.ts'
 import { productFormSizeBytesMax } from '../../common/limits.ts'
 import { shipmentFields } from '../../common/request-schemas.ts'
+import { formatRevision } from '../../common/versions.ts'
 import type { AppContext } from '../../context.ts'
 import { alert, hidden, table } from '../../ui/components.ts'
 import type { FormValues } from '../../ui/fields.ts'
@@ -19,12 +20,26 @@ import { adminPage, type AdminVisit } from '../login.ts'
 import {
   addressHtml,
   statusBadge,
+  formatOrderNumber,
   isReadyToShip,
   itemsHtml,
   orderLink,
   loadOrders,
   describeOrderError,
+  explainNotPacked,
+  readRevision,
 } from './components.ts'
+
+/** As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each code. */
+export const noImplicitSubmit = html`<button disabled hidden></button>`
+
+/** Renders the checkbox that selects an order, with its revision, so that an order that changes meanwhile does not ship. */
+export function shipmentCheckbox(shop: AppContext, order: OrderRecord, isSelected = false): Html {
+  const revision = isOpenStatus(order.status)
+    ? hidden({ [`revision.${order.id}`]: formatRevision(shop, order) })
+    : ''
+  return html`${rowCheckbox(order.id, order.number ?? 'this order', isSelected)}${revision}`
+}
 
 /** Renders the carrier input, with the known carriers as suggestions. */
 export function carrierField(carrier = ''): Html {
@@ -58,7 +73,7 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
     const { id, number } = order
     const reason = reasons.get(id)
     return [
-      rowCheckbox(id, number ?? 'this order', true),
+      shipmentCheckbox(shop, order, true),
       html`${orderLink(order)}${isReadyToShip(shop, order) ? '' : statusBadge(shop, order)}`,
       addressHtml(shop, order),
       itemsHtml(order),
@@ -77,13 +92,13 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
   const body = html`<h1>${title}</h1>
     ${alert(message)}
     <form method="post" action="/admin/orders/ship" class="selectable">
-      ${hidden({ key: randomUUID(), back: returnHref(form) })}
+      ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: returnHref(form) })}
       <div class="actions">
         ${carrierField(form['carrier'])} <button>Ship</button> <span class="count" role="status"></span>
         <a href="${returnHref(form)}">Back to orders</a>
       </div>
       ${table('list parcels', heads, rows)}
-      <p><small>Tracking numbers are optional.</small></p>
+      <p><small>Tracking numbers are optional. Enter goes to the next order.</small></p>
     </form>`
   return { title, body }
 }
@@ -104,13 +119,16 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
   for (const order of orders) {
     const { id } = order
     if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) {
-      reasons.set(id, 'Not paid yet. To ship it anyway, open the order.')
+      reasons.set(id, `${explainNotPacked(order) ?? 'Not paid yet'}. To ship it anyway, open the order.`)
       continue
     }
     try {
       const shipment = parseShipment(form['carrier'], form[`tracking.${id}`])
       const command = computeCommandId('ship', [form['key'] ?? '', id, shipment])
-      await shop.node.orders.change(id, { to: 'shipped', by: staff.name, shipment }, command)
+      // An order that has ended gets the more specific error about its status.
+      const revision = isSale(order.status) ? form[`revision.${id}`] : undefined
+      const precondition = revision === undefined ? {} : { revision: readRevision(shop, { revision }) }
+      await shop.node.orders.change(id, { to: 'shipped', by: staff.name, shipment, ...precondition }, command)
     } catch (error) {
       reasons.set(id, describeOrderError(error))
     }
@@ -129,8 +147,12 @@ export const shipPages = [
   adminPage('orders:write').post('/admin/orders/parcels', async ({ shop, context }) => {
     const form = await readForm(context, productFormSizeBytesMax)
     if (selectedIds(form).length === 0) return emptySelectionView(form)
-    const orders = (await loadOrders(shop, selectedIds(form))).filter((order) => isReadyToShip(shop, order))
-    const message = orders.length === 0 ? 'None of the selected orders is ready to ship.' : null
+    const selected = await loadOrders(shop, selectedIds(form))
+    const orders = selected.filter((order) => isReadyToShip(shop, order))
+    const others = selected.filter((order) => !orders.includes(order)).map(formatOrderNumber)
+    const leftOut =
+      others.length === 0 ? null : `Left out, because they are not ready to ship: ${others.join(', ')}.`
+    const message = orders.length === 0 ? 'None of the selected orders is ready to ship.' : leftOut
     return parcelsView(shop, { orders, form, message, reasons: new Map() })
   }),
 ]

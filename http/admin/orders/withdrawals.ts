@@ -180,7 +180,7 @@ function orderCard({ id, order, statement, isLate }: Withdrawal, form: SettingsF
 function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
   const text =
     resolvedAt === null
-      ? 'A withdrawal does not change its order. Cancel or refund the order, then mark this as resolved.'
+      ? 'Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.'
       : html`Resolved ${relativeTime(shop, resolvedAt)}.`
   return html`<section class="box">
     <h2>Status</h2>

@@ -180,6 +180,11 @@ export const orderChangeRoutes = [
       }
     },
   }),
+  administrator('orders:write').post('/api/admin/orders/{id}/reopen', {
+    ...orderChangeSpec,
+    summary: 'Reopen an expired order, if its stock and its code are still there. A late payment then counts',
+    handler: (request) => commit(request, { to: 'reopened' }),
+  }),
   administrator('orders:write').put('/api/admin/orders/{id}/contact', {
     ...orderChangeSpec,
     summary: 'Replace the recipient and address of an order. Its shipping and tax stay the same',

@@ -1,13 +1,19 @@
 import { z } from '@hono/zod-openapi'
 import type { NodeApi } from '../../../node/api.ts'
 import type { OrderChange } from '../../../node/shop/orders/order-change.ts'
-import { orderStepSchema, type OrderRecord, type OrderStep } from '../../../node/shop/orders/order.ts'
+import {
+  orderStatusSchema,
+  orderStepSchema,
+  referenceLengthMax,
+  type OrderRecord,
+  type OrderStep,
+} from '../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../node/util/ids.ts'
 import { invalidRequest, pathId, pathOrder } from '../../common/input.ts'
 import { orderExportQuery } from '../../common/report-queries.ts'
-import { adminOrdersQuery, orderStatusBody, changeHeaders } from '../../common/request-schemas.ts'
+import { adminOrdersQuery, shipmentFields, changeHeaders } from '../../common/request-schemas.ts'
 import {
   cartResponse,
   orderResponse,
@@ -43,18 +49,39 @@ export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 
   return shop.responses.json(serialized, status, orderHeaders(shop, order))
 }
 
+/** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
+const orderStatusBody = z
+  .strictObject({
+    status: orderStatusSchema,
+    reference: z
+      .string()
+      .trim()
+      .min(1)
+      .max(referenceLengthMax)
+      .optional()
+      .describe(
+        'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. For other amounts than the whole, use `payments` and `refunds`',
+      ),
+    shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
+    ignoreHolds: z.boolean().optional().describe('With `shipped`: record it although the order has `holds`'),
+  })
+  .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
+    path: ['shipment'],
+    message: 'only with the status shipped',
+  })
+  .openapi('OrderStatus')
 type Body = z.output<typeof orderStatusBody>
 
 /**
  * Converts a request body to an order change.
  * @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry
  */
-function toOrderChange(to: OrderStep, { reference, shipment }: Body): OrderChange {
+function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
     throw invalidRequest(`${to} needs the reference of the payment or refund`, [
       { path: 'reference', message: 'missing' },
     ])
-  return { to, ...omitUndefined({ reference, shipment: shipment && omitUndefined(shipment) }) }
+  return { to, ...omitUndefined({ reference, ignoreHolds, shipment: shipment && omitUndefined(shipment) }) }
 }
 
 /**

@@ -1,7 +1,8 @@
 /** Storefront components that display an order. */
 
 import { html } from 'hono/html'
-import { countReturned, getQuote, sumCredits } from '../../../node/shop/orders/ledger.ts'
+import { isInReview } from '../../../node/shop/orders/holds.ts'
+import { countReturned, getQuote, isExpired, sumCredits } from '../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../node/shop/orders/order.ts'
 import { addressHtml } from '../../addresses/address.ts'
 import { trackingUrl } from '../../common/carriers.ts'
@@ -14,12 +15,9 @@ import { itemTitle } from '../cart/items.ts'
 import { amountSuffix, balanceHtml } from './balance.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
-function isExpiry({ status, by }: HistoryEntry): boolean {
-  return status === 'cancelled' && by === 'system'
-}
-
-function isExpired({ status, history }: OrderRecord): boolean {
-  return status === 'cancelled' && history.some(isExpiry)
+function nameEntry({ status, by }: HistoryEntry) {
+  if (status === 'cancelled' && by === 'system') return 'expired'
+  return status === 'refund-failed' && by === 'admin' ? 'refund-withdrawn' : status
 }
 
 /** Renders an order's status as a badge. */
@@ -42,7 +40,7 @@ export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
     .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
 }
 
-/** Renders why an order was refused or has expired. */
+/** Renders why an order was refused or has expired, or that its status may be out of date. */
 export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '' {
   if (order.reason !== undefined)
     return html`<div class="notice" role="alert">
@@ -50,6 +48,7 @@ export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '
       ${listRefusalDetails(i18n, order).map((text) => html`<p>${text}</p>`)}
       <p><a href="/cart">${i18n.t('cart.show')}</a></p>
     </div>`
+  if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
   return isExpired(order) ? html`<p class="notice">${i18n.t('order.expiredText')}</p>` : ''
 }
 
@@ -106,7 +105,7 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
       ${shown.map(
         (entry) =>
           html`<li>
-            ${i18n.t(isExpiry(entry) ? 'order.expired' : `order.${entry.status}`)}${amountSuffix(i18n, order, entry)}
+            ${i18n.t(`order.${nameEntry(entry)}`)}${amountSuffix(i18n, order, entry)}
             <small><time datetime="${entry.at}">${i18n.time(entry.at)}</time></small>
           </li>`,
       )}

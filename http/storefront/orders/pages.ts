@@ -3,6 +3,7 @@ import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../node/shop/carts/cart.ts'
 import type { InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
+import { isInReview } from '../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
@@ -130,7 +131,8 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
     <button class="secondary">${i18n.t('order.again')}</button>
   </form>`
   return html`<div class="toolbar">
-      ${order.number !== null && !isNew ? again : ''} ${isOpen(order) ? cancelForm(i18n, order) : ''}
+      ${order.number !== null && !isNew ? again : ''}
+      ${isOpen(order) && !isInReview(order) ? cancelForm(i18n, order) : ''}
     </div>
     <p class="toolbar no-print">
       ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}

@@ -198,7 +198,8 @@ export class ErasureService {
   /** Cluster time decides, so that a wrong wall clock can't end a retention period early. */
   async #expireBuyers(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
-    while (log.isPrimary()) {
+    // After a restore, the retention period may be shorter than the one that staff had set.
+    while (log.isPrimary() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
       const issuedBefore = getRetentionCutoff(clusterTime.nowMs(), value)
       if (!shop.invoices.hasExpiredBuyers(issuedBefore)) return

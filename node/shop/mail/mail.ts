@@ -16,6 +16,8 @@ export const mailedEvents: { readonly [audience in Audience]: readonly string[] 
     'order.shipped',
     'order.cancelled',
     'order.refunded',
+    'order.refund-failed',
+    'order.reopened',
     'order.changed',
     'withdrawal.received',
     'account.password-forgotten',

@@ -7,11 +7,13 @@ import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { normalizeEmail, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { insert, isErased, orderChanged } from './apply.ts'
-import { issueDocuments } from './invoicing.ts'
+import { isInReview, withHold } from './holds.ts'
+import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import { countRestocked, findImpliedStatus, isAborted, isSale } from './ledger.ts'
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
-import { isClosed, omitPersonalData, type HistoryEntry, type OrderRecord } from './order.ts'
+import { isClosed, omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { checkReopening, reopen } from './reopening.ts'
 import {
   changesMax,
   getOrderAtRevision,
@@ -23,6 +25,9 @@ import {
 } from './state-machine.ts'
 
 type Changed = ApplyOutcome<OrderRecord>
+
+/** Why a shopper can't cancel an order in review. */
+export const inReviewProblem = 'the shop is checking whether this order has shipped; contact it to cancel'
 
 /** Returns the order, without personal data, as a command's result. */
 function toOutcome(order: OrderRecord, changed: OrderRecord | null): Changed {
@@ -37,34 +42,51 @@ function reject(rejection: Rejection, { status }: OrderRecord): Changed {
 function release(tables: OrderRows, before: OrderRecord, after: OrderRecord, index: LogIndex): void {
   const earlier = countRestocked(before)
   for (const [line, units] of countRestocked(after).entries())
-    if (units > earlier[line]!) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
+    if (units !== earlier[line]) tables.stock.add(after.lines[line]!.variant, units - earlier[line]!, index)
   const code = after.quote?.discountCode ?? null
   if (code !== null && isAborted(before.status, after.status)) tables.discounts.release(code, after.id)
-  if (before.status === 'placed' && after.status !== 'placed') {
+  // A reopened order can go from canceled to paid.
+  if (before.status !== after.status && after.status !== 'placed') {
     tables.unpaid.delete(after.id)
     if (code !== null) tables.discounts.confirm(after.id)
   }
   if (after.status !== 'placed' || after.payment !== undefined) tables.deadlines.delete(after.id)
 }
 
+/** Appends the events of an order's latest history entry. `before` is the status until then. */
+export function publishEntry(tables: OrderRows, before: OrderRecord['status'], order: OrderRecord): void {
+  const step = order.history.at(-1)!.status
+  // A parcel is sent once, whatever becomes of its tracking number.
+  tables.orders.appendEvent(order, step === 'shipped' && before === 'shipped' ? 'changed' : step)
+  const implied = order.status === before ? null : findImpliedStatus(order)
+  if (implied !== null) tables.orders.appendEvent(order, implied)
+}
+
+/** Adds a hold to an order or ends it, unless it is that way already. */
+export function setHold(tables: OrderRows, id: OrderId, hold: Hold, isHeld: boolean, index: LogIndex): void {
+  const before = tables.orders.get(id)!
+  const after = withHold(before, hold, isHeld)
+  if (after !== before) tables.orders.update(after, index, isHeld ? 'held' : 'released')
+}
+
 /** Stores a changed order with all that follows from the change, and completes a pending erasure if it closes the order. */
 function update(
   tables: OrderRows,
   before: OrderRecord,
-  after: OrderRecord,
+  changed: OrderRecord,
   { index, atMs }: EntryPosition,
 ): Changed {
-  tables.orders.update(after, index)
-  const implied = after.status === before.status ? null : findImpliedStatus(after)
-  if (implied !== null) tables.orders.appendEvent(after, implied)
+  const { status, withheldDocuments: withheld = [] } = changed
+  const { seller } = tables.pricing.settings().value
+  const isBillable = status !== before.status && (status === 'paid' || status === 'shipped')
+  const due = listDueDocuments(tables, changed, isBillable && seller !== null)
+  // A credit note needs the number of its invoice.
+  const isWithheld = due.length > 0 && (isInReview(changed) || withheld.includes(0))
+  const after = isWithheld ? { ...changed, withheldDocuments: [...withheld, ...due] } : changed
+  tables.orders.rewrite(after, index)
+  publishEntry(tables, before.status, after)
   release(tables, before, after, index)
-  const isBillable = after.status !== before.status && (after.status === 'paid' || after.status === 'shipped')
-  issueDocuments(
-    tables,
-    after,
-    isBillable ? tables.pricing.settings().value.seller : null,
-    formatInstant(atMs),
-  )
+  if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
   if (after.erasure === undefined || !isClosed(after)) return toOutcome(after, after)
   tables.orders.erasePersonalData(after.id)
   tables.invoices.eraseBuyers(after.id)
@@ -143,6 +165,9 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
     )
   if (known >= 0) return toOutcome(getOrderAtRevision(before, known + 1), null)
   if (user !== undefined && status === 'cancelled') return toOutcome(before, null)
+  if (user !== undefined && isInReview(before)) return reject({ problem: inReviewProblem }, before)
+  if (to === 'reopened' && isSale(status) && history.some((entry) => entry.status === to))
+    return toOutcome(before, null)
   if (revision !== undefined && revision !== history.length)
     return failed('precondition-failed', 'the order has changed since', { status })
   const plan = planTransition(change, before)
@@ -154,7 +179,10 @@ export function applyTransition(tables: OrderRows, change: TransitionBody, posit
   }
   const after = withHistory(withShipment(tables, before, change), [...history, entry])
   if (to === 'shipped') tables.orders.setShipment(after)
-  return update(tables, before, after, position)
+  if (to !== 'reopened') return update(tables, before, after, position)
+  const rejection = checkReopening(tables, before, after)
+  if (rejection !== null) return reject(rejection, before)
+  return update(tables, before, reopen(tables, after, position.atMs), position)
 }
 
 /** Replaces an order's contact, unless it is the same. An order that was priced by destination keeps its quote and country. */
@@ -203,12 +231,12 @@ export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosit
   return succeeded(true, effect)
 }
 
-/** Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns all document numbers. */
+/** Issues an order's invoice unless it has one. `shopName` stands in for a missing seller. Returns the numbers of it and its credit notes. */
 export function applyInvoice(
   tables: OrderRows,
   id: OrderId,
   shopName: string,
-  atMs: number,
+  { index, atMs }: EntryPosition,
 ): ApplyOutcome<string[]> {
   const order = tables.orders.get(id)
   if (order === null) return failed('not-found', 'no such order')
@@ -219,7 +247,12 @@ export function applyInvoice(
     taxId: '',
     note: tables.invoices.letterhead().footer,
   }
-  return succeeded(issueDocuments(tables, order, seller, formatInstant(atMs)))
+  if (listDocuments(tables, order).length === 0) {
+    const { withheldDocuments, ...rest } = order
+    if (withheldDocuments !== undefined) tables.orders.rewrite(rest, index)
+    issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
+  }
+  return succeeded(listDocuments(tables, order))
 }
 
 /** Sets the order's shipment if the transition is `shipped`. No shipment is stored for an erased account. */

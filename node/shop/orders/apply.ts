@@ -10,6 +10,7 @@ import { checkConditions, type Discount, type DiscountRefusal } from '../discoun
 import type { Customer } from '../discounts/discounts-table.ts'
 import { hasRates } from '../quotes/checkout-settings.ts'
 import { canSell, lowQuantityMax, type Shortage } from '../stock/stock.ts'
+import { toReviewed } from './holds.ts'
 import { computeSubtotal, getShownTotal, pickPaymentMethod } from './intent.ts'
 import { isClosed, pickPersonalData, omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -101,7 +102,11 @@ function checkCart(tables: OrderRows, intent: OrderIntent): Refusal | null {
   return shortages.length === 0 ? null : { reason: 'out-of-stock', shortages }
 }
 
-function toCustomer(tables: OrderRows, { user, contact }: Pick<OrderRecord, 'user' | 'contact'>): Customer {
+/** Returns who uses the code of an order. */
+export function toCustomer(
+  tables: OrderRows,
+  { user, contact }: Pick<OrderRecord, 'user' | 'contact'>,
+): Customer {
   const email = contact?.email
   return { user: tables.addresses.findOwner(user), email: email === '' ? undefined : email }
 }
@@ -164,10 +169,13 @@ function checkIntent(tables: OrderRows, intent: OrderIntent, at: string): Priced
 /** Stores a new order. The result is the order, without personal data, and the tags that it bought. */
 export function insert(
   tables: OrderRows,
-  order: OrderRecord,
+  created: OrderRecord,
   index: LogIndex,
   tags: readonly Tag[],
 ): Created {
+  const isRestored = tables.timelines.current() !== null && tables.orders.review.hasIntent(created.id)
+  const order = isRestored ? toReviewed(created, 0) : created
+  if (isRestored) tables.deadlines.suspend(order.id)
   tables.orders.insert(order, index, tags)
   return succeeded({ ...omitPersonalData(order), tags }, orderChanged(order))
 }
@@ -273,14 +281,14 @@ export function applyLateRefusal(
   )
   if (before.isRefusedLate === true) return succeeded(null)
   if (after.contact !== undefined) tables.orders.setContact(after)
-  tables.orders.update(after, index)
+  tables.orders.update(after, index, 'changed')
   return succeeded(null)
 }
 
 /** Starts the time within which an order must be paid, unless it is paid on delivery or the shop has none for its method. Returns the order's `payBy`. */
-function startDeadline(
+export function startDeadline(
   tables: OrderRows,
-  { id, terms }: OrderIntent,
+  { id, terms }: { readonly id: OrderId; readonly terms: Pick<OrderIntent['terms'], 'paymentMethod'> },
   total: number,
   atMs: number,
 ): Pick<OrderRecord, 'payBy'> {

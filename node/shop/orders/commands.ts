@@ -5,10 +5,11 @@ import { command } from '../../core/log/commands.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { applyCorrection, applyExpiry, applyInvoice, applyTransition } from './apply-change.ts'
+import { applyRelease, applyReviewEnd } from './apply-review.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
 import { applyDeletion } from './deletion.ts'
 import { orderIntentSchema } from './intent.ts'
-import { correctionBody, deletionBody, transitionBody } from './order-change.ts'
+import { correctionBody, deletionBody, releaseBody, transitionBody } from './order-change.ts'
 import { orderRecordSchema, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 import { getOrderAtRevision } from './state-machine.ts'
@@ -57,7 +58,7 @@ export const resultByReference = {
   },
 }
 
-/** Pays, ships, cancels, credits or refunds an order. */
+/** Pays, ships, cancels, credits, refunds or reopens an order. */
 export const transitionOrder = command('order.transition', {
   level: 1,
   body: transitionBody,
@@ -87,8 +88,19 @@ export const expireOrder = command('order.expire', {
 export const invoiceOrder = command('order.invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema, shopName: text().min(1).max(200) }),
-  apply: (rows: OrderRows, { order, shopName }, { atMs }) => applyInvoice(rows, order, shopName, atMs),
+  apply: (rows: OrderRows, { order, shopName }, position) => applyInvoice(rows, order, shopName, position),
 })
+
+/** Ends the review of an order from before a restore or recovery. */
+export const releaseOrder = command('order.release', {
+  level: 1,
+  body: releaseBody,
+  apply: applyRelease,
+  ...resultByReference,
+})
+
+/** Ends the review after a restore or recovery, if no order is listed any more. */
+export const endReview = command('review.end', { level: 1, body: z.object({}), apply: applyReviewEnd })
 
 /** All commands of orders. */
 export const orderCommands = [
@@ -100,4 +112,6 @@ export const orderCommands = [
   deleteOrder,
   expireOrder,
   invoiceOrder,
+  releaseOrder,
+  endReview,
 ]

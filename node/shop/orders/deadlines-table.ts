@@ -10,7 +10,15 @@ export class DeadlineTable {
   }
 
   put(order: OrderId, dueMs: number): void {
-    this.#connection.run('INSERT INTO payment_deadlines ("order", due_ms) VALUES (?, ?)', order, dueMs)
+    const sql = `INSERT INTO payment_deadlines ("order", due_ms) VALUES (?, ?)
+      ON CONFLICT ("order") DO UPDATE SET due_ms = excluded.due_ms`
+    this.#connection.run(sql, order, dueMs)
+  }
+
+  /** Puts off an order's deadline until it is `put` again. */
+  suspend(order: OrderId): void {
+    const sql = 'UPDATE payment_deadlines SET due_ms = ? WHERE "order" = ?'
+    this.#connection.run(sql, Number.MAX_SAFE_INTEGER, order)
   }
 
   delete(order: OrderId): void {

@@ -6,6 +6,7 @@ import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { appendEntry } from './apply-change.ts'
 import { orderChanged } from './apply.ts'
+import { withHold } from './holds.ts'
 import type { DeletionBody } from './order-change.ts'
 import { findReasonToKeep, omitPersonalData } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -23,11 +24,13 @@ export function applyDeletion(
   if (reason !== null) return failed('conflict', `the order can't be deleted, because ${reason}`, { status })
   if (before.isDeleted === true && status !== 'placed') return succeeded(null)
   const { index, atMs } = position
-  const deleted = { ...omitPersonalData(before), isDeleted: true } as const
+  // The review does not list a deleted order, so it must not wait for one.
+  const { publishedRevision: _revision, ...released } = withHold(before, 'restored', false)
+  const deleted = { ...omitPersonalData(released), isDeleted: true } as const
   tables.orders.erasePersonalData(id)
   tables.erasures.append({ index, guests: [], orders: [id] })
   if (status !== 'placed') {
-    tables.orders.update(deleted, index)
+    tables.orders.update(deleted, index, 'changed')
     return succeeded(null, orderChanged(deleted))
   }
   const entry = {

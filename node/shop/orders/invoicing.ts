@@ -61,31 +61,50 @@ function findPaidAt(order: OrderRecord): string | null {
   return order.history.findLast(({ status }) => status === 'paid')?.at ?? null
 }
 
+/** Returns what each document of an order is about: first all of it, and then each credit. */
+function listParts(order: OrderRecord): Credit[] {
+  const quote = getQuote(order)
+  const whole = computeRemainder(quote, [])
+  return [
+    computeCredit(quote, whole, requestAll(whole)),
+    ...listCredits(order).filter(({ total }) => total > 0),
+  ]
+}
+
+/** Returns the numbers of an order's current invoice and its credit notes. */
+export function listDocuments({ invoices }: OrderRows, order: OrderRecord): string[] {
+  return invoices.listNumbers(order.id).slice(order.voidedDocuments ?? 0)
+}
+
 /**
- * Issues the documents that a placed order lacks: its invoice, and a credit note for each credit. Returns the numbers of all
- * its documents.
+ * Returns the documents that a placed order lacks and that were not withheld: 0 for its invoice, and N for its Nth credit note.
+ * @param needsInvoice Without it, an order that has no invoice lacks nothing.
+ */
+export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInvoice: boolean): number[] {
+  const count = listDocuments(tables, order).length + (order.withheldDocuments?.length ?? 0)
+  return count === 0 && !needsInvoice ? [] : [...listParts(order).keys()].slice(count)
+}
+
+/**
+ * Issues the documents that `listDueDocuments` has named.
  * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
  */
 export function issueDocuments(
   tables: OrderRows,
   order: OrderRecord,
+  due: readonly number[],
   seller: Seller | null,
   issuedAt: string,
-): string[] {
+): void {
+  if (due.length === 0) return
   const { invoices, pricing } = tables
-  const numbers = invoices.listNumbers(order.id)
+  const numbers = listDocuments(tables, order)
   const settings = pricing.settings().value
   const invoice = numbers[0] === undefined ? null : invoices.get(numbers[0])
   const issuer = invoice === null ? seller : (settings.seller ?? invoice.seller)
-  if (issuer === null) return numbers
-  const quote = getQuote(order)
-  const whole = computeRemainder(quote, [])
-  const parts = [
-    computeCredit(quote, whole, requestAll(whole)),
-    ...listCredits(order).filter(({ total }) => total > 0),
-  ]
+  if (issuer === null) return
   const { locale, texts } = invoices.letterhead()
-  for (const part of parts.slice(numbers.length)) {
+  for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
     const corrects = numbers[0] ?? null
     const number = invoices.issue({
       kind: corrects === null ? 'invoice' : 'credit-note',
@@ -110,5 +129,4 @@ export function issueDocuments(
     })
     numbers.push(number)
   }
-  return numbers
 }

@@ -71,7 +71,7 @@ function settleStatus(order: LedgerOrder, step: Omit<Step, 'status'>, returnedUn
 
 /** Returns whether a history entry is named after a status of the order. */
 function isStatus(name: HistoryEntry['status']): name is OrderStatus {
-  return name !== 'changed' && name !== 'credited' && name !== 'refund-requested' && name !== 'refund-failed'
+  return !['changed', 'credited', 'refund-requested', 'refund-failed', 'reopened'].includes(name)
 }
 
 /** The entries whose credit or refund can cancel or settle an order. */
@@ -81,8 +81,11 @@ function replay(order: LedgerOrder): Step[] {
   const { total } = order
   let [paid, refunded, refunding, credited, zeroPayments, returnedUnits] = [0, 0, 0, 0, 0, 0]
   let status: OrderStatus = 'pending'
-  return order.history.map((entry) => {
-    const { status: name, amount = 0, credit } = entry
+  const reopened = order.history.findLastIndex((entry) => entry.status === 'reopened')
+  return order.history.map((entry, index) => {
+    const { amount = 0, credit } = entry
+    // An expiry that was undone has no effect, so a payment after it counts like any other.
+    const name = entry.status === 'cancelled' && index < reopened ? 'changed' : entry.status
     const before = status
     if (name === 'paid') paid += amount
     if (name === 'refunded') refunded += amount
@@ -100,8 +103,9 @@ function replay(order: LedgerOrder): Step[] {
   })
 }
 
-/** Returns the status that the latest credit or refund led to by canceling or settling the order, or else null. */
+/** Returns the status that the latest credit, refund or reopening led to by canceling or settling the order, or else null. */
 export function findImpliedStatus(order: LedgerOrder): 'cancelled' | 'paid' | null {
+  if (order.history.at(-1)?.status === 'reopened') return getLedger(order).status === 'paid' ? 'paid' : null
   if (!settling.has(order.history.at(-1)?.status ?? '')) return null
   const { before, status } = replay(order).at(-1)!
   return status !== before && (status === 'cancelled' || status === 'paid') ? status : null
@@ -145,6 +149,27 @@ export function getAmountDue(order: LedgerOrder): number {
 /** Returns whether an order still awaits payment. An order with a total of 0 never does. */
 export function isUnpaid(order: LedgerOrder): boolean {
   return getAmountDue(order) > 0
+}
+
+/** Returns whether an order is canceled because it was not paid in time. */
+export function isExpired({ status, history }: Pick<OrderRecord, 'status' | 'history'>): boolean {
+  return status === 'cancelled' && history.findLast((entry) => entry.status === status)?.by === 'system'
+}
+
+/** Returns whether an order has expired and is not deleted, and nothing of a late payment was refunded. */
+export function canReopen(order: OrderRecord): boolean {
+  if (order.isDeleted === true) return false
+  return isExpired(order) && order.history.findLast(({ status }) => status !== 'paid')?.status === 'cancelled'
+}
+
+/** Returns whether an open order has nothing left to ship, or will end once the money that is due is refunded. */
+export function isFullyCredited(order: LedgerOrder): boolean {
+  if (order.history.every(({ credit }) => credit === undefined)) return false
+  const { status, credited, balance } = getLedger(order)
+  return (
+    isOpenStatus(status) &&
+    ((credited === order.total && balance < 0) || listShippedLines(order).length === 0)
+  )
 }
 
 /** Returns the time at which an order expires, or null if it can't. Any payment ends the deadline, even if it is refunded. */

@@ -13,6 +13,7 @@ import { orderRecordSchema, pickPersonalData } from './order.ts'
 import { OrderTable, orderEventTypes } from './orders-table.ts'
 import { OrderService } from './orders.ts'
 import { OutboxTable } from './outbox-table.ts'
+import { ReviewService } from './review.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 import { UnpaidTable } from './unpaid-table.ts'
 
@@ -28,8 +29,9 @@ export const ordersModule = defineModule({
     payment_deadlines: 'voters',
     unpaid_orders: 'voters',
     unpaid_totals: 'voters',
+    restored_intents: 'voters',
   },
-  meta: { order_number: 'voters', orders_digest: { scope: 'voters', scrub: false } },
+  meta: { order_number: 'voters', review_index: 'voters', orders_digest: { scope: 'voters', scrub: false } },
   migrations: {
     shop: [
       `-- Orders are keyed by log index, so that new ones fill the last page. Contacts and sold cart entries refer to that
@@ -50,9 +52,13 @@ export const ordersModule = defineModule({
       CREATE INDEX orders_by_created ON orders (json_extract(json, '$.createdAt'), id);
       CREATE INDEX orders_by_payment ON orders (json_extract(json, '$.payment'))
         WHERE json_extract(json, '$.payment') IS NOT NULL;
-      -- The orders that need action, by how they have yet to be paid.
-      CREATE INDEX open_orders ON orders (iif(status = 'placed' AND json_extract(json, '$.total') > 0,
-        ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')) WHERE status IN ('placed', 'paid');
+      -- The orders that need action, by whether they have a hold and how they have yet to be paid.
+      CREATE INDEX open_orders ON orders (iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
+        AND json_extract(json, '$.total') > 0, ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')))
+        WHERE status IN ('placed', 'paid');
+      CREATE INDEX orders_in_review ON orders (json_type(json, '$.publishedRevision'))
+        WHERE json_type(json, '$.publishedRevision') IS NOT NULL;
+      CREATE TABLE restored_intents ("order" TEXT PRIMARY KEY) WITHOUT ROWID;
       CREATE TABLE order_contacts (
         log_index INTEGER PRIMARY KEY, contact TEXT, note TEXT, shipment TEXT, is_erasure_pending INTEGER
       );
@@ -121,6 +127,6 @@ export const ordersModule = defineModule({
     core.metrics.collect(({ gauge }) =>
       gauge('outbox_orders', 'Pending orders in this node’s outbox.', outbox.summary().count),
     )
-    return { orders: new OrderService(core, carts) }
+    return { orders: new OrderService(core, carts), review: new ReviewService(core) }
   },
 })

@@ -12,7 +12,7 @@ const staffNameLengthMax = 60
 /** Schema of the body of `order.transition`. Amounts are in minor units, and include tax. */
 export const transitionBody = z.object({
   order: orderIdSchema,
-  to: z.enum([...orderStepSchema.options, 'credited']),
+  to: z.enum([...orderStepSchema.options, 'credited', 'reopened']),
   /** Set if a shopper makes the request. Shoppers can only cancel, even an order that is not in the log yet. */
   user: userIdSchema.optional(),
   /** The name of the administrator or API key. */
@@ -40,6 +40,8 @@ export const transitionBody = z.object({
   fee: z.int().min(1).optional(),
   /** Whether credited or canceled units go back into stock. By default they do unless the order has shipped. */
   restock: z.boolean().optional(),
+  /** For `shipped`: records the shipment although the order has a hold. */
+  ignoreHolds: z.boolean().optional(),
 })
 /** The body of `order.transition`. */
 export type TransitionBody = z.infer<typeof transitionBody>
@@ -57,3 +59,13 @@ export type CorrectionBody = z.infer<typeof correctionBody>
 export const deletionBody = transitionBody.pick({ order: true, by: true })
 /** The body of `order.delete`. */
 export type DeletionBody = z.infer<typeof deletionBody>
+
+/** Schema of the body of `order.release`. */
+export const releaseBody = transitionBody.pick({ order: true }).extend({
+  /** Whether to issue the invoice and credit notes that were withheld. */
+  issueDocuments: z.boolean(),
+  /** Whether to publish the events that were held back, which sends their e-mails and webhooks. */
+  notify: z.boolean(),
+})
+/** What the shop catches up on when it releases an order from review. */
+export type Release = Omit<z.infer<typeof releaseBody>, 'order'>

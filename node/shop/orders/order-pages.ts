@@ -27,9 +27,9 @@ const pageSizeBytesMax = 2_000_000
 /** These expressions must match those of the SQL indexes, or SQLite can't use them. */
 const createdAt = `json_extract(json, '$.createdAt')`
 const isOpen = `status IN ('placed', 'paid')`
-/** How an open order has yet to be paid: its method, `none` if it has no method, or `paid` if nothing is due. */
-const dueMethod = `iif(status = 'placed' AND json_extract(json, '$.total') > 0,
-  ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid')`
+/** `held` for an open order with a hold, or else how it has yet to be paid: its method, `none` without one, or `paid` if nothing is due. */
+const dueMethod = `iif(json_type(json, '$.holds') IS NOT NULL, 'held', iif(status = 'placed'
+  AND json_extract(json, '$.total') > 0, ifnull(json_extract(json, '$.paymentMethod'), 'none'), 'paid'))`
 /** A deleted order is listed only if the shop owes something for it after all. The status spares most orders the parsing. */
 const isListed = `(status NOT IN ('cancelled', 'refused') OR json ->> 'isDeleted' IS NULL OR json ->> 'payment' IS NOT NULL)`
 
@@ -66,7 +66,10 @@ type Scan = {
   readonly oldest?: boolean
   readonly pass?: Pass
 }
-type FilterQuery = Pick<OrderPageQuery, 'number' | 'user' | 'open' | 'hasProvider' | 'payment' | 'status'>
+type FilterQuery = Pick<
+  OrderPageQuery,
+  'number' | 'user' | 'open' | 'review' | 'hasProvider' | 'payment' | 'status'
+>
 
 /** Parses a stored order and adds its personal data. */
 export function toOrder(row: OrderRow): OrderRecord {
@@ -81,9 +84,14 @@ export function toOrder(row: OrderRow): OrderRecord {
 function toOpenFilter(open: OpenOrders, hasProvider: boolean): Filter {
   const unpaid = [...paymentMethodSchema.options, 'none']
   const awaited = ['online', 'bank-transfer', ...(hasProvider ? ['none'] : [])]
-  const any = [...unpaid, 'paid']
-  const toShip = any.filter((key) => !awaited.includes(key))
-  const keys = { any, unpaid, paid: ['paid'], 'awaiting-payment': awaited, 'to-ship': toShip }[open]
+  const keys = {
+    any: [...unpaid, 'paid', 'held'],
+    unpaid,
+    paid: ['paid'],
+    'awaiting-payment': awaited,
+    'to-ship': [...unpaid, 'paid'].filter((key) => !awaited.includes(key)),
+    'on-hold': ['held'],
+  }[open]
   const expression = `${isOpen} AND ${dueMethod}`
   const check = `${expression} IN (${keys.map(() => '?').join(', ')})`
   return { index: 'open_orders', expression, keys, check, values: keys }
@@ -106,6 +114,7 @@ function toFilters(reader: Reader, query: FilterQuery): Filter[] {
     })
   }
   if (open !== undefined) filters.push(toOpenFilter(open, hasProvider))
+  if (query.review === true) add('orders_in_review', `json_type(json, '$.publishedRevision')`, 'integer')
   if (payment !== undefined) add('orders_by_payment', `json_extract(json, '$.payment')`, payment)
   if (status !== undefined) add('orders_by_status', 'status', status)
   return filters

@@ -63,6 +63,7 @@ export const summaryReport: Report<SummaryQuery, OrderSummary> = {
     const sql = 'SELECT hour, placed, refused, total FROM order_hours WHERE hour >= ? ORDER BY hour LIMIT ?'
     return {
       toShip: countOrders(reader, { open: 'to-ship', hasProvider }),
+      onHold: countOrders(reader, { open: 'on-hold' }),
       awaitingPayment: countOrders(reader, { open: 'awaiting-payment', hasProvider }),
       refundDue: countOrders(reader, { payment: 'refund-due' }),
       hours: reader.all<OrderSummary['hours'][number]>(sql, from, hoursMax),

@@ -71,19 +71,36 @@ export const unpaidLimitSchema = z.object({
 export type UnpaidLimit = z.infer<typeof unpaidLimitSchema>
 
 /**
- * Schema of the filter on open (placed or paid) orders. `unpaid` and `paid` divide them by their balance. `awaiting-payment`
- * has the unpaid ones that must be paid before they ship, and `to-ship` the rest.
+ * Schema of the filter on open (placed or paid) orders. `on-hold` has those with a hold. `unpaid` and `paid` divide the others by
+ * their balance. `awaiting-payment` has the unpaid ones that must be paid before they ship, and `to-ship` the rest.
  */
-export const openOrdersSchema = z.enum(['any', 'unpaid', 'paid', 'awaiting-payment', 'to-ship'])
+export const openOrdersSchema = z.enum(['any', 'unpaid', 'paid', 'awaiting-payment', 'to-ship', 'on-hold'])
 /** A filter on open orders by whether they await payment. */
 export type OpenOrders = z.infer<typeof openOrdersSchema>
+
+/**
+ * Schema of the reasons why an order must not ship. `restored`: it is in review after a restore or recovery. `disputed`: a
+ * dispute of its payment is open or lost. `withdrawn`: a withdrawal is open. `credited`: all its items are credited, or all
+ * its money is to be refunded.
+ */
+export const holdSchema = z.enum(['restored', 'disputed', 'withdrawn', 'credited'])
+/** A reason why an order must not ship. */
+export type Hold = z.infer<typeof holdSchema>
 
 const historyEntrySchema = z.object({
   /**
    * The target of a transition, `credited` for a credit without a refund, or `changed` for a corrected contact. A refund at
-   * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`.
+   * Stripe is `refund-requested`, and then `refunded` or `refund-failed`. It can also fail after it was `refunded`. One that
+   * staff withdraw is `refund-failed` by `admin`. `reopened` undoes an expiry.
    */
-  status: z.enum([...orderStatusSchema.options, 'credited', 'changed', 'refund-requested', 'refund-failed']),
+  status: z.enum([
+    ...orderStatusSchema.options,
+    'credited',
+    'changed',
+    'refund-requested',
+    'refund-failed',
+    'reopened',
+  ]),
   at: text(),
   by: z.enum(['system', 'user', 'admin']),
   /** The name of the administrator or API key. */
@@ -125,6 +142,14 @@ export const orderRecordSchema = z.object({
   isPaymentProcessing: z.literal(true).optional(),
   /** The log index of the last correction of the e-mail address. It voids the links that were issued before. */
   emailChangeIndex: z.int().optional(),
+  /** Absent if there are none. */
+  holds: z.array(holdSchema).optional(),
+  /** While the order is in review: the revision through which its events were published. */
+  publishedRevision: z.int().optional(),
+  /** The documents that were not issued, because the lost data may have had them. 0 is the invoice, and N the Nth credit note. */
+  withheldDocuments: z.array(z.int()).optional(),
+  /** How many documents the order had when it was reopened. They add up to nothing, and the next one is an invoice again. */
+  voidedDocuments: z.int().optional(),
   catalogVersion: z.int(),
   createdAt: text(),
   placedAt: text().optional(),
@@ -208,6 +233,8 @@ export const orderPageQuerySchema = z.object({
   status: orderStatusSchema.optional(),
   payment: orderPaymentSchema.optional(),
   open: openOrdersSchema.optional(),
+  /** Only the orders that are listed for review after a restore or recovery. */
+  review: z.literal(true).optional(),
   /** Whether the shop has a payment provider. An unpaid order without a method then awaits payment. */
   hasProvider: z.boolean().optional(),
   /** Exact match on the order number. */
@@ -235,8 +262,9 @@ export type SummaryQuery = z.infer<typeof summaryQuerySchema>
 const orderHourSchema = z.object({ hour: text(), placed: z.int(), refused: z.int(), total: z.int() })
 /** Schema of the sales summary on the admin dashboard. */
 export const orderSummarySchema = z.object({
-  /** The numbers of orders in the lists `to-ship`, `awaiting-payment` and `refund-due`. */
+  /** The numbers of orders in the lists `to-ship`, `awaiting-payment`, `on-hold` and `refund-due`. */
   toShip: z.int(),
+  onHold: z.int(),
   awaitingPayment: z.int(),
   refundDue: z.int(),
   hours: z.array(orderHourSchema),
@@ -248,6 +276,13 @@ export const orderSummarySchema = z.object({
 })
 /** Sales per hour, best sellers, and counts of the orders that need attention. */
 export type OrderSummary = z.infer<typeof orderSummarySchema>
+
+/** Schema of the review after a restore or recovery. `orders` counts the listed ones, up to `reviewCountMax`. */
+export const reviewSchema = z.object({ isOpen: z.boolean(), orders: z.int() })
+/** The state of the review after a restore or recovery. */
+export type Review = z.infer<typeof reviewSchema>
+/** The orders in review are counted up to this number. */
+export const reviewCountMax = 10_000
 
 /** Schema of an order's latest status and the ids of the cart entries that it bought, as of log index `index`. */
 export const orderUpdateSchema = z.object({

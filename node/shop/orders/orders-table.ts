@@ -13,6 +13,7 @@ import type { AppendEvent } from '../events/events-table.ts'
 import type { InvoiceRows } from '../invoices/invoices-table.ts'
 import type { StockRows } from '../stock/stock-table.ts'
 import type { DeadlineTable } from './deadlines-table.ts'
+import { isInReview, toReviewed } from './holds.ts'
 import { isSale, sumCredits } from './ledger.ts'
 import { formatOrderNumber } from './order-number.ts'
 import { readFirstSlice, toOrder, type OrderRow } from './order-pages.ts'
@@ -27,6 +28,7 @@ import {
   type OrderUpdate,
 } from './order.ts'
 import type { OutboxTable } from './outbox-table.ts'
+import { ReviewTable } from './review-table.ts'
 import type { UnpaidTable } from './unpaid-table.ts'
 
 /** The events about an order. Their subject is its id, and their subject version is its revision: the length of its history. */
@@ -41,7 +43,13 @@ export const orderEventTypes = [
   'order.refund-failed',
   'order.credited',
   'order.changed',
+  'order.reopened',
+  'order.held',
+  'order.released',
 ] as const
+
+/** What an event of an order is named after. */
+type Step = HistoryEntry['status'] | 'held' | 'released'
 
 /** What this module's services depend on. */
 export type OrderContext = Core<OrderRows, { readonly sales: SalesTable; readonly outbox: OutboxTable }>
@@ -68,7 +76,7 @@ const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }
 
-const selectOrder = `SELECT o.json, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
+const selectOrder = `SELECT o.json, o.changed_index, c.contact, c.note, c.shipment, c.is_erasure_pending FROM orders o
   LEFT JOIN order_contacts c USING (log_index)`
 
 /** The length of the hour in an instant, such as `2026-12-24T08`. */
@@ -79,6 +87,7 @@ const noOrders: OrdersState = { count: 0, digest: emptyDigest }
 
 /** Tables `orders`, `order_contacts`, `sold` and `order_hours`. */
 export class OrderTable {
+  readonly review: ReviewTable
   readonly #connection: Connection
   readonly #appendEvent: AppendEvent<typeof orderEventTypes>
   readonly #meta: Meta
@@ -91,6 +100,7 @@ export class OrderTable {
     timelines: TimelineTable,
     appendEvent: AppendEvent<typeof orderEventTypes>,
   ) {
+    this.review = new ReviewTable(connection, meta)
     this.#connection = connection
     this.#appendEvent = appendEvent
     this.#meta = meta
@@ -141,9 +151,16 @@ export class OrderTable {
     this.#meta.setAtCommit('order_number', count)
   }
 
+  /** Returns an order. While a review is open, one that has not changed since the restore is in it, even if it is not listed. */
   get(id: OrderId): OrderRecord | null {
-    const row = this.#connection.one<OrderRow>(`${selectOrder} WHERE o.id = ?`, id)
-    return row === undefined ? null : toOrder(row)
+    const row = this.#connection.one<OrderRow & { changed_index: LogIndex }>(
+      `${selectOrder} WHERE o.id = ?`,
+      id,
+    )
+    if (row === undefined) return null
+    const order = toOrder(row)
+    const isOld = order.number !== null && row.changed_index <= (this.review.throughIndex() ?? -1)
+    return isOld ? toReviewed(order) : order
   }
 
   insert(order: OrderRecord, index: LogIndex, tags: readonly Tag[]): void {
@@ -185,26 +202,30 @@ export class OrderTable {
     this.#connection.run(sql, JSON.stringify(contact), id)
   }
 
-  /** Stores a changed order. Its event is named after its new history entry, or is `order.changed` if it has none. */
-  update(order: OrderRecord, index: LogIndex): void {
+  /** Stores a changed order, and appends its event. */
+  update(order: OrderRecord, index: LogIndex, step: Step): void {
+    this.rewrite(order, index)
+    this.appendEvent(order, step)
+  }
+
+  /** Stores an order without an event. With a null `index`, it does not count as changed. */
+  rewrite(order: OrderRecord, index: LogIndex | null): void {
     const stored = this.#connection.one<{ json: string }>('SELECT json FROM orders WHERE id = ?', order.id)
     assert(stored !== undefined, 'only a stored order changes')
     const before = JSON.parse(stored.json) as OrderRecord
     const json = JSON.stringify(omitPersonalData(order))
     this.#tally(before, stored.json, -1)
     this.#tally(order, json, 1)
-    const sql = 'UPDATE orders SET status = ?, changed_index = ?, json = ? WHERE id = ?'
+    const sql =
+      'UPDATE orders SET status = ?, changed_index = ifnull(?, changed_index), json = ? WHERE id = ?'
     this.#connection.run(sql, order.status, index, json, order.id)
     this.#newest.invalidate()
-    const step = order.history.slice(before.history.length).at(-1)?.status ?? 'changed'
-    // A parcel is sent once, whatever becomes of its tracking number.
-    this.appendEvent(order, step === 'shipped' && before.status === 'shipped' ? 'changed' : step)
   }
 
-  /** Appends an event about the order's current revision. `insert` and `update` append their own. */
-  appendEvent({ id, history }: OrderRecord, step: HistoryEntry['status']): void {
+  /** Appends an event about the order's current revision. In review it is `order.held`, on which nothing acts. */
+  appendEvent(order: OrderRecord, step: Step): void {
     assert(step !== 'pending', 'a stored order is not pending')
-    this.#appendEvent(`order.${step}`, id, history.length)
+    this.#appendEvent(isInReview(order) ? 'order.held' : `order.${step}`, order.id, order.history.length)
   }
 
   erasePersonalData(id: OrderId): void {

@@ -9,6 +9,7 @@ import type { CommandId, OrderId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import type { CartService } from '../carts/carts.ts'
 import type { Change } from '../carts/store.ts'
+import { inReviewProblem } from './apply-change.ts'
 import { orderChanged } from './apply.ts'
 import {
   validateIntent,
@@ -22,7 +23,8 @@ import {
 } from './checkout.ts'
 import { correctOrder, deleteOrder, invoiceOrder, transitionOrder } from './commands.ts'
 import { expireUnpaidOrders } from './expiry.ts'
-import { findImpliedStatus } from './ledger.ts'
+import { isInReview } from './holds.ts'
+import { findImpliedStatus, isOpenStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
 import type { CorrectionBody, OrderChange } from './order-change.ts'
 import {
@@ -312,13 +314,17 @@ export class OrderService {
 
   /**
    * Cancels an order for its shopper, even a pending one.
-   * @throws `not-found` if it is not theirs, `conflict` if shipped
+   * @throws `not-found` if it is not theirs, `conflict` if shipped or in review
    */
   async cancel(user: UserId, id: OrderId): Promise<OrderRecord> {
     const { order: before } = await this.get(id, user)
     if (before.user !== user) throw new SoukError('not-found', 'there is no such order')
-    // A fixed command id, so that the log deduplicates retries.
-    const command = `order-cancel:${id}:${user}` as CommandId
+    // The log would remember its refusal beyond the release.
+    if (isInReview(before) && isOpenStatus(before.status))
+      throw new SoukError('conflict', inReviewProblem, { status: before.status })
+    // A fixed command id, so that the log deduplicates retries. A reopened order can be canceled again.
+    const reopenings = before.history.filter(({ status }) => status === 'reopened').length
+    const command = `order-cancel:${id}:${user}:${reopenings}` as CommandId
     const after = await this.#context.log.propose(transitionOrder, command, {
       order: id,
       to: 'cancelled',

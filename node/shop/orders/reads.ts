@@ -49,8 +49,8 @@ const summaryQuery = query('order-summary', {
 })
 
 /** Returns whether a query is for one user's orders or one number, and needs no order to be parsed to filter it. */
-function isLookup({ user, number, payment, open, q, from, to }: OrderPageQuery): boolean {
-  return (user ?? number) !== undefined && (payment ?? open ?? q ?? from ?? to) === undefined
+function isLookup({ user, number, payment, open, review, q, from, to }: OrderPageQuery): boolean {
+  return (user ?? number) !== undefined && (payment ?? open ?? review ?? q ?? from ?? to) === undefined
 }
 
 /** Turns `no-primary` into a stale result without a value, and rethrows other errors. */
@@ -93,7 +93,9 @@ export class OrderReads {
 
   async list(query: OrderPageQuery): Promise<OrderPage> {
     const { user, status, payment, open, limit, cursor, number, q, from, to } = query
-    const isPlain = [payment, open, cursor, number, q, from, to].every((given) => given === undefined)
+    const isPlain = [payment, open, query.review, cursor, number, q, from, to].every(
+      (given) => given === undefined,
+    )
     const wantsPending = isPlain && user !== undefined && (status === undefined || status === 'pending')
     const pending = wantsPending ? await this.#pending(user) : []
     // Listing only pending orders needs no page of committed ones, because pending orders are stored in carts.

@@ -3,11 +3,14 @@
 import type { ErrorData } from '../../util/errors.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import { computeCredit, requestAll, type Credit, type Remainder } from '../quotes/totals.ts'
+import { isInReview, withHold } from './holds.ts'
 import {
+  canReopen,
   getExpectedLedger,
   getLedger,
   getQuote,
   getRemainder,
+  isFullyCredited,
   isOpenStatus,
   isSale,
   toPaymentState,
@@ -39,7 +42,8 @@ export function computeStatus(order: LedgerOrder): Derived {
 /** Returns the order with another history, and the fields that derive from it. */
 export function withHistory(order: OrderRecord, history: History): OrderRecord {
   const { payment: _payment, ...rest } = order
-  return { ...rest, ...computeStatus({ ...order, history }), history }
+  const changed = { ...rest, ...computeStatus({ ...order, history }), history }
+  return withHold(changed, 'credited', isFullyCredited(changed))
 }
 
 /** Returns the order as of its first `revision` history entries, without personal data. */
@@ -167,8 +171,13 @@ export function planTransition(change: OrderChange, order: OrderRecord): Plan | 
     cancelled: isOpenStatus(status),
     refunded: number !== null && reference !== undefined,
     credited: isSale(status),
+    reopened: canReopen(order),
   }[to]
   if (!isPossible) return { problem: `an order that is ${status} can't become ${to}` }
+  // In review, a shipment is the record of a parcel that has left already.
+  const isHeld = order.holds !== undefined && !isInReview(order) && change.ignoreHolds !== true
+  if (to === 'shipped' && isOpenStatus(status) && isHeld)
+    return { problem: `the order is on hold: ${order.holds!.join(', ')}`, path: 'ignoreHolds' }
   if (history.length >= changesMax && !isWholeRefund(change, order))
     return { problem: `an order has at most ${changesMax} changes` }
   if (to === 'credited') return planCredit(change, order)

@@ -6,7 +6,7 @@ import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
 import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { appendEntry, applyTransition } from '../orders/apply-change.ts'
+import { appendEntry, applyTransition, setHold } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
 import { getAmountDue } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
@@ -14,9 +14,12 @@ import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders
 import { getOrderAtRevision, planRefund, planTransition, toErrorData } from '../orders/state-machine.ts'
 import { sum } from '../quotes/rounding.ts'
 import {
+  canWithdraw,
   isActive,
   isLater,
   listRefundable,
+  withdrawnFailure,
+  type Dispute,
   type Refund,
   type RefundReport,
   type SessionReport,
@@ -27,7 +30,9 @@ import type { PaymentRows } from './stripe-table.ts'
 /** The body of `stripe.refunds`. */
 export type RefundsBody = { order: OrderId; payment: string; refunds: RefundReport[] }
 /** The body of `stripe.refund`. */
-export type RefundRequest = Omit<TransitionBody, 'to' | 'user' | 'shipment'> & { reference: string }
+export type RefundRequest = Omit<TransitionBody, 'to' | 'user' | 'shipment' | 'ignoreHolds'> & {
+  reference: string
+}
 
 /** The most expired and failed sessions that an order keeps. */
 const endedSessionsMax = 5
@@ -99,7 +104,9 @@ export function applySession(
   )
   if (session.status === 'paid' && !isRecorded)
     appendEntry(tables, marked, byStripe('paid', session.amount, session.payment, position.atMs), position)
-  else if (isProcessing !== wasProcessing) tables.orders.update(marked, position.index)
+  else if (isProcessing !== wasProcessing) tables.orders.update(marked, position.index, 'changed')
+  if (session.status === 'paid' && session.payment !== null)
+    tables.unmatched.settle(session.payment, 'Stripe')
   return store(tables, record, before)
 }
 
@@ -163,6 +170,79 @@ export function applyRefunds(
   const refunds = record.refunds
     .map((refund) => (refund.status === 'failed' ? settle(refund) : refund))
     .map(settle)
+  return store(tables, { ...record, refunds }, before)
+}
+
+/** Returns the record with the new states of disputes, or null if the reports change nothing. */
+export function mergeDisputes(record: StripeRecord, reports: readonly Dispute[]): StripeRecord | null {
+  const disputes = new Map(record.disputes.map((dispute) => [dispute.id, dispute]))
+  const news = reports.filter(
+    ({ id, status }) => !disputes.has(id) || isLater(status, disputes.get(id)!.status),
+  )
+  for (const report of news) disputes.set(report.id, report)
+  return news.length === 0 ? null : { ...record, disputes: [...disputes.values()] }
+}
+
+/** Records the states of disputes, and holds the order unless all are won. Returns whether anything changed. */
+export function applyDisputes(
+  tables: PaymentRows,
+  { order: id, disputes }: { order: OrderId; disputes: Dispute[] },
+  { index }: EntryPosition,
+): ApplyOutcome<boolean> {
+  const before = tables.orders.get(id)
+  const record = mergeDisputes(tables.stripe.get(id), disputes)
+  if (before === null || record === null) return succeeded(false)
+  setHold(
+    tables,
+    id,
+    'disputed',
+    record.disputes.some(({ status }) => status !== 'won'),
+    index,
+  )
+  return store(tables, record, before)
+}
+
+/** Notes that the primary is about to send a refund to Stripe. Returns false if it must not, because it was withdrawn. */
+export function applyRefundSending(
+  { stripe }: PaymentRows,
+  { order, payment, token }: { order: OrderId; payment: string; token: string },
+): ApplyOutcome<boolean> {
+  const record = stripe.get(order)
+  const index = record.refunds.findIndex(
+    (one) => one.payment === payment && one.token === token && one.status === 'requested',
+  )
+  if (index >= 0)
+    stripe.put({
+      ...record,
+      refunds: record.refunds.with(index, { ...record.refunds[index]!, isSent: true }),
+    })
+  return succeeded(index >= 0)
+}
+
+/** Withdraws an order's refunds that Stripe can't have. Their credits stay, so the money is due again. */
+export function applyRefundWithdrawal(
+  tables: PaymentRows,
+  { order: id, by: name }: { order: OrderId; by: string },
+  position: EntryPosition,
+): ApplyOutcome<boolean> {
+  const before = tables.orders.get(id)
+  if (before === null) return failed('not-found', 'no such order')
+  const record = tables.stripe.get(id)
+  if (!record.refunds.some((refund) => canWithdraw(refund, before))) {
+    const problem = 'the order has no queued refund that Stripe is sure not to have'
+    return failed('conflict', problem, { status: before.status })
+  }
+  const entry = { status: 'refund-failed', at: formatInstant(position.atMs), by: 'admin', name } as const
+  const refunds = record.refunds.map((refund): Refund => {
+    if (!canWithdraw(refund, before)) return refund
+    appendEntry(
+      tables,
+      tables.orders.get(id)!,
+      { ...entry, amount: refund.amount, wasPending: true },
+      position,
+    )
+    return { ...refund, status: 'failed', recorded: 'failed', failure: withdrawnFailure }
+  })
   return store(tables, { ...record, refunds }, before)
 }
 

@@ -3,11 +3,18 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import { dayMs } from '../../util/ids.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { overloaded } from '../../util/timing.ts'
-import { listedMax, type Failure, type StripeConnection } from './payment.ts'
+import { type Failure, type StripeConnection } from './payment.ts'
 import { getFailure, type Notice, type StripeGateway } from './port.ts'
 import type { PaymentContext } from './stripe-table.ts'
 
-type Operation = 'create-session' | 'session' | 'create-refund' | 'refunds' | 'events' | 'webhook'
+type Operation =
+  | 'create-session'
+  | 'session'
+  | 'create-refund'
+  | 'refunds'
+  | 'disputes'
+  | 'events'
+  | 'webhook'
 type Problem = {
   readonly failure: Failure
   readonly message: string
@@ -29,7 +36,6 @@ export class StripeClient {
   readonly #gateway: StripeGateway | null
   readonly #log: ThrottledLog
   readonly #problems = new Map<Operation, Problem>()
-  readonly #unmatched = new Set<string>()
   #requests = 0
   #lastWebhookMs: number | null = null
 
@@ -93,16 +99,6 @@ export class StripeClient {
     this.#log.log('warn', { operation, failure, reason: message }, 'a Stripe request failed', failure)
   }
 
-  /** Reports a payment for an order that the shop does not have. */
-  reportUnmatched(payment: string, order: string): void {
-    if (this.#unmatched.has(payment)) return
-    if (this.#unmatched.size < listedMax) this.#unmatched.add(payment)
-    this.#context.logger.warn(
-      { payment, order },
-      'Stripe has a payment for an order that this shop does not have',
-    )
-  }
-
   connection(): StripeConnection {
     const { clock, log, nodeConfig } = this.#context
     const gateway = this.#gateway
@@ -118,7 +114,6 @@ export class StripeClient {
       problems: [...this.#problems.values()]
         .filter(isCurrent)
         .map(({ failure, message, atMs }) => ({ failure, message, at: formatInstant(atMs) })),
-      unmatchedPayments: [...this.#unmatched],
     }
   }
 }

@@ -1,11 +1,26 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
+import { failed, succeeded } from '../../core/module.ts'
 import { orderIdSchema, text } from '../../util/id-schemas.ts'
 import { resultByReference } from '../orders/commands.ts'
 import { transitionBody } from '../orders/order-change.ts'
 import { referenceLengthMax } from '../orders/order.ts'
-import { applyRefundRequest, applyRefunds, applySession } from './apply.ts'
-import { refundReportSchema, sessionReportSchema, stripeIdSchema } from './payment.ts'
+import {
+  applyDisputes,
+  applyRefundRequest,
+  applyRefunds,
+  applyRefundSending,
+  applyRefundWithdrawal,
+  applySession,
+} from './apply.ts'
+import {
+  disputeSchema,
+  refundReportSchema,
+  sessionReportSchema,
+  stripeIdSchema,
+  unmatchedPaymentSchema,
+} from './payment.ts'
+import type { PaymentRows } from './stripe-table.ts'
 
 /** The most refunds of one payment that are read from Stripe. */
 export const refundsMax = 500
@@ -32,8 +47,58 @@ export const recordRefunds = command('stripe.refunds', {
 export const requestRefund = command('stripe.refund', {
   level: 1,
   body: transitionBody
-    .omit({ to: true, user: true, shipment: true })
+    .omit({ to: true, user: true, shipment: true, ignoreHolds: true })
     .extend({ reference: text().min(1).max(referenceLengthMax) }),
   apply: applyRefundRequest,
   ...resultByReference,
 })
+
+/** Precedes the first attempt to create a refund at Stripe. Returns whether the refund is still requested. */
+export const sendRefund = command('stripe.refund-send', {
+  level: 1,
+  body: z.object({ order: orderIdSchema, payment: stripeIdSchema, token: text().max(100) }),
+  apply: applyRefundSending,
+})
+
+/** Withdraws an order's queued refunds. */
+export const withdrawRefunds = command('stripe.refund-withdraw', {
+  level: 1,
+  body: z.object({ order: orderIdSchema, by: transitionBody.shape.by.unwrap() }),
+  apply: applyRefundWithdrawal,
+})
+
+/** Records the states of an order's disputes. */
+export const recordDisputes = command('stripe.disputes', {
+  level: 1,
+  body: z.object({ order: orderIdSchema, disputes: z.array(disputeSchema).max(100) }),
+  apply: applyDisputes,
+})
+
+/** Stores a payment whose order the shop does not have. Returns whether it was new. */
+export const recordUnmatched = command('stripe.unmatched', {
+  level: 1,
+  body: unmatchedPaymentSchema,
+  apply: ({ unmatched }: PaymentRows, payment) => succeeded(unmatched.add(payment)),
+})
+
+/** Takes a payment without an order off the list, because staff have refunded it or sent its goods. */
+export const settleUnmatched = command('stripe.unmatched-settle', {
+  level: 1,
+  body: z.object({ payment: stripeIdSchema, by: transitionBody.shape.by.unwrap() }),
+  apply: ({ unmatched }: PaymentRows, { payment, by }) =>
+    unmatched.settle(payment, by)
+      ? succeeded(null)
+      : failed('not-found', 'there is no such payment without an order'),
+})
+
+/** All commands of payments. */
+export const paymentCommands = [
+  recordSession,
+  recordRefunds,
+  requestRefund,
+  sendRefund,
+  withdrawRefunds,
+  recordDisputes,
+  recordUnmatched,
+  settleUnmatched,
+]

@@ -2,6 +2,7 @@
 
 import { z } from 'zod'
 import { nodeNameSchema, orderIdSchema, text } from '../../util/id-schemas.ts'
+import { isInReview } from '../orders/holds.ts'
 import type { OrderRecord } from '../orders/order.ts'
 
 /** Schema of the id of an object at Stripe. */
@@ -56,17 +57,34 @@ const refundSchema = refundReportSchema.extend({
   recorded: outcomeSchema.nullable(),
   /** The index of the request in the order's history, and all that it asked for. Null if the history has none. */
   request: z.object({ entry: z.int(), total: z.int() }).nullable(),
+  /** Set before the primary first asks Stripe to create it. From then on Stripe may have it. */
+  isSent: z.literal(true).optional(),
 })
 /** A refund of one payment. */
 export type Refund = z.infer<typeof refundSchema>
 
-/** Schema of an order's sessions and refunds, oldest first. */
+/** The `failure` of a refund that staff withdrew before it was sent. */
+export const withdrawnFailure = 'withdrawn by staff'
+
+/** Schema of a dispute, as Stripe reports it. An inquiry that closes counts as `won`. */
+export const disputeSchema = z.object({
+  id: stripeIdSchema,
+  payment: stripeIdSchema,
+  amount: z.int(),
+  status: z.enum(['open', 'lost', 'won']),
+  reason: text().max(messageLengthMax),
+})
+/** A shopper's dispute of a payment with their bank. */
+export type Dispute = z.infer<typeof disputeSchema>
+
+/** Schema of an order's sessions, refunds and disputes, oldest first. */
 export const stripeRecordSchema = z.object({
   order: orderIdSchema,
   /** Also counts the unpaid sessions that were pruned. */
   sessionCount: z.int(),
   sessions: z.array(sessionSchema),
   refunds: z.array(refundSchema),
+  disputes: z.array(disputeSchema),
   /** In cluster time. */
   changedMs: z.int(),
 })
@@ -82,9 +100,12 @@ const ranks = {
   expired: 3,
   failed: 3,
   paid: 4,
+  // An appeal can turn a loss into a win.
+  lost: 1,
+  won: 2,
 }
 
-/** Returns whether a session or refund has advanced. A status never goes back, so the order of reports does not matter. */
+/** Returns whether a session, refund or dispute has advanced. A status never goes back, so the order of reports does not matter. */
 export function isLater(status: keyof typeof ranks, than: keyof typeof ranks): boolean {
   return ranks[status] > ranks[than]
 }
@@ -99,6 +120,11 @@ export function isPending({ status }: Refund): boolean {
   return status === 'requested' || status === 'pending'
 }
 
+/** Returns whether Stripe can't have a refund. In review, only the original shop may have sent it, and Stripe then reports that. */
+export function canWithdraw({ status, isSent }: Refund, order: OrderRecord): boolean {
+  return status === 'requested' && (isSent !== true || isInReview(order))
+}
+
 /** Returns the paid sessions whose refunds the primary must ask about. */
 export function listUnsettled({ sessions, refunds }: StripeRecord): Session[] {
   return sessions.filter(
@@ -109,10 +135,15 @@ export function listUnsettled({ sessions, refunds }: StripeRecord): Session[] {
 }
 
 /** Returns what Stripe can still refund of each payment, newest first. */
-export function listRefundable({ sessions, refunds }: StripeRecord): { payment: string; amount: number }[] {
+export function listRefundable({
+  sessions,
+  refunds,
+  disputes,
+}: StripeRecord): { payment: string; amount: number }[] {
   return sessions.toReversed().flatMap(({ status, payment, amount: paid }) => {
     const taken = refunds.filter((refund) => refund.payment === payment && refund.status !== 'failed')
-    const amount = taken.reduce((left, refund) => left - refund.amount, paid)
+    const lost = disputes.filter((dispute) => dispute.payment === payment && dispute.status === 'lost')
+    const amount = [...taken, ...lost].reduce((left, refund) => left - refund.amount, paid)
     return status === 'paid' && payment !== null && amount > 0 ? [{ payment, amount }] : []
   })
 }
@@ -145,11 +176,19 @@ export const connectionSchema = z.object({
   hasWebhookSecret: z.boolean(),
   lastWebhookAt: text().nullable(),
   problems: z.array(z.object({ failure: failureSchema, message: text(), at: text() })).max(20),
-  /** PaymentIntents for orders of this shop that it does not have, as after a restore. */
-  unmatchedPayments: z.array(stripeIdSchema).max(listedMax),
 })
 /** One node's connection to Stripe. */
 export type StripeConnection = z.infer<typeof connectionSchema>
+
+/** Schema of a payment for an order that this shop does not have, as after a restore. */
+export const unmatchedPaymentSchema = z.object({
+  payment: stripeIdSchema,
+  session: stripeIdSchema,
+  order: orderIdSchema,
+  amount: z.int(),
+})
+/** A payment for an order that this shop does not have. */
+export type UnmatchedPayment = z.infer<typeof unmatchedPaymentSchema>
 
 const orderAmountsSchema = z.array(z.object({ order: orderIdSchema, number: text(), amount: z.int() }))
 
@@ -162,6 +201,9 @@ export const backlogSchema = z.object({
   refundedSoon: z.int(),
   /** Orders that still owe the money of a failed refund. */
   failedRefunds: orderAmountsSchema,
+  openDisputes: orderAmountsSchema,
+  /** The oldest ones that nobody has settled. */
+  unmatchedPayments: z.array(unmatchedPaymentSchema),
 })
 /** The open sessions and the refunds that are not done. */
 export type Backlog = z.infer<typeof backlogSchema>

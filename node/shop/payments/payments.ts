@@ -11,9 +11,10 @@ import type { OrderChange } from '../orders/order-change.ts'
 import { omitPersonalData, type OrderRecord } from '../orders/order.ts'
 import type { OrderService } from '../orders/orders.ts'
 import { toErrorData } from '../orders/state-machine.ts'
+import { sum } from '../quotes/rounding.ts'
 import { toStripeAmount } from './amounts.ts'
 import { StripeClient } from './client.ts'
-import { requestRefund } from './commands.ts'
+import { requestRefund, settleUnmatched, withdrawRefunds } from './commands.ts'
 import { backlogQuery, connectionRpc, orderStateQuery, type OrderState } from './messages.ts'
 import { isActive, listedMax, type Backlog, type StripeRecord, type StripeStatus } from './payment.ts'
 import { StripePoller } from './poller.ts'
@@ -50,7 +51,7 @@ function computeSessionExpiry(payBy: string | null, nowMs: number): number | und
   return Math.floor(Math.max(payByMs, earliestMs) / 1_000)
 }
 
-function readBacklog({ stripe, orders }: PaymentRows): Backlog {
+function readBacklog({ stripe, orders, unmatched }: PaymentRows): Backlog {
   const list = (status: 'pending' | 'failed'): Backlog['pendingRefunds'] =>
     stripe.listByRefund(status, listedMax).flatMap((id) => {
       const order = orders.get(id)!
@@ -62,7 +63,18 @@ function readBacklog({ stripe, orders }: PaymentRows): Backlog {
   const refundedSoon = pendingRefunds.filter(
     ({ order, amount }) => getLedger(orders.get(order)!).balance === -amount,
   ).length
-  return { openOrders: stripe.countOpen(), pendingRefunds, refundedSoon, failedRefunds: list('failed') }
+  const openDisputes = stripe.listDisputed(listedMax).map((order) => {
+    const open = stripe.get(order).disputes.filter(({ status }) => status === 'open')
+    return { order, number: orders.getHead(order)!.number!, amount: sum(open.map(({ amount }) => amount)) }
+  })
+  return {
+    openOrders: stripe.countOpen(),
+    pendingRefunds,
+    refundedSoon,
+    failedRefunds: list('failed'),
+    openDisputes,
+    unmatchedPayments: unmatched.list(listedMax),
+  }
 }
 
 /** Takes payments through Stripe Checkout, and refunds them. */
@@ -217,7 +229,7 @@ export class StripeService {
     command?: CommandId,
   ): Promise<OrderRecord> {
     const { log } = this.#context
-    const { to: _to, shipment: _shipment, reference = '', ...fields } = change
+    const { to: _to, shipment: _shipment, ignoreHolds: _ignoreHolds, reference = '', ...fields } = change
     // The read must not be stale: without its Stripe payment, the refund would be recorded but not made.
     const state = await this.#reconciler.read({ order: id })
     if (state?.record.sessions.some(({ status }) => status === 'paid') !== true)
@@ -234,6 +246,16 @@ export class StripeService {
     const body = { ...fields, order: id, reference }
     const after = await log.propose(requestRefund, command ?? log.freshCommandId(), body)
     return withContact(after, (await this.#orders.get(id).catch(ignoreExpected))?.order ?? {})
+  }
+
+  /** Withdraws an order's queued refunds. @throws `conflict` if Stripe may have them all, `not-found`, `no-primary` */
+  async withdrawRefunds(order: OrderId, by: string): Promise<void> {
+    await this.#context.log.submit(withdrawRefunds, { order, by })
+  }
+
+  /** Takes a payment without an order off the list. Idempotent. @throws `not-found`, `no-primary` */
+  async settleUnmatched(payment: string, by: string): Promise<void> {
+    await this.#context.log.submit(settleUnmatched, { payment, by })
   }
 
   /** Waits up to two seconds for Stripe's response to an order's refunds, so that the next page can show it. */

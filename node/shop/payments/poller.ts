@@ -4,9 +4,10 @@ import { orderIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { every, repeatingTask } from '../../util/timing.ts'
+import { orderReleased } from '../orders/apply-review.ts'
 import { orderChanged } from '../orders/apply.ts'
 import type { StripeClient } from './client.ts'
-import { isLater } from './payment.ts'
+import { isLater, listedMax } from './payment.ts'
 import { getFailure, type Notice } from './port.ts'
 import type { Reconciler } from './reconciler.ts'
 import type { PaymentContext } from './stripe-table.ts'
@@ -52,7 +53,7 @@ export class StripePoller {
     const { clock, raftDriver, shop } = this.#context
     raftDriver.applied.on((batch) => {
       if (this.#context.log.primaryTerm() === null) return
-      for (const { id } of collectEffects(batch, orderChanged))
+      for (const { id } of [...collectEffects(batch, orderChanged), ...collectEffects(batch, orderReleased)])
         if (this.#changed.size < rememberedMax && shop.stripe.isOpen(id)) this.#changed.add(id)
       if (this.#changed.size > 0) clock.defer(() => this.#startChanged())
     })
@@ -109,7 +110,7 @@ export class StripePoller {
     }
   }
 
-  /** Takes one step of a pass. It finds refunds that were made or failed at Stripe, and payments that a restore lost. */
+  /** Takes one step of a pass. It finds disputes, refunds that were made or failed at Stripe, and payments that a restore lost. */
   async #readEvents(): Promise<void> {
     if (!this.#context.log.isPrimary()) return
     const { clock, clusterTime } = this.#context
@@ -143,9 +144,16 @@ export class StripePoller {
     return {
       cursor: next,
       newestSeconds: Math.max(newestSeconds, pass?.newestSeconds ?? 0),
-      queue: [...notices],
+      queue: [...(pass === null ? this.#listUnmatched() : []), ...notices],
       hasFailed: pass?.hasFailed ?? false,
     }
+  }
+
+  /** Returns a notice for each payment without an order, because a restored cart or a retry may have placed that since. */
+  #listUnmatched(): Notice[] {
+    const { shopId: shop } = this.#reconciler
+    const payments = this.#context.shop.unmatched.list(listedMax)
+    return payments.map(({ session: id, order }) => ({ kind: 'session', id, shop, order }))
   }
 
   async #handleSome(pass: Pass): Promise<void> {
@@ -162,16 +170,18 @@ export class StripePoller {
   }
 
   #isNews(notice: Notice): boolean {
-    const { stripe } = this.#context.shop
+    const { stripe, orders, unmatched } = this.#context.shop
     if (notice.kind === 'session') {
       const order = orderIdSchema.safeParse(notice.order).data
       if (notice.shop !== this.#reconciler.shopId || order === undefined) return false
+      if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
       return stripe.get(order).sessions.every(({ id, status }) => id !== notice.id || status === 'expired')
     }
     const order = stripe.findOrder(notice.payment)
     if (order === null) return false
-    return stripe
-      .get(order)
-      .refunds.every(({ id, status }) => id !== notice.id || isLater(notice.status, status))
+    const { refunds, disputes } = stripe.get(order)
+    return [...refunds, ...disputes].every(
+      ({ id, status }) => id !== notice.id || isLater(notice.status, status),
+    )
   }
 }

@@ -1,7 +1,13 @@
 /** The part of Stripe's API that the shop uses. Amounts are in Stripe's units. */
 
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import { failureSchema, type Failure, type RefundReport, type SessionReport } from './payment.ts'
+import {
+  failureSchema,
+  type Dispute,
+  type Failure,
+  type RefundReport,
+  type SessionReport,
+} from './payment.ts'
 
 /** What a Checkout session is created from. */
 export type NewSession = {
@@ -26,7 +32,7 @@ export type RemoteSession = SessionReport & { readonly url: string | null }
 /** What a refund is created from. */
 export type NewRefund = { readonly payment: string; readonly amount: number; readonly token: string }
 
-/** An event of Stripe. It only says what to ask about, so events can be lost, repeated and reordered. */
+/** An event of Stripe. It says what to ask about, or has a status that only advances, so events can be lost, repeated and reordered. */
 export type Notice =
   | { readonly kind: 'session'; readonly id: string; readonly shop: string; readonly order: string }
   | {
@@ -35,6 +41,7 @@ export type Notice =
       readonly payment: string
       readonly status: RefundReport['status']
     }
+  | ({ readonly kind: 'dispute' } & Dispute)
 
 /** A page of events, newest first. `newestSeconds` is by Stripe's clock, and 0 if the page is empty. */
 export type NoticePage = {
@@ -57,7 +64,8 @@ export interface StripeGateway {
   createRefund(refund: NewRefund, idempotencyKey: string): Promise<RefundReport>
   /** Returns all refunds of a payment, oldest first. */
   listRefunds(payment: string): Promise<RefundReport[]>
-  /** Returns the events of completed or paid sessions, and of refunds. Stripe keeps them for 30 days. */
+  listDisputes(payment: string): Promise<Dispute[]>
+  /** Returns the events of completed or paid sessions, of refunds and of disputes. Stripe keeps them for 30 days. */
   listNotices(sinceSeconds: number, cursor: string | null): Promise<NoticePage>
   /** Checks a webhook's signature. Returns null for an event that does not concern a shop. */
   verifyWebhook(body: Uint8Array, signature: string): Promise<Notice | null>

@@ -1,15 +1,17 @@
 import type { Currency } from '../../util/currencies.ts'
 import { orderIdSchema } from '../../util/id-schemas.ts'
 import { dayMs, type OrderId } from '../../util/ids.ts'
+import { isInReview } from '../orders/holds.ts'
 import { fromStripeAmount, toStripeAmount } from './amounts.ts'
-import { isWanted, mergeRefunds, mergeSession } from './apply.ts'
+import { isWanted, mergeDisputes, mergeRefunds, mergeSession } from './apply.ts'
 import type { StripeClient } from './client.ts'
-import { recordRefunds, recordSession } from './commands.ts'
+import { recordDisputes, recordRefunds, recordSession, recordUnmatched, sendRefund } from './commands.ts'
 import { orderStateQuery, type OrderState } from './messages.ts'
 import {
   isActive,
   isPending,
   listUnsettled,
+  type Dispute,
   type Refund,
   type RefundReport,
   type Session,
@@ -56,9 +58,11 @@ export class Reconciler {
 
   /** Asks about the object that an event names, unless it belongs to another shop. */
   async handle(notice: Notice): Promise<void> {
-    if (notice.kind === 'refund') {
+    if (notice.kind !== 'session') {
       const state = await this.read({ payment: notice.payment })
-      if (state !== null) await this.#pullRefunds(state, notice.payment)
+      if (state === null) return
+      if (notice.kind === 'dispute') await this.#recordDisputes(state, [notice])
+      else await this.#pullRefunds(state, notice.payment)
       return
     }
     const order = orderIdSchema.safeParse(notice.order).data
@@ -68,7 +72,35 @@ export class Reconciler {
       return
     const session = await this.#client.request('session', (stripe) => stripe.getSession(notice.id))
     if (state !== null) await this.recordSession(state, session)
-    else if (session.status === 'paid') this.#client.reportUnmatched(session.payment ?? session.id, order)
+    else if (session.status === 'paid') await this.#recordUnmatched(order, session)
+  }
+
+  async #recordUnmatched(order: OrderId, session: RemoteSession): Promise<void> {
+    const { log, logger } = this.#context
+    const payment = session.payment ?? session.id
+    const amount = fromStripeAmount(session.amount, this.#currency())
+    if (await log.submit(recordUnmatched, { payment, session: session.id, order, amount }))
+      logger.warn({ payment, order }, 'Stripe has a payment for an order that this shop does not have')
+  }
+
+  async #recordDisputes({ record }: OrderState, reports: readonly Dispute[]): Promise<void> {
+    const disputes = reports.map(({ id, payment, amount, status, reason }) => {
+      return { id, payment, amount: fromStripeAmount(amount, this.#currency()), status, reason }
+    })
+    if (mergeDisputes(record, disputes) !== null)
+      await this.#context.log.submit(recordDisputes, { order: record.order, disputes })
+  }
+
+  /** Asks for the disputes whose events may have preceded the record of their payment. */
+  async #pullDisputes(state: OrderState, payment: string): Promise<void> {
+    const disputes = await this.#client
+      .request('disputes', (stripe) => stripe.listDisputes(payment))
+      .catch((error: unknown) => {
+        // A restricted key without this permission is reported, and must not stop refunds.
+        if (getFailure(error) !== 'forbidden') throw error
+        return []
+      })
+    await this.#recordDisputes(state, disputes)
   }
 
   /** Records a session's state, after expiring it if the order no longer needs it. Returns its URL if it stays open. */
@@ -106,6 +138,7 @@ export class Reconciler {
 
   async #settleRefunds(state: OrderState, { payment, isLive }: Session): Promise<void> {
     if (payment === null) return
+    const { log } = this.#context
     const pending = state.record.refunds.filter((refund) => refund.payment === payment && isPending(refund))
     if (!isLive && this.#client.gateway.isLive) {
       const failures = pending.map((refund) => toFailure(refund, 'the payment was made in test mode'))
@@ -115,7 +148,9 @@ export class Reconciler {
     const existing = await this.#pullRefunds(state, payment)
     for (const refund of pending) {
       const isMade = refund.id !== null || existing.some(({ token }) => token === refund.token)
-      if (isMade || !this.#context.log.isPrimary()) continue
+      if (isMade || isInReview(state.order) || !log.isPrimary()) continue
+      const key = { order: state.order.id, payment, token: refund.token! }
+      if (refund.isSent !== true && !(await log.submit(sendRefund, key))) continue
       await this.#recordRefunds(state, payment, [await this.#createRefund(state.order.id, refund)])
     }
   }
@@ -133,6 +168,8 @@ export class Reconciler {
   }
 
   async #pullRefunds(state: OrderState, payment: string): Promise<RefundReport[]> {
+    if (state.record.sessions.some((one) => one.payment === payment && !one.hasListedRefunds))
+      await this.#pullDisputes(state, payment)
     const listed = await this.#client.request('refunds', (stripe) => stripe.listRefunds(payment))
     const refunds = listed.map((refund) => ({
       ...refund,

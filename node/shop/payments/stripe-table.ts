@@ -2,10 +2,11 @@ import type { Connection } from '../../core/sqlite/connection.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { OrderId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
-import { isActive, isPending, listUnsettled, type StripeRecord } from './payment.ts'
+import { isActive, isPending, listUnsettled, withdrawnFailure, type StripeRecord } from './payment.ts'
+import type { UnmatchedTable } from './unmatched-table.ts'
 
 /** The tables of `shop.db` that payment commands read and write. */
-export type PaymentRows = OrderRows & { readonly stripe: StripeTable }
+export type PaymentRows = OrderRows & { readonly stripe: StripeTable; readonly unmatched: UnmatchedTable }
 /** What this module's services depend on. */
 export type PaymentContext = Core<PaymentRows>
 
@@ -21,20 +22,23 @@ export class StripeTable {
   get(order: OrderId): StripeRecord {
     const sql = 'SELECT json FROM stripe_orders WHERE "order" = ?'
     const stored = this.#connection.oneJson<StripeRecord>(sql, order)
-    return stored ?? { order, sessionCount: 0, sessions: [], refunds: [], changedMs: 0 }
+    return stored ?? { order, sessionCount: 0, sessions: [], refunds: [], disputes: [], changedMs: 0 }
   }
 
   put(record: StripeRecord): void {
-    const { order, sessions, refunds, changedMs } = record
+    const { order, sessions, refunds, disputes, changedMs } = record
     const isOpen = sessions.some(isActive) || listUnsettled(record).length > 0
-    const hasFailed = refunds.some(({ status }) => status === 'failed')
+    const hasFailed = refunds.some(
+      ({ status, failure }) => status === 'failed' && failure !== withdrawnFailure,
+    )
     this.#connection.run(
-      `INSERT OR REPLACE INTO stripe_orders ("order", is_open, has_pending_refund, has_failed_refund, changed_ms, json)
-        VALUES (?, ?, ?, ?, ?, ?)`,
+      `INSERT OR REPLACE INTO stripe_orders ("order", is_open, has_pending_refund, has_failed_refund, has_open_dispute,
+        changed_ms, json) VALUES (?, ?, ?, ?, ?, ?, ?)`,
       order,
       Number(isOpen),
       Number(refunds.some(isPending)),
       Number(hasFailed),
+      Number(disputes.some(({ status }) => status === 'open')),
       changedMs,
       JSON.stringify(record),
     )
@@ -71,6 +75,13 @@ export class StripeTable {
     const sql = `SELECT count(*) AS count FROM
       (SELECT 1 FROM stripe_orders INDEXED BY stripe_orders_open WHERE is_open = 1 LIMIT 10000)`
     return this.#connection.one<{ count: number }>(sql)!.count
+  }
+
+  /** Returns the latest orders that have an open dispute. */
+  listDisputed(limit: number): OrderId[] {
+    const sql =
+      'SELECT "order" FROM stripe_orders WHERE has_open_dispute = 1 ORDER BY changed_ms DESC LIMIT ?'
+    return this.#connection.all<{ order: OrderId }>(sql, limit).map(({ order }) => order)
   }
 
   /** Returns the latest orders that have a refund with this status. */

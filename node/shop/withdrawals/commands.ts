@@ -2,7 +2,8 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
-import type { OrderId } from '../../util/ids.ts'
+import type { LogIndex, OrderId } from '../../util/ids.ts'
+import { setHold } from '../orders/apply-change.ts'
 import { isPaidOrShipped } from '../orders/ledger.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
@@ -49,6 +50,13 @@ function limitReceipt(
   return kind === 'full' || isBelow(null, hourMs, hourlyShortReceiptsMax) ? kind : 'none'
 }
 
+/** Holds an order for as long as it has an open withdrawal. */
+function updateHold(rows: WithdrawalRows, order: OrderId | null, index: LogIndex): void {
+  if (order === null) return
+  const { items } = rows.withdrawals.page({ order, status: 'open', limit: 1 })
+  setHold(rows, order, 'withdrawn', items.length > 0, index)
+}
+
 /** Records a withdrawal once per id, and returns the time of receipt. It never fails. */
 export const receiveWithdrawal = command('withdrawal.receive', {
   level: 1,
@@ -62,7 +70,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
     periodDays: periodDaysSchema,
   }),
   result: z.object({ receivedAt: text() }),
-  apply(rows: WithdrawalRows, { id, statement, emailKey, order, account, periodDays }, { atMs }) {
+  apply(rows: WithdrawalRows, { id, statement, emailKey, order, account, periodDays }, { atMs, index }) {
     const { withdrawals, accounts } = rows
     const earlier = withdrawals.get(id)
     if (earlier !== null) return succeeded({ receivedAt: earlier.receivedAt })
@@ -85,6 +93,7 @@ export const receiveWithdrawal = command('withdrawal.receive', {
       receipt: limitReceipt(rows, isVerified ? 'full' : 'short', emailKey, receivedAtMs),
       resolvedAtMs: null,
     })
+    updateHold(rows, link.order, index)
     return succeeded({ receivedAt: formatInstant(receivedAtMs) })
   },
 })
@@ -98,7 +107,7 @@ export const updateWithdrawal = command('withdrawal.update', {
     order: orderIdSchema.nullable().optional(),
     periodDays: periodDaysSchema,
   }),
-  apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs }) {
+  apply(rows: WithdrawalRows, { id, isResolved, order, periodDays }, { atMs, index }) {
     const before = rows.withdrawals.getRow(id)
     if (before === null) return failed('not-found', 'there is no such withdrawal')
     let after = before
@@ -109,6 +118,8 @@ export const updateWithdrawal = command('withdrawal.update', {
     if (isResolved !== undefined && isResolved !== (before.resolvedAtMs !== null))
       after = { ...after, resolvedAtMs: isResolved ? Math.floor(atMs) : null }
     if (after !== before) rows.withdrawals.update(after)
+    // Members page through changed orders by log index, and may skip one of two. A hold changes no cart, so that is harmless.
+    for (const linked of new Set([before.order, after.order])) updateHold(rows, linked, index)
     return succeeded(null)
   },
 })

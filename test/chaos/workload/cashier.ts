@@ -40,7 +40,7 @@ export class Cashier {
   async #change(order: OrderSeen): Promise<void> {
     const { to, amount, ...goods } = drawTransition(this.#options.random, order)
     // The administrators ship and cancel.
-    if (to === 'shipped' || to === 'cancelled') return
+    if (to === 'shipped' || to === 'cancelled' || to === 'reopened') return
     const reference = `${to}-${this.restocks.size + 1}`
     this.restocks.set(reference, goods.restock)
     const money = amount ?? (goods.lines === undefined ? Math.max(1, order.total) : undefined)

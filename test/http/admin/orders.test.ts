@@ -3,6 +3,7 @@
 import { describe, expect, test, vi } from 'vitest'
 import { trackingUrl } from '../../../http/common/carriers.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../fixtures/shop.ts'
 import { AdminClient, readFormFields, placeGuestOrder } from './admin-client.ts'
 
@@ -91,6 +92,27 @@ describe('the list', () => {
 })
 
 describe('the order page', () => {
+  test('is the only place that ships an order on hold, which is marked and gets no packing slip', async () => {
+    const { app, clerk, orders } = await setUp('Ada')
+    const id = orders[0]!.id as OrderId
+    const list = (await clerk.get('/admin/orders?open=to-ship')).text
+    const picked = { ...readFormFields(list, 'selectable'), [`pick.${id}`]: 'on' }
+    const statement = { name: 'Ada', email: 'ada@example.org', order: 'S-000001' }
+    await app.node.withdrawals.receive({
+      id,
+      statement,
+      orderNumber: 'S-000001',
+      account: null,
+      periodDays: 14,
+    })
+    expect((await clerk.get('/admin/orders?open=on-hold')).text).toMatch(/S-000001[^]*Withdrawn/)
+    expect((await clerk.get(`/admin/orders/${id}/slip`)).text).toContain('No packing slip for S-000001')
+    expect((await clerk.post('/admin/orders/ship', picked)).status).toBe(409)
+    expect((await clerk.post(`/admin/orders/${id}`, { status: 'shipped', key: 'a' })).status).toBe(409)
+    await clerk.post(`/admin/orders/${id}`, { status: 'shipped', key: 'b', ignoreHolds: 'true' })
+    expect(await getStatus(app, id)).toBe('shipped')
+  })
+
   test('ships the order with a tracking number that the shopper sees and staff can correct', async () => {
     const { app, clerk, orders } = await setUp('Ada')
     const { id = '', token = '' } = orders[0] ?? {}

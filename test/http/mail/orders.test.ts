@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import type { ShopEvent } from '../../../node/api.ts'
+import { mailedEvents } from '../../../node/shop/mail/mail.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../fixtures/shop.ts'
@@ -190,4 +191,16 @@ test('an event that has no history entry of its own is not told as an expiry or 
   expect(
     await composeFor(app, 'order.changed', { ...placed, history, shipment: { tracking: '1Z9' } }),
   ).toBeNull()
+})
+
+test('the customer is told of a refund that failed, but not of one that staff withdrew', async () => {
+  const app = await mailingShop()
+  const placed = await order(app)
+  const compose = (by: 'system' | 'admin') => {
+    const entry = { status: 'refund-failed', at: placed.createdAt, by, amount: 500 } as const
+    return composeFor(app, 'order.refund-failed', { ...placed, history: [...placed.history, entry] })
+  }
+  expect(mailedEvents.customer).toContain('order.refund-failed')
+  expectTexts((await compose('system'))?.text, 'We couldn’t return $5.00 for order S-000001')
+  expect(await compose('admin')).toBeNull()
 })

@@ -165,7 +165,7 @@ describe('the admin', () => {
       (await clerk.post('/admin/orders/ship', { [`pick.${String(id)}`]: 'on', key: 'k' })).status
     expect([await ship(transfer), await ship(cash)]).toEqual([409, 303])
     const csv = await clerk.get('/admin/orders/export?format=csv')
-    expect(csv.text).toMatch(/Payment method\n[^]*on-delivery\n[^]*bank-transfer\n/)
+    expect(csv.text).toMatch(/Payment method,Holds\n[^]*on-delivery,\n[^]*bank-transfer,\n/)
   })
 
   test('issues an invoice that keeps its instructions, while the order shows the current ones', async () => {

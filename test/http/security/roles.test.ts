@@ -83,9 +83,15 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o-or POST /api/admin/orders/{id}/refunds/preview
     o-o- POST /api/admin/orders/{id}/credits
     o-o- POST /api/admin/orders/{id}/cancel
+    o-o- POST /api/admin/orders/{id}/reopen
     o-o- PUT /api/admin/orders/{id}/contact
     o-or GET /api/admin/stripe
     o-or GET /api/admin/orders/{id}/stripe
+    o-o- POST /api/admin/orders/{id}/refunds/withdraw
+    o-o- POST /api/admin/stripe/unmatched-payments/{payment}/settle
+    o-or GET /api/admin/review
+    o-o- POST /api/admin/review/finish
+    o-o- POST /api/admin/orders/{id}/release
     o-or GET /api/admin/accounts/export
     o--- POST /api/admin/erasures/preview
     o--- POST /api/admin/erasures
@@ -206,8 +212,13 @@ test('admin pages have the same permissions as the API', () => {
     o-o- POST /admin/orders/delete
     o-o- POST /admin/orders/print
     o-or GET /admin/orders/:id/slip
+    o-or GET /admin/orders/review
+    o-o- POST /admin/orders/review
+    o-o- POST /admin/orders/review/payments/:payment
+    o-o- POST /admin/orders/:id/release
     o-or GET /admin/orders/:id
     o-o- POST /admin/orders/:id
+    o-o- POST /admin/orders/:id/refunds/withdraw
     o-o- GET /admin/orders/:id/refund
     o-o- POST /admin/orders/:id/refund
     o-o- GET /admin/orders/:id/address

@@ -50,7 +50,11 @@ test('the survivor of three keeps its orders, catalog and carts, and two new nod
       items: [{ sku: 'LAMP', quantity: 1 }],
       home: { node: 'n3' },
     })
-    expect((await api.order('n3', token, 'once', { hash: '*' })).json).toEqual(placed.json)
+    // An order in review has no deadline.
+    expect((await api.order('n3', token, 'once', { hash: '*' })).json).toEqual({
+      ...placed.json,
+      payBy: undefined,
+    })
     const newest = Number(/New orders come after S-(\d{12,13})\./.exec(done.stdout)?.[1])
     const second = await api.order('n3', token, 'twice', { hash: '*' })
     expect(second.json).toMatchObject({ number: `S-${newest + 1}` })

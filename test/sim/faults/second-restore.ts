@@ -1,7 +1,9 @@
 /** Restores backups into two isolated clusters with identical, rewound clocks, and keeps selling in all three shops (P13, P20). */
 
 import type { ShopEvent } from '../../../node/api.ts'
+import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
+import { hourMs } from '../../../node/util/ids.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'
 import { newCluster, type SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../fixtures/stores.ts'
@@ -20,6 +22,9 @@ import type { Host } from '../machines/host.ts'
 
 const readLimitMs = 60_000
 const retryPauseMs = 200
+const deadlinesPassedMs = 2 * hourMs
+/** Longer than the interval at which the primary expires orders. */
+const expiryWaitMs = 12_000
 
 function toEntry({ number, type, subject, order }: ShopEvent): FeedEntry {
   return { id: String(number), type, subject, orderNumber: order?.number ?? null }
@@ -68,6 +73,23 @@ async function invoiceNewestOrder(cluster: SimulatedCluster): Promise<void> {
   await cluster.run(api.orders.issueInvoice(newest!, 'Restored'))
 }
 
+/** Lets every payment deadline pass in a shop that was just restored, and reports what it does to its orders by itself. */
+async function checkReview(original: Cluster, shop: SimulatedCluster): Promise<void> {
+  const incarnation = shop.up[0]!.incarnation!
+  const before = allOrders(incarnation)
+  const documents = allDocuments(incarnation).length
+  shop.setClusterTime(deadlinesPassedMs)
+  await shop.runFor(expiryWaitMs)
+  for (const [id, { status, history, holds = [] }] of allOrders(incarnation)) {
+    if (history.length > (before.get(id)?.history.length ?? Infinity))
+      original.violation(`after a restore, order ${id} became ${status} by itself`)
+    if (!isOpenStatus(status)) continue
+    original.count('open orders restored')
+    if (!holds.includes('restored')) original.violation(`after a restore, order ${id} is not in review`)
+  }
+  if (allDocuments(incarnation).length > documents) original.violation('a restored shop invoiced by itself')
+}
+
 /** Checks that the invoice numbers of each shop have no gap, and that no number names two documents (P20). */
 function checkInvoiceNumbers(original: Cluster, restored: readonly Cluster[]): void {
   const nodes = [original, ...restored].flatMap((shop) => shop.incarnations())
@@ -86,6 +108,7 @@ export async function restoreTwice(original: Cluster, files: readonly [Buffer, B
   try {
     for (const { file, shop } of restored) {
       await bootFromBackup(shop, file)
+      await checkReview(original, shop)
       await shop.changeCatalog(replace('lamp', { variants: [variant('LAMP', 1_000)] }))
       if ((await sellLamp(shop)) === null) original.violation('progress: a restored shop refuses an order')
       else await invoiceNewestOrder(shop)

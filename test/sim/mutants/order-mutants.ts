@@ -128,7 +128,7 @@ export const orderMutants: readonly Mutant[] = [
         orders: withOverrides(orders, {
           insert: (order, index, tags) => {
             if (orders.get(order.id) === null) orders.insert(order, index, tags)
-            else orders.update(order, index)
+            else orders.update(order, index, 'changed')
           },
         }),
       }))

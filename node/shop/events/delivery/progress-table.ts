@@ -50,6 +50,14 @@ export class ProgressTable {
     return true
   }
 
+  /** Forgets the progress and the deferred events of all readers. Its work is not bounded, so the node must be stopped. */
+  clear(): void {
+    this.#meta.set(this.#key, nothingSaved)
+    const sql = 'DELETE FROM deferred_events WHERE queue > ? AND queue < ?'
+    // The name of a queue starts with the key and a space, which sorts just before `!`.
+    this.#connection.run(sql, `${this.#key} `, `${this.#key}!`)
+  }
+
   /** Returns a queue of this channel that still has rows although its run has ended, or null. */
   findEndedQueue(): string | null {
     const current = new Set(this.get().progress.map((progress) => this.#toQueue(progress)))

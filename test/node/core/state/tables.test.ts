@@ -143,7 +143,7 @@ describe.each(storageBackends)('ShopStore tables in %s', (_kind, createBackend) 
         tables.orders.insert(order(number, of, private_), 10 + number, [tag(`t${number}`)])
         tables.orders.insertSold(tag(`t${number}`), 10 + number)
       }
-      tables.orders.update(order(2, otherUser, { status: 'shipped' }), 20)
+      tables.orders.update(order(2, otherUser, { status: 'shipped' }), 20, 'changed')
     })
     const { shop } = backend.reopen(stores)
     expect(shop.orders.get(orderId(1))).toEqual(order(1, user, private_))

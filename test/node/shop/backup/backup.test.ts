@@ -53,7 +53,12 @@ test('a restored shop has the orders, accounts, carts and catalog, but none of t
       .sort(),
   ).toEqual(['n1', 'n2', 'n3'])
   expect([await getLines(restored, ada), await getLines(restored, guest)]).toEqual([['3 LAMP'], ['2 LAMP']])
-  expect((await restored.run(other.orders.get(placed.order.id))).order).toEqual(placed.order)
+  expect((await restored.run(other.orders.get(placed.order.id))).order).toEqual({
+    ...placed.order,
+    payBy: undefined,
+    holds: ['restored'],
+    publishedRevision: 2,
+  })
   expect((await restored.run(other.orders.place(ada, request))).order.number).toBe('S-000001')
   expect((await restored.run(other.users.logIn({ email: 'ada@example.test', password }))).user.id).toBe(ada)
   const logOn = other.users.logIn({ email: 'gone@example.test', password })

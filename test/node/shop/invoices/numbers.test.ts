@@ -54,6 +54,7 @@ test('each restore keeps the documents of its backup, and begins a series of its
       seed,
       nowMs: original.primary!.running.clock.wallMs(),
     })
+    await restored.run(restored.primary!.api.review.finish({ issueDocuments: false, notify: false }))
     await sell(restored)
     await sell(restored)
     await restored.run(

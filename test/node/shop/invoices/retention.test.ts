@@ -74,6 +74,10 @@ test('a restore erases the buyers of erased orders, and deletes only those whose
   expect(await findAfterPurge(before)).toContain('name')
   expect((await listInvoices(before))[0]).toMatchObject({ buyer, erasure: 'retained' })
   const after = await restoredCluster(file, { nodes: 1, erased, nowMs: Date.UTC(2036, 0, 1, 6) })
+  // The backup may have a shorter period than staff had set since.
+  await after.runFor(60_000)
+  expect((await listInvoices(after))[0]).toMatchObject({ buyer })
+  await after.run(after.primary!.api.review.finish({ issueDocuments: false, notify: false }))
   await waitForExpiry(after)
   expect(await listInvoices(after)).toMatchObject([{ buyer: null }, { buyer }])
 })

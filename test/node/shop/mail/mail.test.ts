@@ -208,23 +208,28 @@ test('after e-mail is turned off, a new SMTP server gets none of the waiting e-m
   expect(received(cluster)).toEqual([placed])
 })
 
-test('a restored shop sends only what was waiting, under the same Message-ID, and new e-mails under others', async () => {
+test('a restored shop sends nothing that was waiting, and new e-mails under new Message-IDs', async () => {
   const original = await switchOn(await stockedCluster(1))
+  original.network.mailServer.refuse = ({ to }) =>
+    to === 'ada@sim.test' ? { failedAt: 'recipient', status: 450, text: '450 4.2.2 later' } : null
   await order(original)
   await original.runFor(3_000)
+  original.network.mailServer.refuse = () => null
   original.network.mailServer.isDown = true
-  const waiting = await order(original)
+  await order(original)
   const file = await original.run(takeBackup(first(original)))
   original.network.mailServer.isDown = false
   await order(original)
   const restored = await switchOn(await restoredCluster(file, { nodes: 1 }))
   const placed = await order(restored)
-  for (const cluster of [original, restored]) await cluster.runFor(10_000)
-  expect(received(restored).toSorted()).toEqual([waiting, placed].toSorted())
+  for (const cluster of [original, restored]) {
+    cluster.setClusterTime(3_600_000)
+    await cluster.runFor(10_000)
+  }
+  expect(received(restored)).toEqual([placed])
   const ids = new Set(original.network.mailServer.mails.map(({ messageId }) => messageId))
   expect(ids.size).toBe(6)
-  for (const { subject, messageId } of restored.network.mailServer.mails)
-    expect(ids.has(messageId)).toBe(subject.endsWith(waiting))
+  expect(restored.network.mailServer.mails.filter(({ messageId }) => ids.has(messageId))).toEqual([])
 })
 
 test('two shops never share a Message-ID', async () => {

@@ -61,8 +61,8 @@ function findExpected(all: readonly OrderRecord[], filter: Filter): string[] {
     const kind = order.status === 'placed' && order.total > 0 ? 'unpaid' : 'paid'
     const method = order.paymentMethod ?? (filter.hasProvider ? 'online' : 'on-delivery')
     const stage = kind === 'unpaid' && method !== 'on-delivery' ? 'awaiting-payment' : 'to-ship'
-    const isOpen =
-      ['placed', 'paid'].includes(order.status) && ['any', kind, stage].includes(filter.open ?? '')
+    const lists = order.holds === undefined ? ['any', kind, stage] : ['any', 'on-hold']
+    const isOpen = ['placed', 'paid'].includes(order.status) && lists.includes(filter.open ?? '')
     const owned = { ...order, user: order.user === guest ? user : order.user }
     const fields = ['user', 'status', 'payment', 'number'] as const
     const isEqual = fields.every((name) => filter[name] === undefined || filter[name] === owned[name])
@@ -93,6 +93,7 @@ const choices: Filter[][] = [
     { open: 'paid' },
     { open: 'unpaid' },
     { open: 'to-ship' },
+    { open: 'on-hold' },
     { open: 'awaiting-payment', hasProvider: true },
   ],
   [{ number: 'S-30' }],
@@ -106,7 +107,10 @@ const combinations = choices.reduce<Filter[]>(
 
 test('every combination of filters is complete, and sorts only a bounded list of orders', () => {
   const { shop } = memoryStores()
-  const all = insertOrders(shop, 60)
+  const all = insertOrders(shop, 60, (number) => ({
+    ...createOrder(number),
+    ...(number % 9 < 2 ? { holds: ['disputed'] } : {}),
+  }))
   const { database } = shop['connection']
   const prepare = vi.spyOn(database, 'prepare')
   for (const filter of combinations)

@@ -122,7 +122,49 @@ test('events of other shops are ignored, and a session that a restore lost is re
   const [found, unmatched] = [await payFor(own, shop.id), await payFor(own, `o${'0'.repeat(32)}`)]
   await shop.waitFor(() => shop.order.status === 'paid')
   expect(shop.order.history.slice(2)).toMatchObject([{ reference: found }])
-  expect((await shop.status()).nodes.flatMap((node) => node.unmatchedPayments)).toEqual([unmatched])
+  expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment: unmatched }])
+})
+
+test('a payment whose order a restore lost is listed until it is settled, whatever Stripe still lists', async () => {
+  const shop = await new StripeShop().start()
+  const file = await shop.backUp()
+  const order = await shop.place()
+  const payment = shop.account.pay(await shop.checkOut(shop.node, order))!
+  await shop.restore(file)
+  const list = () => shop.node.stores.shop.unmatched.list(10)
+  await shop.waitFor(() => list().length > 0)
+  const [event] = shop.account.events.splice(0)
+  shop.node.kill()
+  await shop.cluster.bringBack(shop.node)
+  expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment, order, amount: 2_000 }])
+  await shop.cluster.run(shop.node.api.stripe.settleUnmatched(payment, 'Zoë'))
+  await shop.deliver(event!)
+  expect(list()).toEqual([])
+})
+
+test('a dispute holds its order until it is won, also without a webhook', async () => {
+  const shop = await new StripeShop().start()
+  const payment = await shop.pay()
+  await shop.settle()
+  shop.account.dispute(payment)
+  await shop.waitFor(() => shop.order.holds !== undefined)
+  expect((await shop.status()).backlog?.openDisputes).toMatchObject([{ order: shop.id, amount: 2_000 }])
+  await expect(shop.change({ to: 'shipped' })).rejects.toThrow('on hold: disputed')
+  shop.account.dispute(payment, 'lost')
+  await shop.deliver(shop.account.events.at(-1)!)
+  expect(await shop.listToShip()).toEqual([])
+  await expect(shop.refund('a')).rejects.toMatchObject({ data: { errors: [{ path: 'manual' }] } })
+  shop.account.dispute(payment, 'won')
+  for (const event of shop.account.events.toReversed()) await shop.deliver(event)
+  expect(await shop.listToShip()).toEqual([shop.id])
+})
+
+test('a dispute whose event precedes the record of its payment is found', async () => {
+  const shop = await new StripeShop().start()
+  shop.account.dispute(shop.account.pay(await shop.checkOut())!)
+  await shop.deliver(shop.account.events.pop()!)
+  await shop.settle()
+  expect(shop.order).toMatchObject({ status: 'paid', holds: ['disputed'] })
 })
 
 test('a direct debit whose order a restore lost is reported when it arrives', async () => {
@@ -134,8 +176,8 @@ test('a direct debit whose order a restore lost is reported when it arrives', as
   // The primary has read past this event by the time that the money arrives.
   shop.account.events.length = 0
   shop.account.settleDebit(id, 'succeeded')
-  await shop.waitFor(() => shop.account.requests.some(({ path }) => path.includes(id)))
-  expect((await shop.status()).nodes.flatMap((node) => node.unmatchedPayments)).toEqual([payment])
+  await shop.waitFor(() => shop.cluster.primary?.stores.shop.unmatched.hasSession(id) === true)
+  expect((await shop.status()).backlog?.unmatchedPayments).toMatchObject([{ payment }])
 })
 
 test('an idle shop reads Stripe’s events less often than every minute', { tags: 'scale' }, async () => {

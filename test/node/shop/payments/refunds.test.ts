@@ -161,22 +161,66 @@ test('a refund at Stripe that exceeds what is left is kept out of the ledger', a
 })
 
 test('refunds that a restore lost are not made again, and are not taken for a new one', async () => {
-  const { shop: lost } = await startPaid()
-  for (const reference of ['a', 'b']) {
-    await lost.refund(reference, { amount: 300 })
-    await lost.settle()
-  }
-  const { shop, payment } = await startPaid()
-  for (const { id, amount, metadata } of lost.account.refunds)
-    await shop.gateway.createRefund({ payment, amount, token: metadata!['souk_request']! }, id)
-  await shop.deliver(shop.account.events.at(-1)!)
+  const { shop } = await startPaid()
+  shop.lose = () => 'request'
+  await shop.refund('a', { amount: 300 })
+  const file = await shop.backUp()
+  shop.lose = () => null
+  await shop.refund('b', { amount: 300 })
+  await shop.settle()
+  shop.account.expireKeys()
+  await shop.restore(file)
+  await shop.release()
   await shop.refund('c', { amount: 300 })
   await shop.settle()
-  await expect(shop.refund('a', { amount: 300 })).rejects.toMatchObject({
+  await expect(shop.refund('b', { amount: 300 })).rejects.toMatchObject({
     data: { errors: [{ path: 'reference' }] },
   })
   expect([shop.account.refunds.length, getLedger(shop.order).refunded]).toEqual([3, 900])
 })
+
+test('a refund that is queued in a backup waits for the release of its order', async () => {
+  const { shop } = await startPaid()
+  shop.lose = () => 'request'
+  await shop.refund('a', oneLamp)
+  await shop.restore(await shop.backUp())
+  shop.lose = () => null
+  await shop.pass(20_000)
+  expect(shop.account.refunds).toEqual([])
+  await shop.release()
+  await shop.settle()
+  expect(shop.account.refunds).toMatchObject([{ amount: 1_000 }])
+})
+
+test('a queued refund can be withdrawn until Stripe may have it', async () => {
+  const { shop } = await startPaid()
+  const withdraw = () => shop.cluster.run(shop.node.api.stripe.withdrawRefunds(shop.id, 'Zoë'))
+  shop.lose = () => 'request'
+  await shop.refund('a', oneLamp)
+  await withdraw()
+  expect(getLedger(shop.order)).toMatchObject({ refunding: 0, credited: 1_000, balance: -1_000 })
+  shop.lose = ({ method }) =>
+    shop.account.refunds.length > 0 ? 'request' : method === 'POST' ? 'response' : null
+  await shop.refund('b', { amount: 400 })
+  await shop.waitFor(() => shop.account.refunds.length > 0)
+  await expect(withdraw()).rejects.toMatchObject({ code: 'conflict' })
+  shop.lose = () => null
+  await shop.settle()
+  expect(shop.account.refunds).toMatchObject([{ amount: 400 }])
+  expect((await shop.status()).backlog?.failedRefunds).toEqual([])
+})
+
+test.for([{}, { amount: 2_000 }, { lines: [{ line: 0, quantity: 2 }] }])(
+  'an order does not ship while all of it is being refunded: %j',
+  async (refund) => {
+    const { shop } = await startPaid()
+    expect(await shop.listToShip()).toEqual([shop.id])
+    shop.account.refundStatus = 'pending'
+    await shop.refund('a', refund)
+    expect(await shop.listToShip()).toEqual([])
+    await expect(shop.change({ to: 'shipped' })).rejects.toMatchObject({ code: 'conflict' })
+  },
+)
 
 test('a Stripe payment that staff recorded first is still refunded at Stripe, and recorded once', async () => {
   const shop = await new StripeShop().start()

@@ -2,6 +2,7 @@ import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
 import type { OrderRecord, OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Event } from '../../../fixtures/stripe/account.ts'
 import { StripeConnection, signEvent } from '../../../fixtures/stripe/connection.ts'
@@ -30,6 +31,27 @@ export class StripeShop extends StripeConnection {
     await this.cluster.run(this.node.api.quotes.configure({ ...initialCheckoutSettings, payWithinHours: 1 }))
     this.id = await this.place()
     return this
+  }
+
+  async backUp(): Promise<Buffer> {
+    return await this.cluster.run(takeBackup(this.cluster.primary!))
+  }
+
+  /** Replaces the cluster with one node that is restored from a backup. The account at Stripe stays as it is. */
+  async restore(file: Buffer): Promise<void> {
+    for (const host of this.cluster.up) host.kill()
+    this.cluster = await restoredCluster(file, { nodes: 1, stripe: this.gateway })
+  }
+
+  /** Ends the review after a restore. */
+  async release(): Promise<void> {
+    await this.cluster.run(this.node.api.review.finish({ issueDocuments: false, notify: false }))
+  }
+
+  /** Returns the ids of the orders under "To ship". */
+  async listToShip(): Promise<OrderId[]> {
+    const query = { open: 'to-ship', hasProvider: true, limit: 10 } as const
+    return (await this.cluster.run(this.node.api.orders.list(query))).items.map(({ id }) => id)
   }
 
   /** The non-voter, which takes all requests. */

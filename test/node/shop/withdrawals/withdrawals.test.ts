@@ -51,6 +51,17 @@ test('a withdrawal is recorded once, with its first time of receipt, across a fa
   expect(events).toMatchObject([{ type: 'withdrawal.received', withdrawal: first }])
 })
 
+test('an order is on hold until all its withdrawals are resolved', async () => {
+  const cluster = await stockedCluster(1)
+  const order = await place(cluster)
+  const { api, stores } = cluster.primary!
+  for (const { id } of [await withdraw(cluster, 1), await withdraw(cluster, 2)]) {
+    expect(stores.shop.orders.get(order)?.holds).toEqual(['withdrawn'])
+    await cluster.run(api.withdrawals.update(id, { isResolved: true, periodDays: 14 }))
+  }
+  expect(stores.shop.orders.get(order)).not.toHaveProperty('holds')
+})
+
 test('a withdrawal is late only after the delivery time and the period', async () => {
   const cluster = await stockedCluster(1)
   const rate = { ...invoicingSettings.shippingRates[0]!, deliveryDays: { min: 1, max: 3 } }

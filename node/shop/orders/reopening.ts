@@ -1,0 +1,68 @@
+/** Gives an expired order its stock, its code and a time to pay again. */
+
+import { omitUndefined } from '../../util/id-schemas.ts'
+import { canSell } from '../stock/stock.ts'
+import { isErased, startDeadline, toCustomer } from './apply.ts'
+import { isInReview } from './holds.ts'
+import { countRestocked } from './ledger.ts'
+import type { OrderRecord } from './order.ts'
+import type { OrderRows } from './orders-table.ts'
+import type { Rejection } from './state-machine.ts'
+
+/** Returns an order's discount, unless it was deleted. The order keeps its price then, as it does after the code's end. */
+function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
+  const used = quote?.discountCode ?? null
+  const discount = used === null ? null : discounts.get(used.code)
+  return discount?.id === used?.id ? discount : null
+}
+
+/** Returns why an order can't take back what its expiry gave away, or null. `after` is the reopened order. */
+export function checkReopening(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
+  if (isErased(tables, before.user)) return { problem: 'the customer was erased' }
+  const [earlier, later] = [countRestocked(before), countRestocked(after)]
+  for (const [line, { variant, title }] of before.lines.entries()) {
+    const units = earlier[line]! - later[line]!
+    if (units > 0 && (tables.variants.get(variant) === null || !canSell(tables.stock.get(variant), units)))
+      return { problem: `the order needs ${units} × ${title}, and fewer are in stock` }
+  }
+  const discount = findDiscount(tables, before)
+  if (discount === null) return null
+  const { discounts } = tables
+  const customer = toCustomer(tables, before)
+  const isUsedUp =
+    (discount.usesMax !== null && discount.uses >= discount.usesMax) ||
+    (discount.isOncePerCustomer &&
+      (discounts.hasUsed(discount, customer.user) || discounts.hasEmailUsed(discount, customer)))
+  return isUsedUp ? { problem: `the code ${discount.code} was used up by other orders` } : null
+}
+
+/** Gives an order that awaits its first payment a whole new time to pay, unless it is in review. */
+export function restartDeadline(
+  tables: OrderRows,
+  { payBy: _payBy, ...order }: OrderRecord,
+  atMs: number,
+): OrderRecord {
+  const { id, status, history, paymentMethod, total, isPaymentProcessing } = order
+  if (status !== 'placed' || history.some((entry) => entry.status === 'paid')) return order
+  const deadline = startDeadline(tables, { id, terms: omitUndefined({ paymentMethod }) }, total, atMs)
+  if (isPaymentProcessing === true) tables.deadlines.hold(id, true)
+  if (!isInReview(order)) return { ...order, ...deadline }
+  tables.deadlines.suspend(id)
+  return order
+}
+
+/**
+ * Counts a reopened order's code again, and returns the order with its new deadline. Its stock follows from its history. Staff
+ * decided this, so it does not count toward its client's limits on unpaid orders.
+ */
+export function reopen(
+  tables: OrderRows,
+  { withheldDocuments: _withheld, ...order }: OrderRecord,
+  atMs: number,
+): OrderRecord {
+  const discount = findDiscount(tables, order)
+  if (discount !== null)
+    tables.discounts.use(discount, order.id, discount.isOncePerCustomer ? toCustomer(tables, order) : null)
+  const voidedDocuments = tables.invoices.listNumbers(order.id).length
+  return restartDeadline(tables, { ...order, voidedDocuments }, atMs)
+}

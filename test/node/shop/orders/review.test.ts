@@ -1,0 +1,109 @@
+/** After a restore or recovery, the shop does nothing by itself for older orders until staff release them. */
+
+import { expect, test } from 'vitest'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { hourMs, type OrderId } from '../../../../node/util/ids.ts'
+import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { recoverHost } from '../../core/cluster/incarnations/recovered-host.ts'
+import { listInvoices, place, sell, setInvoicing } from '../invoices/sales.ts'
+
+const quietly = { issueDocuments: false, notify: false }
+
+function createStaff(cluster: SimulatedCluster) {
+  const { api, stores } = cluster.primary!
+  const after = stores.shop.events.newest()
+  return {
+    cluster,
+    api,
+    get: (id: OrderId) => stores.shop.orders.get(id)!,
+    change: (id: OrderId, change: OrderChange) => cluster.run(api.orders.change(id, change)),
+    listReview: async () =>
+      (await cluster.run(api.orders.list({ review: true, oldest: true, limit: 10 }))).items.map(
+        ({ id }) => id,
+      ),
+    /** Returns the types of an order's events since the restore, without those of its holds. */
+    listEvents: async (id: OrderId) =>
+      (await cluster.run(api.feed.read({ after, types: ['order'], limit: 100 }))).events
+        .filter(({ subject, type }) => subject === id && !['order.held', 'order.released'].includes(type))
+        .map(({ type }) => type),
+  }
+}
+
+/** Restores a shop that issues invoices, and has an unpaid order with an hour to pay, and a shipped one. */
+async function restoreShop() {
+  const original = await stockedCluster(1)
+  await setInvoicing(original, { payWithinHours: 1 })
+  const [unpaid, shipped] = [await place(original), await sell(original)]
+  const file = await original.run(takeBackup(original.primary!))
+  return { ...createStaff(await restoredCluster(file, { nodes: 1 })), unpaid, shipped }
+}
+
+test('an old order does not expire before its release, and then has the whole time to pay', async () => {
+  const { cluster, api, get, listReview, unpaid } = await restoreShop()
+  const fresh = await place(cluster)
+  expect(await listReview()).toEqual([unpaid])
+  cluster.setClusterTime(2 * hourMs)
+  await cluster.waitFor('the new order expires', () => get(fresh).status === 'cancelled')
+  expect(get(unpaid)).toMatchObject({ status: 'placed', holds: ['restored'] })
+  await expect(cluster.run(api.orders.cancel(get(unpaid).user, unpaid))).rejects.toThrow('contact it')
+  expect(await cluster.run(api.review.finish(quietly))).toEqual({ isOpen: false, orders: 0 })
+  await cluster.runFor(15_000)
+  expect(get(unpaid).status).toBe('placed')
+  cluster.setClusterTime(4 * hourMs)
+  await cluster.waitFor('the old order expires', () => get(unpaid).status === 'cancelled')
+})
+
+test('what staff record again causes no event and no invoice, not even after the release', async () => {
+  const { cluster, api, change, listEvents, unpaid } = await restoreShop()
+  await change(unpaid, { to: 'paid', reference: 'transfer' })
+  expect((await cluster.run(api.orders.list({ open: 'to-ship', limit: 10 }))).items).toEqual([])
+  await cluster.run(api.review.finish(quietly))
+  expect(await listEvents(unpaid)).toEqual([])
+  await change(unpaid, { to: 'shipped' })
+  expect(await listEvents(unpaid)).toEqual(['order.shipped'])
+  expect(await listInvoices(cluster)).toHaveLength(1)
+})
+
+test('a release can catch up on the events and documents, once', async () => {
+  const { cluster, api, change, listEvents, unpaid } = await restoreShop()
+  await change(unpaid, { to: 'paid', reference: 'transfer' })
+  await change(unpaid, { to: 'shipped' })
+  for (const _ of [1, 2])
+    await cluster.run(api.review.release([unpaid], { issueDocuments: true, notify: true }))
+  expect(await listEvents(unpaid)).toEqual(['order.paid', 'order.shipped'])
+  expect((await listInvoices(cluster)).filter(({ order }) => order === unpaid)).toHaveLength(1)
+})
+
+test('a finished order joins the review when it changes, and only its later credits get a credit note', async () => {
+  const { cluster, api, change, listReview, listEvents, unpaid, shipped } = await restoreShop()
+  await change(shipped, { to: 'credited', reference: 'lost', amount: 1 })
+  expect([await listReview(), await listEvents(shipped)]).toEqual([[unpaid, shipped], []])
+  await cluster.run(api.review.finish(quietly))
+  await change(shipped, { to: 'credited', reference: 'new', amount: 2 })
+  expect(await listInvoices(cluster)).toMatchObject([{ kind: 'invoice' }, { kind: 'credit-note', total: 2 }])
+})
+
+test('an order that is deleted as spam leaves the review', async () => {
+  const { cluster, api, unpaid } = await restoreShop()
+  await cluster.run(api.orders.delete(unpaid, 'Zoë'))
+  expect(await cluster.run(api.review.get())).toEqual({ isOpen: true, orders: 0 })
+})
+
+test('a recovery puts the open orders in review, and those that were still pending in a cart', async () => {
+  const cluster = await stockedCluster(3, { nodeConfig: { orderWaitMs: 1_000 } })
+  const placed = await place(cluster)
+  const guest = cluster.guest()
+  const { home } = await cluster.add(guest, cluster.primary!)
+  await cluster.waitFor('it has the first order', () => home.stores.shop.orders.get(placed) !== null)
+  for (const host of cluster.up) if (host !== home) host.kill()
+  await cluster.waitFor('there is no primary', () => cluster.primary === null)
+  const { order } = await cluster.run(home.api.orders.place(guest, { key: 'k', hash: '*' }))
+  expect(order.status).toBe('pending')
+  home.kill()
+  recoverHost(cluster, home)
+  home.start()
+  await cluster.waitFor('the order is placed', () => home.stores.shop.orders.get(order.id) !== null)
+  await place(cluster)
+  expect(await createStaff(cluster).listReview()).toEqual([placed, order.id])
+})

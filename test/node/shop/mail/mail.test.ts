@@ -221,6 +221,7 @@ test('a restored shop sends nothing that was waiting, and new e-mails under new 
   original.network.mailServer.isDown = false
   await order(original)
   const restored = await switchOn(await restoredCluster(file, { nodes: 1 }))
+  expect(first(restored).stores.connections.shop.all('SELECT number FROM deferred_events')).toEqual([])
   const placed = await order(restored)
   for (const cluster of [original, restored]) {
     cluster.setClusterTime(3_600_000)

@@ -43,6 +43,14 @@ groups:
           summary: '{{ $labels.instance }} sees a second shop with the same origin. Stop the wrong one; souk status names it.'
           runbook: docs/operating.md#two-shops
 
+      - alert: SoukClockJumped
+        expr: souk_clock_jumped == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} holds invoices, because the clocks have jumped. Correct or confirm them.'
+          runbook: docs/operating.md#a-clock-has-jumped
+
       - alert: SoukOrdersUndecided
         expr: souk_outbox_orders > 0
         for: 5m

@@ -81,10 +81,10 @@ export type AppContext = Services & {
 export function createServices(options: HttpOptions, corsPaths: readonly string[]) {
   const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
   const { timeouts = defaultTimeouts, paymentUrl = null } = options
-  const now = (): number => node.clusterTime.nowMs()
+  const now = (): number => node.clusterTime.calendarMs()
   const tokens = new SessionTokens(
     signer,
-    now,
+    () => node.clusterTime.nowMs(),
     () => node.users.cluster(),
     (user) => node.getHomeAddress(user)?.node ?? null,
   )

@@ -23,7 +23,7 @@ export function createApi({ parts, services }: ClusterNode<typeof application.mo
     ...services,
     metrics: parts.metrics,
     self: { node: nodeConfig.node, url: nodeConfig.nodeUrl },
-    /** The clock for everything that expires. It does not depend on this node's wall clock. */
+    /** The clocks for everything that expires. They do not depend on this node's wall clock. */
     clusterTime: parts.clusterTime as ClusterTime,
     /** Returns the event number at which the latest restore or recovery resumed the event feed, or 0 if there was none. */
     timelineOffset: () => stores.shop.timelines.current<ShopTimeline>()?.firstEvent ?? 0,

@@ -178,7 +178,7 @@ class NodeProcess {
     this.#flags = flags
     this.#keyring = keyring
     this.#smtp = smtp
-    this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#node.api.clusterTime.nowMs())
+    this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#readCalendarMs())
     const { nodeConfig, backups, webhooksToPrivateAddresses: toPrivate } = flags
     this.#logger = systemLogger({ level: logLevel, base: { node: nodeConfig.node } })
     const clock = systemClock()
@@ -231,6 +231,10 @@ class NodeProcess {
     if (theme !== null) this.#httpApp.setTheme(theme)
     const { starts } = this.#stores.log.incarnation()
     this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
+  }
+
+  #readCalendarMs(): number {
+    return this.#node.api.clusterTime.calendarMs()
   }
 
   #createHttpApp(signer: Keyring, adminToken: string): HttpApp {

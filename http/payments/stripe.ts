@@ -17,7 +17,7 @@ export function createStripeProvider(
       const { id, number, contact } = order
       const { i18n } = branding
       // Rounded, so that a retry at another node has the same URLs, and so the same idempotency key.
-      const urls = links.returnUrls(order, Math.floor(clusterTime.nowMs() / hourMs) * hourMs)
+      const urls = links.returnUrls(order, Math.floor(clusterTime.calendarMs() / hourMs) * hourMs)
       const title = i18n.t('order.titleNumber', { number: number ?? '' })
       const page = { ...urls, title, email: contact?.email || null, locale: i18n.locale }
       return (await stripe.startCheckout(id, page)) ?? urls.paidUrl

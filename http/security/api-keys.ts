@@ -56,7 +56,7 @@ export class ApiKeys {
   readonly #used = new Set<string>()
   #isWriting = false
 
-  /** `now` returns cluster time, so that a key expires on all nodes at once. */
+  /** `now` returns the calendar's time, so that a key expires on all nodes at once. */
   constructor(
     settings: NodeApi['settings'],
     { signer, now, logger }: { signer: TokenSigner; now: () => number; logger: Logger },

@@ -71,13 +71,22 @@ function wireLog(options: Options) {
 function wireMembership(base: ReturnType<typeof wireLog>) {
   const members = new Members(base)
   const announcer = new Announcer({ ...base, members })
-  announcer.received.on(({ clusterTimeMs }) => base.clusterTime.onAnnouncement(clusterTimeMs))
+  announcer.received.on(({ clusterTimeMs, calendar }) =>
+    base.clusterTime.onAnnouncement(clusterTimeMs, calendar),
+  )
   const primaryTracker = new PrimaryTracker({ ...base, members, announcer })
   const failureDetector = new FailureDetector({ ...base, members })
   failureDetector.changed.on((member, isAlive) => {
     if (!isAlive) primaryTracker.died(member)
   })
-  failureDetector.report(() => ({ loadPercent: Math.max(0, base.loadPercent()) }))
+  failureDetector.report(() => ({
+    loadPercent: Math.max(0, base.loadPercent()),
+    wallMs: Math.floor(base.clock.wallMs()),
+  }))
+  base.clusterTime.readPeerClocks = () => {
+    const wallsMs = failureDetector.livePeers().flatMap((id) => failureDetector.readWallMs(id) ?? [])
+    return { wallsMs, isQuorum: wallsMs.length + 1 > primaryTracker.voters().length / 2 }
+  }
   const cluster = { ...base, members, announcer, primaryTracker, failureDetector }
   const log = new LogClient({ ...cluster, checks: base.commands.checks(base.shop) })
   const admission = new Admission({ ...cluster, log })

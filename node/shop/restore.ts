@@ -1,5 +1,6 @@
 import { CartDocument } from '../../crdt/cart.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline.ts'
+import { initialCalendar } from '../core/log/calendar.ts'
 import type { Identity } from '../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../core/state/restore.ts'
 import { createChunkReader, decompressBlocks } from '../core/state/snapshots/format.ts'
@@ -112,8 +113,9 @@ function startNewTimeline(
   const orders = erased.filter((one): one is OrderId => one.startsWith('o'))
   const users = erased.filter((one): one is UserId => !one.startsWith('o'))
   shop.transaction((tables) => {
-    // Advance cluster time to now. Otherwise it would catch up with the wall clock by only one day in ten days.
+    // The operator who restores vouches for the clock, however old the backup is.
     tables.setClusterTimeMs(Math.max(tables.clusterTimeMs(), nowMs))
+    tables.setCalendar(initialCalendar)
     forkTimeline(tables, { id, parent: summary.cluster, members: summary.members })
     tables.versions.skipTo(skipAhead(tables.versions.current().version, id))
     eraseRestored(tables, { users, orders }, beginning)

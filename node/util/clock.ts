@@ -41,7 +41,7 @@ export interface PasswordHasher {
 /** The free and total space of a file system. */
 export type DiskSpace = { readonly freeBytes: number; readonly sizeBytes: number }
 
-/** The replicated clock that governs all expiry. Members agree on it to within seconds. */
+/** The replicated clock that measures durations, such as the lifetime of a cart. Members agree on it to within seconds. */
 export type ClusterTime = {
   /** Returns Unix time in milliseconds. It is monotonic, and stops while the node has no contact with a primary. */
   nowMs(): number
@@ -50,4 +50,6 @@ export type ClusterTime = {
    * the possibly wrong wall clock on a node that lost its state.
    */
   persistedMs(): number
+  /** Returns the calendar's Unix time in milliseconds. Unlike `nowMs`, it counts downtime. Use it for dates that a person sees. */
+  calendarMs(): number
 }

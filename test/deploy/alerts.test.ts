@@ -108,6 +108,9 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
   SoukReplicationBehind: leaveAlone,
   SoukDataUnavailable: referToLostImage,
   SoukBackupIncomplete: referToLostImage,
+  SoukClockJumped: ({ cluster }) => {
+    for (const host of cluster.hosts) host.setClock(400 * 86_400_000)
+  },
   SoukSecondShop: async ({ cluster }) => {
     const file = await takeBackup(cluster.host('n2'))
     const host = cluster.addHost()

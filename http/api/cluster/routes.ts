@@ -74,6 +74,14 @@ export const clusterRoutes = [
     handler: async ({ shop, body }) =>
       shop.responses.json(await shop.node.cluster.handOver(body.node ?? null)),
   }),
+  administrator('system').post('/api/admin/cluster/clock-confirmation', {
+    summary:
+      'Confirm that the members’ clocks are right after a long downtime or a jump, and issue the held invoices',
+    responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) =>
+      shop.responses.json({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
+  }),
   administrator('system').patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary: 'Update a member',

@@ -80,7 +80,7 @@ export class Announcer {
     if (!members.selfIsMember()) return
     const { version, digest } = shop.versions.current()
     const { index, term, config } = shop.applied()
-    const message: Omit<Announcement, 'clusterTimeMs'> = {
+    const message: Omit<Announcement, 'clusterTimeMs' | 'calendar'> = {
       term: raftDriver.raft.term,
       primary: selfId,
       catalogVersion: version,
@@ -94,7 +94,11 @@ export class Announcer {
     }
     // Check the lease after reading the state, so that a deposed primary never announces.
     if (!raftDriver.isPrimary()) return
-    const announcement = { ...message, clusterTimeMs: clusterTime.advance() }
+    const announcement = {
+      ...message,
+      clusterTimeMs: clusterTime.advance(),
+      calendar: clusterTime.calendar(),
+    }
     this.#accept(announcement)
     rpc.publish(announcementTopic, announcement)
     this.announced.emit(announcement)

@@ -6,7 +6,7 @@ import { pause, noPrimary, withTimeout } from '../../util/timing.ts'
 import type { CommandDefinition } from '../log/commands.ts'
 import { removeMember, retireMember, updateMember } from './commands.ts'
 import type { Dependencies } from './dependencies.ts'
-import { joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
+import { confirmClocksRpc, joinRpc, logLevelRpc, transferPrimaryRpc } from './messages.ts'
 import type { Primary } from './primary-tracker.ts'
 import { waitUntilDispensable } from './removal-guard.ts'
 
@@ -28,6 +28,7 @@ export type MemberPatch = { eligible?: boolean; draining?: boolean; capacity?: n
 
 type ClusterControlOptions = Dependencies<
   | 'admission'
+  | 'clusterTime'
   | 'failureDetector'
   | 'log'
   | 'members'
@@ -51,6 +52,11 @@ export class ClusterControlService {
     options.rpc.handle(logLevelRpc, async (_from, { level }) => {
       this.logLevelRequested.emit(level)
       return {}
+    })
+    options.rpc.handle(confirmClocksRpc, async () => {
+      if (!options.raftDriver.isPrimary()) throw noPrimary('this node is not the primary')
+      options.clusterTime.checkClocks(true)
+      return { calendarMs: options.clusterTime.calendarMs() }
     })
     // The joining node shows the error to its operator, so include the remedy.
     options.rpc.handle(joinRpc, (from, request) =>
@@ -142,6 +148,14 @@ export class ClusterControlService {
         throw new SoukError('conflict', `${node} can't be reached`)
       throw error
     }
+  }
+
+  /** Moves the calendar to the members' wall clocks, however far. Returns its time in Unix milliseconds. @throws `no-primary` */
+  async confirmClocks(): Promise<number> {
+    const { primaryTracker, rpc } = this.#options
+    const primary = primaryTracker.primary()
+    if (primary === null) throw noPrimary('there is no primary now')
+    return (await rpc.request(primary.id, confirmClocksRpc, {}, { timeoutMs: transferTimeoutMs })).calendarMs
   }
 
   /** Waits for the failure detector to declare the member dead, because only a dead member may be replaced. */

@@ -56,6 +56,7 @@ const defaultHeartbeat: Omit<Heartbeat, 'receivedAtMs'> = {
   placedVersion: 0,
   handedOffVersion: 0,
   loadPercent: 0,
+  wallMs: 0,
   catalogVersion: 0,
   catalogDigest: emptyDigest,
   backlogs: [],
@@ -111,6 +112,12 @@ export class FailureDetector {
   livePeers(): MemberId[] {
     const { members, selfId } = this.#options
     return members.list().flatMap(({ id }) => (id !== selfId && this.alive(id) ? [id] : []))
+  }
+
+  /** Returns what a live member's wall clock shows now, or null if it has sent no heartbeat. */
+  readWallMs(id: MemberId): number | null {
+    const heartbeat = this.alive(id) ? this.lastHeartbeat(id) : null
+    return heartbeat && heartbeat.wallMs + this.#options.clock.monotonicMs() - heartbeat.receivedAtMs
   }
 
   /** Returns why a member is down, or null if it is alive or this node has not been up long enough to tell. */

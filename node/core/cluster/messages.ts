@@ -8,6 +8,7 @@ import {
   zoneSchema,
 } from '../../util/id-schemas.ts'
 import { logLevels } from '../../util/log-level.ts'
+import { calendarSchema } from '../log/calendar.ts'
 import { rpc, topic } from '../network/messages.ts'
 import { backlogsSchema } from './backlog.ts'
 import { memberJoinSchema, memberRecordSchema } from './member.ts'
@@ -87,6 +88,12 @@ export const transferPrimaryRpc = rpc('primary-transfer', {
   response: z.object({ primary: memberIdSchema, term }),
 })
 
+/** Tells the primary that the members' wall clocks are right. Returns the calendar's time after that. */
+export const confirmClocksRpc = rpc('clocks-confirm', {
+  request: z.object({}),
+  response: z.object({ calendarMs: z.int() }),
+})
+
 /** Sets the member's log level. */
 export const logLevelRpc = rpc('log-level', {
   request: z.object({ level: z.enum(logLevels) }),
@@ -103,6 +110,7 @@ export const clusterRpcs = [
   membersRpc,
   bootstrapRpc,
   transferPrimaryRpc,
+  confirmClocksRpc,
   logLevelRpc,
   snapshotRequestRpc,
 ]
@@ -122,6 +130,7 @@ export const announcementSchema = z.object({
   /** Term of the committed entry at `configIndex`. */
   configTerm: index,
   clusterTimeMs,
+  calendar: calendarSchema,
 })
 
 /** A member's heartbeat. Modules extend it with `fields`. */
@@ -141,6 +150,8 @@ export const heartbeatSchema = z.object({
   /** The users that the sender has served in the last seconds. */
   activeUsers: index,
   loadPercent: z.number().min(0),
+  /** The sender's wall clock. */
+  wallMs: z.int(),
   catalogVersion: index,
   catalogDigest: digestSchema,
   membersVersion: index,

@@ -4,7 +4,6 @@ import { compiled } from '../../util/id-schemas.ts'
 import { randomCommandId, type CommandId, type LogIndex, type MemberId, type Term } from '../../util/ids.ts'
 import { noPrimary, outcomeUnknown, withTimeout, overloaded } from '../../util/timing.ts'
 import { isDiskFull } from '../sqlite/disk-full.ts'
-import { nextTimestampMs } from './cluster-time.ts'
 import {
   commandVersion,
   commonFeatureLevel,
@@ -48,7 +47,6 @@ export class LogClient {
   readonly changed = new Emitter()
   readonly #wakeUps = new Set<() => void>()
   #proposalCount = 0
-  #lastAtMs = 0
 
   constructor(options: LogClientOptions) {
     this.#options = options
@@ -248,9 +246,7 @@ export class LogClient {
 
   #append(id: CommandId, body: CommandBody): Promise<Committed> {
     const { metrics, clock, clusterTime, checks, raftDriver } = this.#options
-    this.#lastAtMs = nextTimestampMs(this.#lastAtMs, clock.wallMs())
-    const clusterTimeMs = clusterTime.advance()
-    const command: Command = { v: commandVersion, id, atMs: this.#lastAtMs, clusterTimeMs, body }
+    const command: Command = { v: commandVersion, id, ...clusterTime.stamp(), body }
     const refusal = checks.refusal(command)
     if (refusal !== null) return Promise.reject(refusal)
     const data = JSON.stringify(command)

@@ -1,6 +1,14 @@
 import type { Clock, Logger, ClusterTime } from '../../util/clock.ts'
 import { writeDurably } from '../sqlite/group-commit.ts'
-import { advanceClusterTimeMs, initialClusterTimeMs, followClusterTimeMs } from './cluster-time.ts'
+import { checkCalendar, clockToleranceMs, isSameCalendar, type Calendar } from './calendar.ts'
+import {
+  advanceClusterTimeMs,
+  initialClusterTimeMs,
+  followClusterTimeMs,
+  nextTimestampMs,
+  stepMaxMs,
+} from './cluster-time.ts'
+import type { Command } from './commands.ts'
 import type { LogRows } from './rows.ts'
 
 /** How often cluster time is persisted when nothing else does it: on a non-voter, or in an idle log. */
@@ -12,7 +20,7 @@ type ClusterClockOptions = {
   readonly shop: LogRows
 }
 
-/** This node's view of cluster time. The primary advances it; other members learn it from the log or from announcements. */
+/** This node's view of cluster time and the calendar. The primary advances them; other members learn them from the log or from announcements. */
 export class ClusterClock implements ClusterTime {
   readonly #options: ClusterClockOptions
   /** 0 until cluster time is known from disk or from another member. */
@@ -20,11 +28,26 @@ export class ClusterClock implements ClusterTime {
   /** The monotonic time of the last update. */
   #updatedAtMs: number
   #hasAnnouncement = false
+  #calendar: Calendar
+  /** The stored calendar when this node last looked. */
+  #storedCalendar: Calendar
+  /** False until a primary has checked the calendar since this node started. It may lack downtime until then. */
+  #isCalendarCurrent = false
+  /** What the primary adds to its wall clock to date a command. */
+  #correctionMs = 0
+  #lastAtMs = 0
+  readonly #startedAtMs: number
+  /** Returns the wall clocks of the other live members, and whether they make a quorum with this node. The core sets it. */
+  readPeerClocks = (): { readonly wallsMs: readonly number[]; readonly isQuorum: boolean } => ({
+    wallsMs: [],
+    isQuorum: true,
+  })
 
   constructor(options: ClusterClockOptions) {
     this.#options = options
     this.#timeMs = options.shop.clusterTimeMs()
-    this.#updatedAtMs = options.clock.monotonicMs()
+    this.#updatedAtMs = this.#startedAtMs = options.clock.monotonicMs()
+    this.#calendar = this.#storedCalendar = options.shop.calendar()
   }
 
   /** Returns cluster time, or the wall clock while cluster time is unknown and this node serves no requests yet. */
@@ -36,21 +59,62 @@ export class ClusterClock implements ClusterTime {
     return this.#options.shop.clusterTimeMs()
   }
 
+  calendarMs(): number {
+    const calendarMs = this.nowMs() + this.#calendar.offsetMs
+    return this.#isCalendarCurrent
+      ? calendarMs
+      : Math.max(calendarMs, Math.floor(this.#options.clock.wallMs()))
+  }
+
+  calendar(): Calendar {
+    return this.#calendar
+  }
+
   /** Advances cluster time and returns it, for a log entry or an announcement. Only the primary may call this. */
   advance(): number {
+    const wallMs = this.#options.clock.wallMs()
+    if (this.#timeMs === 0) this.#set(initialClusterTimeMs(wallMs))
+    this.checkClocks()
+    const elapsedMs = this.#elapsedMs()
+    const { offsetMs, isDoubted } = this.#calendar
+    const targetMs = isDoubted ? this.#timeMs + elapsedMs : wallMs + this.#correctionMs - offsetMs
+    this.#set(advanceClusterTimeMs(this.#timeMs, targetMs, elapsedMs))
+    return this.nowMs()
+  }
+
+  /** Like `advance`, but returns all times of a command. */
+  stamp(): Pick<Command, 'atMs' | 'clusterTimeMs' | 'calendar'> {
+    const clusterTimeMs = this.advance()
+    const atMs = nextTimestampMs(this.#lastAtMs, this.#options.clock.wallMs() + this.#correctionMs)
+    this.#lastAtMs = atMs
+    const calendar = this.#calendar
+    return isSameCalendar(calendar, this.#storedCalendar)
+      ? { atMs, clusterTimeMs }
+      : { atMs, clusterTimeMs, calendar }
+  }
+
+  /** Moves the calendar to the members' wall clocks if that is plausible or `isConfirmed`. Only the primary may call this. */
+  checkClocks(isConfirmed = false): void {
     const { clock } = this.#options
     const wallMs = clock.wallMs()
-    const isFirst = this.#timeMs === 0
-    this.#set(
-      isFirst ? initialClusterTimeMs(wallMs) : advanceClusterTimeMs(this.#timeMs, wallMs, this.#elapsedMs()),
-    )
-    return this.nowMs()
+    const clusterTimeMs = this.#timeMs + Math.min(this.#elapsedMs(), stepMaxMs)
+    const isAgreed = Math.abs(clusterTimeMs + this.#calendar.offsetMs - wallMs) <= clockToleranceMs
+    // The usual case needs no look at the other members.
+    const { wallsMs, isQuorum } = isAgreed ? { wallsMs: [], isQuorum: true } : this.readPeerClocks()
+    const uptimeMs = clock.monotonicMs() - this.#startedAtMs
+    const readings = { clusterTimeMs, wallsMs: [wallMs, ...wallsMs], isQuorum, uptimeMs, isConfirmed }
+    const [calendar, timestampMs] = checkCalendar(this.#calendar, readings)
+    this.#calendar = calendar
+    this.#correctionMs = timestampMs - wallMs
+    this.#isCalendarCurrent = true
   }
 
   /** Catches up with the persisted cluster time after entries or a snapshot were applied. */
   onApplied(): void {
     const rowMs = this.#options.shop.clusterTimeMs()
     if (rowMs > this.#timeMs) this.#set(rowMs)
+    const stored = this.#options.shop.calendar()
+    if (!isSameCalendar(stored, this.#storedCalendar)) this.#calendar = this.#storedCalendar = stored
   }
 
   /** Initializes cluster time on a joining node from the member list that it received. */
@@ -58,8 +122,10 @@ export class ClusterClock implements ClusterTime {
     if (this.#timeMs === 0) this.#set(receivedMs)
   }
 
-  /** Moves toward the cluster time that the primary announced. */
-  onAnnouncement(announcedMs: number): void {
+  /** Moves toward the cluster time that the primary announced, and adopts its calendar. */
+  onAnnouncement(announcedMs: number, calendar: Calendar): void {
+    this.#calendar = calendar
+    this.#isCalendarCurrent = true
     const isNonVoter = this.#options.shop.replicationMode() === 'broadcast'
     // A restarted non-voter jumps to the first announced time, because it can't know how long it was down. Voters get the
     // time from the log.

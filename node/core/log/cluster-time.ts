@@ -1,9 +1,9 @@
-/** Cluster time is the replicated clock by which everything expires. A wrong wall clock can only change its rate. */
+/** Cluster time is the replicated clock that measures durations. A wrong wall clock can only change its rate. */
 
 import { dayMs } from '../../util/ids.ts'
 
 /** The most that one update advances cluster time, in case the monotonic clock jumps, as on a restored virtual machine. */
-const stepMaxMs = 10 * 60_000
+export const stepMaxMs = 10 * 60_000
 /** The earliest cluster time (in 2024). A machine without a clock battery boots in 1970. */
 const earliestMs = 20_000 * dayMs
 /** Cluster time runs at 0.9 to 1.1 times real speed to approach the wall clock, so expiries are within 10%. */

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
 import { commandIdSchema } from '../../util/id-schemas.ts'
 import type { CommandId, LogIndex, Term } from '../../util/ids.ts'
+import { calendarSchema, type Calendar } from './calendar.ts'
 import type { ApplyOutcome, CommandResult } from './outcome.ts'
 import type { AppliedState } from './rows.ts'
 
@@ -25,10 +26,12 @@ export function unsupported({ kind }: { readonly kind: string }): SoukError {
 export type Command = {
   readonly v: typeof commandVersion
   readonly id: CommandId
-  /** The primary's wall clock at proposal. The state machine never reads a clock itself. */
+  /** The date and time at proposal, as the members' clocks agree on it. The state machine never reads a clock itself. */
   readonly atMs: number
-  /** The cluster time at proposal, which governs expiry. */
+  /** The cluster time at proposal, which measures durations. */
   readonly clusterTimeMs: number
+  /** Set if it may differ from the stored one. */
+  readonly calendar?: Calendar | undefined
   readonly body: CommandBody
 }
 
@@ -38,6 +41,7 @@ export const envelopeSchema = z.object({
   id: commandIdSchema,
   atMs: z.number().min(0),
   clusterTimeMs: z.int().min(0),
+  calendar: calendarSchema.optional(),
 })
 
 /** The timestamp and log index of a command. */

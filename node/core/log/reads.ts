@@ -49,7 +49,7 @@ export type LogClientOptions = Environment & {
   failureDetector: { alive(member: MemberId): boolean }
   members: { list(): readonly { readonly level: number }[] }
   checks: CommandChecks
-  clusterTime: Pick<ClusterClock, 'advance'>
+  clusterTime: Pick<ClusterClock, 'stamp'>
   raftDriver: RaftDriver
   shop: Pick<LogRows, 'replaced'>
   /** The primary and the voters, as known from the log or from gossip. */

@@ -3,6 +3,7 @@ import type { ClusterId, LogIndex, Term } from '../../util/ids.ts'
 import type { RaftConfig } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { Meta } from '../sqlite/meta.ts'
+import { initialCalendar, type Calendar } from './calendar.ts'
 import { VersionTable } from './catalog-versions.ts'
 import { DeduplicationTable } from './deduplication.ts'
 
@@ -92,5 +93,18 @@ export class LogRows {
 
   setClusterTimeMs(timeMs: number): void {
     this.meta.set('cluster_time_ms', timeMs)
+  }
+
+  calendar(): Calendar {
+    return this.meta.get('calendar', initialCalendar)
+  }
+
+  setCalendar(calendar: Calendar): void {
+    this.meta.set('calendar', calendar)
+  }
+
+  /** Returns the calendar's time as of the last applied command, to within a second. */
+  calendarMs(): number {
+    return this.clusterTimeMs() + this.calendar().offsetMs
   }
 }

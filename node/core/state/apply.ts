@@ -28,6 +28,7 @@ export function applyEntry(
 ): ApplyOutcome {
   assert(command.v === commandVersion, 'a command of another format version must not be applied')
   advanceClusterTime(tables, command.clusterTimeMs)
+  if (command.calendar !== undefined) tables.setCalendar(command.calendar)
   const first = commands.findStoredResult(tables, command)
   if (first !== null) return { result: first }
   const { id, atMs, body } = command

@@ -25,6 +25,7 @@ export const coreStorage: StorageDefinition = {
     former_members: 'every-node',
     // Not scrubbed (compared between nodes), because these keys change with every log entry or describe the node itself.
     cluster_time_ms: { scope: 'every-node', scrub: false },
+    calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },
     state_digests: { scope: 'voters', backup: false, scrub: false },

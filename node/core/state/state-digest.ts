@@ -32,6 +32,7 @@ export function computeStateDigest(rows: ShopDatabase): Digest {
     version,
     digest,
     rows.clusterTimeMs(),
+    rows.calendarMs(),
     members.version(),
     members.all().map(toMemberTuple),
     members.removed(),

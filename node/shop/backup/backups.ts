@@ -81,7 +81,7 @@ export class BackupService {
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
     const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
-    const atMs = clusterTime.nowMs()
+    const atMs = clusterTime.calendarMs()
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let images = 0
     let missingImages = 0

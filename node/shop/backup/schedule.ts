@@ -1,3 +1,4 @@
+import { clockToleranceMs } from '../../core/log/calendar.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
@@ -104,8 +105,13 @@ export class BackupScheduler {
     }
   }
 
+  /** A backup that a wrong clock dated in the future must neither delay nor displace the later ones. */
+  #isPast(atMs: number): boolean {
+    return atMs <= this.#context.clusterTime.calendarMs() + clockToleranceMs
+  }
+
   #ageMs(): number {
-    return Math.max(0, this.#context.clusterTime.nowMs() - newestBackupAtMs(this.#candidates()))
+    return Math.max(0, this.#context.clusterTime.calendarMs() - newestBackupAtMs(this.#candidates()))
   }
 
   #status(): BackupStatus {
@@ -118,7 +124,16 @@ export class BackupScheduler {
     const { members, failureDetector, log } = this.#context
     const candidates = members.list().flatMap(({ id }) => {
       const status = backupHeartbeat.read(failureDetector.get(id) ?? {}).backups
-      return status === undefined ? [] : [{ ...status, id, isAlive: failureDetector.alive(id) }]
+      return status === undefined
+        ? []
+        : [
+            {
+              ...status,
+              newestAtMs: this.#isPast(status.newestAtMs) ? status.newestAtMs : 0,
+              id,
+              isAlive: failureDetector.alive(id),
+            },
+          ]
     })
     const primary = log.primary()?.id
     return candidates.toSorted((one, other) => Number(one.id === primary) - Number(other.id === primary))
@@ -150,13 +165,14 @@ export class BackupScheduler {
   async #take({ storage, keep }: ScheduleSettings): Promise<void> {
     const { backups, clusterTime, clock, metrics, logger } = this.#context
     const beganMs = clock.monotonicMs()
-    const atMs = clusterTime.nowMs()
+    const atMs = clusterTime.calendarMs()
     const sizeBytes = await storage.write(atMs, await backups.take())
     this.#newestAtMs = atMs
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      for (const old of (await storage.times()).slice(keep)) await storage.delete(old)
+      for (const old of (await storage.times()).filter((time) => this.#isPast(time)).slice(keep))
+        await storage.delete(old)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }

@@ -47,11 +47,16 @@ export class DiscountService {
 
   constructor(context: Core<DiscountRows>) {
     this.#context = context
-    const { clock, log, shop } = context
+    const { clusterTime, log, shop } = context
     log.handleQuery(getQuery, ({ code }) => shop.discounts.get(code))
     log.handleQuery(listQuery, ({ after, limit }) => shop.discounts.list(after, limit))
     log.handleQuery(checkQuery, ({ code, subtotal, user }) =>
-      shop.discounts.check(code, subtotal, formatInstant(clock.wallMs()), shop.addresses.findOwner(user)),
+      shop.discounts.check(
+        code,
+        subtotal,
+        formatInstant(clusterTime.calendarMs()),
+        shop.addresses.findOwner(user),
+      ),
     )
   }
 

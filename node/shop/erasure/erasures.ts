@@ -201,7 +201,7 @@ export class ErasureService {
     // After a restore, the retention period may be shorter than the one that staff had set.
     while (log.isPrimary() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
-      const issuedBefore = getRetentionCutoff(clusterTime.nowMs(), value)
+      const issuedBefore = getRetentionCutoff(clusterTime.calendarMs(), value)
       if (!shop.invoices.hasExpiredBuyers(issuedBefore)) return
       const body = { issuedBefore, revision }
       if (!(await log.submit(expireBuyers, body, { waitLocal: true }))) return

@@ -10,7 +10,7 @@ const eventsMax = 2_000_000
 /** The `shop.db` tables available to the event feed. */
 export type FeedRows = { readonly events: EventTable }
 
-/** A row of `shop_events`. `atMs` is cluster time. */
+/** A row of `shop_events`. `atMs` is by the calendar. */
 export type EventRow = StoredEvent & { readonly atMs: number }
 
 /** Appends an event of one of `Types`. Only a command may call it, so that all voters assign the same numbers. */
@@ -26,7 +26,7 @@ const select =
 /** The `shop_events` table. */
 export class EventTable {
   readonly #connection: Connection
-  readonly #rows: Pick<CoreRows, 'clusterTimeMs' | 'timelines'>
+  readonly #rows: Pick<CoreRows, 'calendarMs' | 'timelines'>
   readonly #declared: ReadonlySet<string>
 
   constructor(connection: Connection, rows: CoreRows, declarations: readonly Events[]) {
@@ -54,7 +54,7 @@ export class EventTable {
   #insert(number: number, type: string, subject: string, subjectVersion = 0): void {
     const sql =
       'INSERT INTO shop_events (number, at_ms, type, subject, subject_version) VALUES (?, ?, ?, ?, ?)'
-    this.#connection.run(sql, number, this.#rows.clusterTimeMs(), type, subject, subjectVersion)
+    this.#connection.run(sql, number, this.#rows.calendarMs(), type, subject, subjectVersion)
     const oldest = this.oldest()
     if (number - oldest - countSkipped(this.#rows.timelines.all(), oldest) >= eventsMax)
       this.#connection.run('DELETE FROM shop_events WHERE number = ?', oldest)

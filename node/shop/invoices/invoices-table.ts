@@ -71,6 +71,22 @@ export class InvoiceTable {
     return row === undefined ? null : toInvoice(row)
   }
 
+  /** Notes that an order's documents wait for a trusted date. */
+  hold(order: OrderId): void {
+    this.#connection.run('INSERT OR IGNORE INTO held_invoices ("order") VALUES (?)', order)
+  }
+
+  /** Ends the hold on an order's documents. Returns false if there is none. */
+  release(order: OrderId): boolean {
+    const sql = 'DELETE FROM held_invoices WHERE "order" = ? RETURNING 1'
+    return this.#connection.one(sql, order) !== undefined
+  }
+
+  listHeld(limit: number): OrderId[] {
+    const sql = 'SELECT "order" FROM held_invoices WHERE "order" > ? ORDER BY "order" LIMIT ?'
+    return this.#connection.all<{ order: OrderId }>(sql, '', limit).map(({ order }) => order)
+  }
+
   /** Returns the numbers of an order's invoice and credit notes, in the order of issue. */
   listNumbers(order: OrderId): string[] {
     return this.listHeads(order).map(({ number }) => number)

@@ -8,7 +8,7 @@ import { InvoiceService } from './invoices.ts'
 export const invoicesModule = defineModule({
   name: 'invoices',
   needs: [quotesModule],
-  tables: { invoices: 'voters', invoice_buyers: 'voters' },
+  tables: { invoices: 'voters', invoice_buyers: 'voters', held_invoices: 'voters' },
   migrations: {
     shop: [
       `CREATE TABLE invoices (
@@ -34,7 +34,8 @@ export const invoicesModule = defineModule({
         email TEXT,
         buyer TEXT NOT NULL
       );
-      CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;`,
+      CREATE INDEX erased_invoice_buyers ON invoice_buyers (issued_at) WHERE is_erased = 1;
+      CREATE TABLE held_invoices ("order" TEXT PRIMARY KEY) WITHOUT ROWID;`,
     ],
   },
   rows: ({ connection }, rows) => ({

@@ -26,6 +26,7 @@ export type HealthIssue = {
   readonly kind:
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
+    | 'wrong-clock'
     | 'few-voters'
     | 'unavailable'
     | 'replicating'
@@ -86,6 +87,8 @@ export type HealthInput = {
   readonly members: readonly MemberState[]
   /** The nodes of other live clusters that stem from the same shop, for example through a restored backup. */
   readonly siblings: readonly string[]
+  /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
+  readonly doubtedDates?: { readonly calendar: string; readonly clock: string } | undefined
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
@@ -106,6 +109,7 @@ export function computeHealth(input: HealthInput): Health {
   const troubles = [
     blocking,
     findSplitBrain(input),
+    findClockJump(input),
     ...groupMemberIssues(input),
     ...describeCutLinks(input),
     findVoterShortage(input),
@@ -246,6 +250,16 @@ function groupMemberIssues(input: MemberIssueInput): HealthIssue[] {
     const [what, remedy] = issueTexts[kind](formatList(nodes, 'and'), nodes.length === 1 ? 'is' : 'are')
     return [{ kind, nodes, sentence: `${what}${describeImpact(kind, nodes, input)}.`, remedy }]
   })
+}
+
+function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null {
+  if (dates === undefined) return null
+  return {
+    kind: 'wrong-clock',
+    nodes: [],
+    sentence: `Invoices are on hold: the clocks have jumped from ${dates.calendar} to ${dates.clock}.`,
+    remedy: 'Correct the clocks, or confirm that they are right (docs/operating.md, “A clock has jumped”).',
+  }
 }
 
 function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {

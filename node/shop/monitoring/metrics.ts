@@ -19,6 +19,8 @@ export function statusCollector(status: StatusReporter): Collector {
     gauge('members_alive', 'Members that this node considers alive.', aliveCount)
     const hasSibling = condition.troubles.some(({ kind }) => kind === 'second-shop')
     gauge('second_shop', '1 while another shop with the same origin is running.', Number(hasSibling))
+    const hasJumped = condition.troubles.some(({ kind }) => kind === 'wrong-clock')
+    gauge('clock_jumped', '1 while invoices are on hold because the clocks have jumped.', Number(hasJumped))
     const cutLinks = condition.troubles.filter(
       ({ kind, nodes }) => kind === 'cut-link' && nodes.includes(view.node),
     )

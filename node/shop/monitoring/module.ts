@@ -15,6 +15,7 @@ function createClusterApi(status: StatusReporter, control: ClusterControlService
   return {
     view: () => status.view(),
     ready: () => status.ready(),
+    confirmClocks: control.confirmClocks.bind(control),
     handOver: control.handOver.bind(control),
     /** Updates a member and returns its new status. */
     patchMember: async (...change: Parameters<ClusterControlService['patchMember']>) => {

@@ -1,12 +1,20 @@
 import { findPulling } from '../../core/cluster/backlog.ts'
 import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
 import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
+import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
-import { collectReports, computeHealth, findMemberIssues, type Health, type MemberState } from './health.ts'
+import {
+  collectReports,
+  computeHealth,
+  type HealthInput,
+  findMemberIssues,
+  type Health,
+  type MemberState,
+} from './health.ts'
 import { readSelfReport } from './self-report.ts'
 
 /** The `lastSeenMs` of a member that has sent nothing since this node started. */
@@ -119,7 +127,17 @@ export class StatusReporter {
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
+      doubtedDates: this.#findDoubtedDates(),
     })
+  }
+
+  #findDoubtedDates(): HealthInput['doubtedDates'] {
+    const { clusterTime, clock, failureDetector, primaryTracker } = this.#options
+    const primary = primaryTracker.primary()
+    if (!clusterTime.calendar().isDoubted || primary === null) return undefined
+    const toDate = (atMs: number): string => formatInstant(atMs).slice(0, 10)
+    const wallMs = failureDetector.readWallMs(primary.id) ?? clock.wallMs()
+    return { calendar: toDate(clusterTime.calendarMs()), clock: toDate(wallMs) }
   }
 
   #toMemberState(member: MemberRecord): MemberState {

@@ -225,7 +225,7 @@ export function applyCorrection(
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */
 export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosition): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null || !tables.deadlines.isDue(id, tables.clusterTimeMs())) return succeeded(false)
+  if (before === null || !tables.deadlines.isDue(id, tables.calendarMs())) return succeeded(false)
   const entry = { status: 'cancelled', at: formatInstant(position.atMs), by: 'system' } as const
   const { effect } = appendEntry(tables, before, entry, position)
   return succeeded(true, effect)
@@ -248,11 +248,23 @@ export function applyInvoice(
     note: tables.invoices.letterhead().footer,
   }
   if (listDocuments(tables, order).length === 0) {
+    if (tables.calendar().isDoubted)
+      return failed('conflict', 'invoices are on hold, because the servers’ clocks have jumped')
     const { withheldDocuments, ...rest } = order
     if (withheldDocuments !== undefined) tables.orders.rewrite(rest, index)
     issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
   }
   return succeeded(listDocuments(tables, order))
+}
+
+/** Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or must still wait. */
+export function applyHeldInvoice(tables: OrderRows, id: OrderId, atMs: number): ApplyOutcome<boolean> {
+  if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
+  const order = tables.orders.get(id)
+  const { seller } = tables.pricing.settings().value
+  if (order !== null)
+    issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
+  return succeeded(true)
 }
 
 /** Sets the order's shipment if the transition is `shipped`. No shipment is stored for an erased account. */

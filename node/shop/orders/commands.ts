@@ -4,7 +4,13 @@ import { contactSchema } from '../../../crdt/order-details.ts'
 import { command } from '../../core/log/commands.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
-import { applyCorrection, applyExpiry, applyInvoice, applyTransition } from './apply-change.ts'
+import {
+  applyCorrection,
+  applyExpiry,
+  applyHeldInvoice,
+  applyInvoice,
+  applyTransition,
+} from './apply-change.ts'
 import { applyRelease, applyReviewEnd } from './apply-review.ts'
 import { applyLateRefusal, applyOrderPlace, applyOrderRefuse, findPlaceResult } from './apply.ts'
 import { applyDeletion } from './deletion.ts'
@@ -102,8 +108,16 @@ export const releaseOrder = command('order.release', {
 /** Ends the review after a restore or recovery, if no order is listed any more. */
 export const endReview = command('review.end', { level: 1, body: z.object({}), apply: applyReviewEnd })
 
+/** Issues the documents of an order that were held while the calendar was doubted. */
+export const issueHeldInvoice = command('order.issue-held-invoice', {
+  level: 1,
+  body: z.object({ order: orderIdSchema }),
+  apply: (rows: OrderRows, { order }, { atMs }) => applyHeldInvoice(rows, order, atMs),
+})
+
 /** All commands of orders. */
 export const orderCommands = [
+  issueHeldInvoice,
   placeOrder,
   refuseOrder,
   markLateRefusal,

@@ -1,7 +1,7 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { OrderId } from '../../util/ids.ts'
 
-/** The `payment_deadlines` table: the unpaid orders that will expire. Times are cluster time. */
+/** The `payment_deadlines` table: the unpaid orders that will expire. Times are by the calendar. */
 export class DeadlineTable {
   readonly #connection: Connection
 

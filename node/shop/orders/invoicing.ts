@@ -86,7 +86,7 @@ export function listDueDocuments(tables: OrderRows, order: OrderRecord, needsInv
 }
 
 /**
- * Issues the documents that `listDueDocuments` has named.
+ * Issues the documents that `listDueDocuments` has named. A document keeps its date forever, so they are held while the calendar is doubted.
  * @param seller Issues the invoice. With null, an order that has no invoice gets no documents.
  */
 export function issueDocuments(
@@ -103,6 +103,7 @@ export function issueDocuments(
   const invoice = numbers[0] === undefined ? null : invoices.get(numbers[0])
   const issuer = invoice === null ? seller : (settings.seller ?? invoice.seller)
   if (issuer === null) return
+  if (tables.calendar().isDoubted) return invoices.hold(order.id)
   const { locale, texts } = invoices.letterhead()
   for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
     const corrects = numbers[0] ?? null

@@ -22,7 +22,7 @@ import {
   withContact,
 } from './checkout.ts'
 import { correctOrder, deleteOrder, invoiceOrder, transitionOrder } from './commands.ts'
-import { expireUnpaidOrders } from './expiry.ts'
+import { expireUnpaidOrders, issueHeldInvoices } from './expiry.ts'
 import { isInReview } from './holds.ts'
 import { findImpliedStatus, isOpenStatus } from './ledger.ts'
 import { orderPlaceRpc, type RoutedOrderRequest } from './messages.ts'
@@ -89,6 +89,7 @@ export class OrderService {
   start(): void {
     this.#outbox.start()
     expireUnpaidOrders(this.#context)
+    issueHeldInvoices(this.#context)
   }
 
   stop(): void {

@@ -106,7 +106,7 @@ export class StripeService {
       const id = 'order' in key ? key.order : shop.stripe.findOrder(key.payment)
       const order = id === null ? null : shop.orders.get(id)
       if (order === null || order.number === null) return null
-      const isOverdue = shop.deadlines.hasPassed(order.id, context.clusterTime.nowMs())
+      const isOverdue = shop.deadlines.hasPassed(order.id, context.clusterTime.calendarMs())
       return { order: omitPersonalData(order), record: shop.stripe.get(order.id), isOverdue }
     })
     log.handleQuery(backlogQuery, () => readBacklog(shop))

@@ -132,6 +132,7 @@ export class Intruder {
       learners: [],
       configIndex: maxInteger,
       configTerm: 1,
+      calendar: { offsetMs: maxInteger, isDoubted: true },
       clusterTimeMs: maxInteger,
     }
   }
@@ -160,6 +161,7 @@ export class Intruder {
       catalogDigest: digest,
       membersVersion: maxInteger,
       stopping: false,
+      wallMs: 0,
     }
   }
 }

@@ -42,6 +42,7 @@ export function processFaults(scene: Scene): Action[] {
     { name: 'graceful restart', weight: 1, perform: () => restartGracefully(scene) },
     { name: 'skew one clock', weight: 0.5, perform: () => setClocks(scene, [scene.pickTarget()]) },
     { name: 'skew all clocks', weight: 0.5, perform: () => setClocks(scene, scene.cluster.hosts) },
+    { name: 'downtime', weight: 0.3, perform: () => causeDowntime(scene) },
   ]
 }
 
@@ -193,6 +194,14 @@ function restartGracefully(scene: Scene): boolean {
   incarnation?.onEnd(() => {
     if (!scene.isOver) scene.restartLater(host)
   })
+  return true
+}
+
+/** Cuts the power of all hosts, and boots them three days later by their clocks. The end of the run sets those back. */
+function causeDowntime(scene: Scene): boolean {
+  const hosts = scene.cluster.inService
+  for (const host of hosts) kill(scene, host, true)
+  for (const host of hosts) host.setClock(3 * dayMs)
   return true
 }
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest'
+import { initialCalendar } from '../../../../node/core/log/calendar.ts'
 import { ClusterClock } from '../../../../node/core/log/cluster-clock.ts'
 import { memoryStores, type ShopDatabase } from '../../../fixtures/stores.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
@@ -22,7 +23,7 @@ test('a node that boots with a wrong wall clock uses its persisted cluster time'
   expect(start().nowMs()).toBe(1_000 * dayMs)
 })
 
-test('a primary whose clock is weeks ahead for 70 seconds advances cluster time only 10% faster', async () => {
+test('a primary whose clock is weeks ahead for 70 seconds does not speed up cluster time', async () => {
   const { scheduler, clock, start } = node('log', null)
   const clusterTime = start()
   const startMs = clusterTime.advance()
@@ -32,16 +33,16 @@ test('a primary whose clock is weeks ahead for 70 seconds advances cluster time 
     clusterTime.advance()
   }
   clock.jumpWall(-40 * dayMs)
-  expect(clusterTime.advance()).toBe(startMs + 77_000)
+  expect(clusterTime.advance()).toBe(startMs + 70_000)
 })
 
 test('a non-voter accepts the first announcement after startup fully, and rate-limits later ones', async () => {
   const { scheduler, start } = node('broadcast', 1_000 * dayMs)
   const clusterTime = start()
-  clusterTime.onAnnouncement(1_003 * dayMs)
+  clusterTime.onAnnouncement(1_003 * dayMs, initialCalendar)
   expect(clusterTime.nowMs()).toBe(1_003 * dayMs)
   await scheduler.runFor(1_000)
-  clusterTime.onAnnouncement(1_043 * dayMs)
+  clusterTime.onAnnouncement(1_043 * dayMs, initialCalendar)
   expect(clusterTime.nowMs()).toBe(1_003 * dayMs + 2_000)
 })
 
@@ -49,7 +50,7 @@ test('a voter accepts cluster time from the log fully, and rate-limits announcem
   const { scheduler, shop, start } = node('log', 1_000 * dayMs)
   const clusterTime = start()
   await scheduler.runFor(1_000)
-  clusterTime.onAnnouncement(1_040 * dayMs)
+  clusterTime.onAnnouncement(1_040 * dayMs, initialCalendar)
   expect(clusterTime.nowMs()).toBe(1_000 * dayMs + 2_000)
   shop.transaction((tables) => tables.setClusterTimeMs(1_003 * dayMs))
   clusterTime.onApplied()
@@ -58,6 +59,6 @@ test('a voter accepts cluster time from the log fully, and rate-limits announcem
 
 test('a non-voter persists announced cluster time periodically', () => {
   const { shop, start } = node('broadcast', 1_000 * dayMs)
-  start().onAnnouncement(1_003 * dayMs)
+  start().onAnnouncement(1_003 * dayMs, initialCalendar)
   expect(shop.clusterTimeMs()).toBe(1_003 * dayMs)
 })

@@ -1,0 +1,67 @@
+/**
+ * The calendar: the clock of every date that a person sees, such as a payment deadline. It is cluster time plus an offset,
+ * which grows by the time that the cluster was down. It follows the wall clocks, unless they make an implausible jump.
+ */
+
+import { z } from 'zod'
+import { dayMs } from '../../util/ids.ts'
+
+/** Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide. */
+export const calendarSchema = z.object({ offsetMs: z.int(), isDoubted: z.boolean() })
+/** The calendar's state. */
+export type Calendar = z.infer<typeof calendarSchema>
+/** The calendar of a new or restored cluster. */
+export const initialCalendar: Calendar = { offsetMs: 0, isDoubted: false }
+
+/** Clocks that differ by at most this much agree. Cluster time slews the difference away. */
+export const clockToleranceMs = 60_000
+/** The largest jump that is believed of a running machine, which may have been suspended overnight. */
+const jumpMaxMs = dayMs
+/** The longest downtime that is believed without an operator. */
+const downtimeMaxMs = 30 * dayMs
+/** How long after a start a jump counts as downtime. A machine without a clock battery needs NTP to answer first. */
+const startupMs = 5 * 60_000
+
+/** What the primary knows when it checks the calendar. */
+export type ClockReadings = {
+  readonly clusterTimeMs: number
+  /** The wall clocks of the primary and of the live members. */
+  readonly wallsMs: readonly number[]
+  /** Whether they are enough to outvote one wrong clock, as far as the cluster's size allows. */
+  readonly isQuorum: boolean
+  readonly uptimeMs: number
+  /** Whether an operator says that the clocks are right. */
+  readonly isConfirmed: boolean
+}
+
+/** Returns the median. Of two, it is the one nearer to `calendarMs`, so that half of the clocks can't move the calendar. */
+function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
+  const sorted = wallsMs.toSorted((one, other) => one - other)
+  const [low, high] = [sorted[(sorted.length - 1) >> 1]!, sorted[sorted.length >> 1]!]
+  return Math.abs(low - calendarMs) <= Math.abs(high - calendarMs) ? low : high
+}
+
+/** Returns the next state of the calendar, and the time with which to date a command now. */
+export function checkCalendar(
+  { offsetMs }: Calendar,
+  readings: ClockReadings,
+): [Calendar, timestampMs: number] {
+  const calendarMs = readings.clusterTimeMs + offsetMs
+  const medianMs = findMedianMs(readings.wallsMs, calendarMs)
+  const jumpMs = medianMs - calendarMs
+  if (Math.abs(jumpMs) <= clockToleranceMs) return [{ offsetMs, isDoubted: false }, medianMs]
+  const isStarting = readings.uptimeMs < startupMs
+  // A clock that was wrong at a start may take its jump back.
+  const jumpMinMs = -jumpMaxMs - Math.max(0, offsetMs)
+  const isPlausible = jumpMs >= jumpMinMs && jumpMs <= (isStarting ? downtimeMaxMs : jumpMaxMs)
+  if (readings.isConfirmed || (isPlausible && readings.isQuorum))
+    return [{ offsetMs: Math.round(offsetMs + jumpMs), isDoubted: false }, medianMs]
+  // If the time may really have passed, an order with the old date would expire as soon as that is confirmed.
+  const mayHavePassed = jumpMs > 0 && (isStarting || jumpMs <= downtimeMaxMs)
+  return [{ offsetMs, isDoubted: true }, mayHavePassed ? medianMs : calendarMs]
+}
+
+/** Returns whether two states of the calendar are the same. */
+export function isSameCalendar(one: Calendar, other: Calendar): boolean {
+  return one.offsetMs === other.offsetMs && one.isDoubted === other.isDoubted
+}

@@ -1,0 +1,81 @@
+/** Dates that a person sees hold by the calendar, after downtime and when clocks jump. */
+
+import { expect, test } from 'vitest'
+import { dayMs } from '../../node/util/ids.ts'
+import { buyLamps, configure } from '../fixtures/invoices.ts'
+import { asAdmin, createTestNode, fetchFrom, lamp, type TestNode } from '../fixtures/shop.ts'
+import { startCluster } from '../fixtures/simulated-cluster.ts'
+import type { Host } from '../sim/machines/host.ts'
+
+async function begin(nodes: number) {
+  const cluster = await startCluster({ nodes })
+  await cluster.waitForVoters()
+  const app = (): TestNode => createTestNode(cluster.primary as Host)
+  const admin = (path: string, method = 'GET', json?: object) =>
+    cluster.run(fetchFrom(app(), `/api/admin/${path}`, { method, headers: asAdmin, json }))
+  await admin('products/lamp', 'PUT', lamp)
+  await cluster.run(configure(app(), { payWithinHours: 96 }))
+  const startMs = app().node.clusterTime.calendarMs()
+  /** Returns on which day since the start an instant is. */
+  const toDay = (at: unknown): number => Math.round((Date.parse(String(at)) - startMs) / dayMs)
+  const buy = (isPaid: boolean) => cluster.run(buyLamps(app(), { isPaid }))
+  const listInvoiceDays = async () =>
+    (await admin('invoices')).json['items']!.map((one) => toDay(one['issuedAt']))
+  return { cluster, app, admin, startMs, toDay, buy, listInvoiceDays }
+}
+
+test('three days of downtime count for deadlines, keys and events', { tags: 'scale' }, async () => {
+  const { cluster, app, admin, startMs, toDay, buy } = await begin(3)
+  const restartOnDay = async (day: number): Promise<void> => {
+    for (const host of cluster.hosts) host.kill()
+    for (const host of cluster.hosts) host.setClock(day * dayMs)
+    for (const host of cluster.hosts) host.start()
+    await cluster.runFor(15_000)
+  }
+  const getStatus = async ({ id }: { id: string }) => (await admin(`orders/${id}`)).json['status']
+  const key = { role: 'reader', ends: new Date(startMs + dayMs).toISOString() }
+  const token = String((await admin('keys/erp', 'PUT', key)).json['key'])
+  const useKey = async (host: Host) =>
+    (await cluster.run(fetchFrom(createTestNode(host), '/api/admin/products', { token }))).status
+  expect(await useKey(cluster.primary as Host)).toBe(200)
+  const earlier = await buy(false)
+
+  await restartOnDay(3)
+  for (const host of cluster.hosts) expect(await useKey(host)).toBe(401)
+  const later = await buy(false)
+  expect(toDay((await admin('events')).json['items']!.at(-1)!['timestamp'])).toBe(3)
+  expect([await getStatus(earlier), app().node.cluster.view().condition.state]).toEqual(['placed', 'well'])
+
+  await restartOnDay(5)
+  expect([await getStatus(earlier), await getStatus(later)]).toEqual(['cancelled', 'placed'])
+})
+
+test('the others outvote a primary whose clock jumps', { tags: 'scale' }, async () => {
+  const { cluster, buy, listInvoiceDays } = await begin(3)
+  await cluster.runFor(2_000)
+  cluster.primary?.setClock(400 * dayMs)
+  await buy(true)
+  expect(await listInvoiceDays()).toEqual([0])
+})
+
+test.for([
+  ['corrected', 0],
+  ['confirmed', 400],
+] as const)('a single node holds invoices after a jump, until its clock is %s', async ([how, day]) => {
+  const { cluster, app, admin, buy, listInvoiceDays } = await begin(1)
+  const unpaid = await buy(false)
+  cluster.primary?.setClock(400 * dayMs)
+  await buy(true)
+  await cluster.runFor(15_000)
+  expect(await listInvoiceDays()).toEqual([])
+  expect((await admin(`orders/${unpaid.id}/invoice`, 'POST')).status).toBe(409)
+  expect((await admin(`orders/${unpaid.id}`)).json['status']).toBe('placed')
+  expect(app().node.cluster.view().condition.sentence).toMatch(
+    /^Invoices are on hold: .* from 202.* to 2027-02-0/,
+  )
+
+  if (how === 'corrected') cluster.primary?.setClock(0)
+  else await admin('cluster/clock-confirmation', 'POST')
+  await cluster.runFor(15_000)
+  expect([await listInvoiceDays(), app().node.cluster.view().condition.state]).toEqual([[day], 'well'])
+})

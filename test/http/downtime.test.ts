@@ -50,6 +50,24 @@ test('three days of downtime count for deadlines, keys and events', { tags: 'sca
   expect([await getStatus(earlier), await getStatus(later)]).toEqual(['cancelled', 'placed'])
 })
 
+test(
+  'downtime counts although the quorum returns late, and one clock stood still',
+  { tags: 'scale' },
+  async () => {
+    const { cluster, buy, listInvoiceDays } = await begin(3)
+    const [first, ...others] = cluster.hosts as [Host, Host, Host]
+    for (const host of cluster.hosts) host.kill()
+    first.start()
+    await cluster.runFor(6 * 60_000)
+    for (const host of others) host.setClock(3 * dayMs)
+    for (const host of others) host.start()
+    await cluster.runFor(15_000)
+    await cluster.makePrimary(first)
+    await buy(true)
+    expect(await listInvoiceDays()).toEqual([3])
+  },
+)
+
 test('the others outvote a primary whose clock jumps', { tags: 'scale' }, async () => {
   const { cluster, buy, listInvoiceDays } = await begin(3)
   await cluster.runFor(2_000)

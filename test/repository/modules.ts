@@ -144,6 +144,7 @@ export const pureFiles = [
   'core/homes/placement',
   'core/homes/retry-policy',
   'core/homes/selection',
+  'core/log/calendar',
   'core/log/cluster-time',
   'core/log/compaction',
   'core/log/outcome',

@@ -7,7 +7,12 @@ import { z } from 'zod'
 import { dayMs } from '../../util/ids.ts'
 
 /** Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide. */
-export const calendarSchema = z.object({ offsetMs: z.int(), isDoubted: z.boolean() })
+export const calendarSchema = z.object({
+  offsetMs: z.int(),
+  isDoubted: z.boolean(),
+  /** Set if the doubt began with downtime. It lasts as long, so that neither waiting nor a restart changes the verdict. */
+  isAfterDowntime: z.literal(true).optional(),
+})
 /** The calendar's state. */
 export type Calendar = z.infer<typeof calendarSchema>
 /** The calendar of a new or restored cluster. */
@@ -29,6 +34,7 @@ export type ClockReadings = {
   readonly wallsMs: readonly number[]
   /** Whether they are enough to outvote one wrong clock, as far as the cluster's size allows. */
   readonly isQuorum: boolean
+  /** How long this node has known a primary since it started, or since a long time without one. */
   readonly uptimeMs: number
   /** Whether an operator says that the clocks are right. */
   readonly isConfirmed: boolean
@@ -43,25 +49,32 @@ function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
 
 /** Returns the next state of the calendar, and the time with which to date a command now. */
 export function checkCalendar(
-  { offsetMs }: Calendar,
+  { offsetMs, isDoubted, isAfterDowntime }: Calendar,
   readings: ClockReadings,
 ): [Calendar, timestampMs: number] {
   const calendarMs = readings.clusterTimeMs + offsetMs
   const medianMs = findMedianMs(readings.wallsMs, calendarMs)
   const jumpMs = medianMs - calendarMs
   if (Math.abs(jumpMs) <= clockToleranceMs) return [{ offsetMs, isDoubted: false }, medianMs]
-  const isStarting = readings.uptimeMs < startupMs
+  const isStarting = isDoubted ? isAfterDowntime === true : readings.uptimeMs < startupMs
   // A clock that was wrong at a start may take its jump back.
   const jumpMinMs = -jumpMaxMs - Math.max(0, offsetMs)
   const isPlausible = jumpMs >= jumpMinMs && jumpMs <= (isStarting ? downtimeMaxMs : jumpMaxMs)
   if (readings.isConfirmed || (isPlausible && readings.isQuorum))
     return [{ offsetMs: Math.round(offsetMs + jumpMs), isDoubted: false }, medianMs]
-  // If the time may really have passed, an order with the old date would expire as soon as that is confirmed.
+  // If the time may really have passed, a deadline from the old date would end as soon as that is confirmed.
   const mayHavePassed = jumpMs > 0 && (isStarting || jumpMs <= downtimeMaxMs)
-  return [{ offsetMs, isDoubted: true }, mayHavePassed ? medianMs : calendarMs]
+  return [
+    { offsetMs, isDoubted: true, ...(isStarting && { isAfterDowntime: true }) },
+    mayHavePassed ? medianMs : calendarMs,
+  ]
 }
 
 /** Returns whether two states of the calendar are the same. */
 export function isSameCalendar(one: Calendar, other: Calendar): boolean {
-  return one.offsetMs === other.offsetMs && one.isDoubted === other.isDoubted
+  return (
+    one.offsetMs === other.offsetMs &&
+    one.isDoubted === other.isDoubted &&
+    one.isAfterDowntime === other.isAfterDowntime
+  )
 }

@@ -31,12 +31,11 @@ export class ClusterClock implements ClusterTime {
   #calendar: Calendar
   /** The stored calendar when this node last looked. */
   #storedCalendar: Calendar
-  /** False until a primary has checked the calendar since this node started. It may lack downtime until then. */
-  #isCalendarCurrent = false
+  /** Null until a primary has checked the calendar since this node started. It may lack downtime until then. */
+  #resumedAtMs: number | null = null
   /** What the primary adds to its wall clock to date a command. */
   #correctionMs = 0
   #lastAtMs = 0
-  readonly #startedAtMs: number
   /** Returns the wall clocks of the other live members, and whether they make a quorum with this node. The core sets it. */
   readPeerClocks = (): { readonly wallsMs: readonly number[]; readonly isQuorum: boolean } => ({
     wallsMs: [],
@@ -46,7 +45,7 @@ export class ClusterClock implements ClusterTime {
   constructor(options: ClusterClockOptions) {
     this.#options = options
     this.#timeMs = options.shop.clusterTimeMs()
-    this.#updatedAtMs = this.#startedAtMs = options.clock.monotonicMs()
+    this.#updatedAtMs = options.clock.monotonicMs()
     this.#calendar = this.#storedCalendar = options.shop.calendar()
   }
 
@@ -61,7 +60,7 @@ export class ClusterClock implements ClusterTime {
 
   calendarMs(): number {
     const calendarMs = this.nowMs() + this.#calendar.offsetMs
-    return this.#isCalendarCurrent
+    return this.#resumedAtMs !== null
       ? calendarMs
       : Math.max(calendarMs, Math.floor(this.#options.clock.wallMs()))
   }
@@ -98,15 +97,19 @@ export class ClusterClock implements ClusterTime {
     const { clock } = this.#options
     const wallMs = clock.wallMs()
     const clusterTimeMs = this.#timeMs + Math.min(this.#elapsedMs(), stepMaxMs)
-    const isAgreed = Math.abs(clusterTimeMs + this.#calendar.offsetMs - wallMs) <= clockToleranceMs
-    // The usual case needs no look at the other members.
-    const { wallsMs, isQuorum } = isAgreed ? { wallsMs: [], isQuorum: true } : this.readPeerClocks()
-    const uptimeMs = clock.monotonicMs() - this.#startedAtMs
+    const { wallsMs, isQuorum } = this.readPeerClocks()
+    const uptimeMs = clock.monotonicMs() - this.#notePrimary()
     const readings = { clusterTimeMs, wallsMs: [wallMs, ...wallsMs], isQuorum, uptimeMs, isConfirmed }
     const [calendar, timestampMs] = checkCalendar(this.#calendar, readings)
     this.#calendar = calendar
-    this.#correctionMs = timestampMs - wallMs
-    this.#isCalendarCurrent = true
+    this.#correctionMs = Math.abs(timestampMs - wallMs) <= clockToleranceMs ? 0 : timestampMs - wallMs
+  }
+
+  /** Records that there is a primary. Returns the monotonic time since which there has been one, except for short outages. */
+  #notePrimary(): number {
+    if (this.#resumedAtMs === null || this.#elapsedMs() > stepMaxMs)
+      this.#resumedAtMs = this.#options.clock.monotonicMs()
+    return this.#resumedAtMs
   }
 
   /** Catches up with the persisted cluster time after entries or a snapshot were applied. */
@@ -125,7 +128,7 @@ export class ClusterClock implements ClusterTime {
   /** Moves toward the cluster time that the primary announced, and adopts its calendar. */
   onAnnouncement(announcedMs: number, calendar: Calendar): void {
     this.#calendar = calendar
-    this.#isCalendarCurrent = true
+    this.#notePrimary()
     const isNonVoter = this.#options.shop.replicationMode() === 'broadcast'
     // A restarted non-voter jumps to the first announced time, because it can't know how long it was down. Voters get the
     // time from the log.

@@ -6,7 +6,7 @@ import { effect, failed, succeeded } from '../../core/module.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { publishEntry } from './apply-change.ts'
 import { isInReview, withHold } from './holds.ts'
-import { issueDocuments, listDocuments } from './invoicing.ts'
+import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import type { Release } from './order-change.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
@@ -20,12 +20,20 @@ export const orderReleased = effect<OrderRecord>()
  * Puts all orders in review, and lists the unfinished ones. `intents` are the orders that are pending in carts. Its work
  * grows with the open orders, so the node must be stopped. Idempotent.
  */
-export function beginReview({ orders, deadlines }: OrderRows, intents: Iterable<OrderId>): void {
+export function beginReview(tables: OrderRows, intents: Iterable<OrderId>): void {
+  const { orders, deadlines, invoices } = tables
   orders.review.setThroughIndex(orders.newestIndex())
   for (const id of intents) orders.review.addIntent(id)
   for (const id of orders.review.listUnfinished()) {
     orders.rewrite(orders.get(id)!, null)
     deadlines.suspend(id)
+  }
+  // The documents that waited for a trusted date may have been issued since.
+  for (const id of invoices.listHeld(Number.MAX_SAFE_INTEGER)) {
+    invoices.release(id)
+    const order = orders.get(id)!
+    const due = [...(order.withheldDocuments ?? []), ...listDueDocuments(tables, order, true)]
+    if (due.length > 0) orders.rewrite({ ...order, withheldDocuments: due }, null)
   }
 }
 

@@ -294,7 +294,7 @@ export function startDeadline(
 ): Pick<OrderRecord, 'payBy'> {
   const withinMs = getTimeToPayMs(tables.pricing.settings().value, terms.paymentMethod)
   if (withinMs === null || total === 0) return {}
-  tables.deadlines.put(id, Math.ceil(atMs + withinMs))
+  tables.deadlines.put(id, Math.ceil(Math.max(atMs, tables.calendarMs()) + withinMs))
   return { payBy: formatInstant(atMs + withinMs) }
 }
 

@@ -92,7 +92,8 @@ export function applySession(
   const nowMs = tables.clusterTimeMs()
   const record = mergeSession(tables.stripe.get(id), session, nowMs)
   const isUnwanted =
-    session.status === 'open' && !isWanted(session, before, tables.deadlines.hasPassed(id, nowMs))
+    session.status === 'open' &&
+    !isWanted(session, before, tables.deadlines.hasPassed(id, tables.calendarMs()))
   if (record === null || isUnwanted) return succeeded(false)
   tables.deadlines.hold(id, record.sessions.some(isActive))
   const { isPaymentProcessing: wasProcessing = false, ...order } = before

@@ -124,14 +124,15 @@ test('no e-mail about an unpaid order repeats what was typed, and the parcel of 
   const { orders } = app.node
   await orders.change((await order(app, request)).id, { to: 'cancelled' })
   await orders.change((await order(app, { ...request, paymentMethod: 'on-delivery' })).id, { to: 'shipped' })
-  const { id, number } = await order(app, request)
+  const { number } = await order(app, request)
   const json = { name: text, email: contact.email, order: number, items: text }
   await fetchFrom(app, '/api/withdrawals', { json, headers: { 'idempotency-key': randomUUID() } })
 
   const mails = await readMails(app)
   expect(mails).toHaveLength(6)
   expect(JSON.stringify(mails)).not.toContain(text)
-  await orders.change(id, { to: 'paid', reference: 'p' })
-  await orders.change(id, { to: 'shipped' })
+  const paid = await order(app, request)
+  await orders.change(paid.id, { to: 'paid', reference: 'p' })
+  await orders.change(paid.id, { to: 'shipped' })
   expect((await readMails(app)).at(-1)?.text).toContain(text)
 })

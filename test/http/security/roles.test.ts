@@ -128,6 +128,7 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     oc-- DELETE /api/admin/discounts/{code}
     o--- GET /api/admin/backup
     o--- POST /api/admin/cluster/primary
+    o--- POST /api/admin/cluster/clock-confirmation
     o--- PATCH /api/admin/cluster/members/{node}
     o--- DELETE /api/admin/cluster/members/{node}
     o--- PUT /api/admin/cluster/members/{node}/log-level

@@ -94,8 +94,8 @@ describe('a reset link', () => {
     const { app } = await begin()
     await requestReset(app)
     const token = getToken(getLink((await resetEvents(app))[0]))
-    const laterMs = app.node.clusterTime.nowMs() + hourMs
-    Object.assign(app.node, { clusterTime: { nowMs: () => laterMs } })
+    const laterMs = app.node.clusterTime.calendarMs() + hourMs
+    Object.assign(app.node.clusterTime, { calendarMs: () => laterMs })
     expect((await finish(app, token, 'battery staple')).status).toBe(403)
     expect((await resetEvents(app))[0]?.['data']).not.toHaveProperty('reset')
   })

@@ -35,7 +35,7 @@ test('a primary whose lease starts just after its election is announced at once'
     },
     fields: new MessageFields([]),
     members: { selfIsMember: () => true, version: () => 1, changed: new Emitter() },
-    clusterTime: { advance: () => 1 },
+    clusterTime: { advance: () => 1, calendar: () => ({ offsetMs: 0, isDoubted: false }) },
     raftDriver: { changed: new Emitter(), isPrimary: () => isPrimary, raft: { term: 2 } },
     rpc: { subscribe: () => undefined, publish: ({ name }: { name: string }) => published.push(name) },
   } as unknown as ConstructorParameters<typeof Announcer>[0])

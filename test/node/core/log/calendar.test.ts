@@ -1,7 +1,12 @@
 /** Which jumps of the wall clocks the calendar follows. */
 
 import { expect, test } from 'vitest'
-import { checkCalendar, type ClockReadings } from '../../../../node/core/log/calendar.ts'
+import {
+  checkCalendar,
+  initialCalendar,
+  type Calendar,
+  type ClockReadings,
+} from '../../../../node/core/log/calendar.ts'
 import { dayMs } from '../../../../node/util/ids.ts'
 
 const starting = { uptimeMs: 0 }
@@ -27,10 +32,25 @@ test.for<[string, number[], Partial<ClockReadings>, offset: number, isDoubted: b
     isConfirmed: false,
     ...given,
   }
-  expect(checkCalendar({ offsetMs: 0, isDoubted: false }, readings)).toEqual([
+  expect(checkCalendar({ offsetMs: 0, isDoubted: false }, readings)).toMatchObject([
     { offsetMs: offset * dayMs, isDoubted },
     dated * dayMs,
   ])
+})
+
+test('neither waiting nor a restart changes the verdict on a jump', () => {
+  const check = (calendar: Calendar, days: number, uptimeMs: number) =>
+    checkCalendar(calendar, {
+      clusterTimeMs: 0,
+      wallsMs: [days * dayMs],
+      isQuorum: true,
+      uptimeMs,
+      isConfirmed: false,
+    })
+  const afterDowntime = check(initialCalendar, 90, 0)
+  expect(check(afterDowntime[0], 90, dayMs)).toEqual(afterDowntime)
+  const afterJump = check(initialCalendar, 20, dayMs)
+  expect(check(afterJump[0], 20, 0)).toEqual(afterJump)
 })
 
 test('a corrected clock takes back the jump that it made at a start', () => {

@@ -175,7 +175,7 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
     rpc: { handle: () => undefined },
     metrics: new Metrics(),
     checks: { refusal: () => null, storedResult: () => null },
-    clusterTime: { advance: () => 0 },
+    clusterTime: { stamp: () => ({ atMs: 0, clusterTimeMs: 0 }) },
     shop: { replaced },
     primaryTracker: { changed: new Emitter() },
   } as unknown as LogClientOptions)

@@ -90,7 +90,7 @@ test.for<[string, (each: Declaration) => boolean, string]>([
     'does not scrub',
     ({ scrub }) => scrub === false,
     `catalog_versions command_results idempotency_results former_variants members products
-     accounts_digest applied diverged replication_mode cluster_time_ms orders_digest state_digests`,
+     accounts_digest applied diverged replication_mode calendar cluster_time_ms orders_digest state_digests`,
   ],
 ])('the shop %s only these rows', ([, matches, names]) => {
   const { tables, meta } = application.layout

@@ -189,6 +189,8 @@ test('if each voter is outvoted in another table, one stays in service, and the 
   damage(primary, 'DELETE FROM sold')
   const readTroubles = (): string[] => primary.api.cluster.view().condition.troubles.map(({ kind }) => kind)
   await cluster.waitFor('the status tells of it', () => readTroubles().includes('damaged'))
+  // Each voter reaches its damaged table at another time.
+  await cluster.waitFor('the others halt', () => others.every(isHalted))
   expect([primary, ...others].map(isHalted)).toEqual([false, true, true])
 })
 

@@ -31,7 +31,11 @@ export class ClusterClock implements ClusterTime {
   #calendar: Calendar
   /** The stored calendar when this node last looked. */
   #storedCalendar: Calendar
-  /** Null until a primary has checked the calendar since this node started. It may lack downtime until then. */
+  /**
+   * The primary's cluster time less this node's monotonic time. By it the calendar keeps running while cluster time lags or
+   * stops. Until it is known, only the wall clock can tell how long this node was down.
+   */
+  #primaryLeadMs: number | null = null
   #resumedAtMs: number | null = null
   /** What the primary adds to its wall clock to date a command. */
   #correctionMs = 0
@@ -59,10 +63,11 @@ export class ClusterClock implements ClusterTime {
   }
 
   calendarMs(): number {
-    const calendarMs = this.nowMs() + this.#calendar.offsetMs
-    return this.#resumedAtMs !== null
-      ? calendarMs
-      : Math.max(calendarMs, Math.floor(this.#options.clock.wallMs()))
+    const { clock } = this.#options
+    const { offsetMs } = this.#calendar
+    const primaryMs =
+      this.#primaryLeadMs === null ? clock.wallMs() - offsetMs : clock.monotonicMs() + this.#primaryLeadMs
+    return Math.floor(Math.max(this.nowMs(), primaryMs)) + offsetMs
   }
 
   calendar(): Calendar {
@@ -78,6 +83,7 @@ export class ClusterClock implements ClusterTime {
     const { offsetMs, isDoubted } = this.#calendar
     const targetMs = isDoubted ? this.#timeMs + elapsedMs : wallMs + this.#correctionMs - offsetMs
     this.#set(advanceClusterTimeMs(this.#timeMs, targetMs, elapsedMs))
+    this.#primaryLeadMs = this.#timeMs - this.#updatedAtMs
     return this.nowMs()
   }
 
@@ -128,6 +134,7 @@ export class ClusterClock implements ClusterTime {
   /** Moves toward the cluster time that the primary announced, and adopts its calendar. */
   onAnnouncement(announcedMs: number, calendar: Calendar): void {
     this.#calendar = calendar
+    this.#primaryLeadMs = announcedMs - this.#options.clock.monotonicMs()
     this.#notePrimary()
     const isNonVoter = this.#options.shop.replicationMode() === 'broadcast'
     // A restarted non-voter jumps to the first announced time, because it can't know how long it was down. Voters get the

@@ -5,6 +5,7 @@ import * as compaction from '../../../crdt/compaction.ts'
 import { summaryOperation } from '../../../crdt/operations.ts'
 import { Homes } from '../../../node/core/homes/homes.ts'
 import * as homeSelection from '../../../node/core/homes/selection.ts'
+import * as calendar from '../../../node/core/log/calendar.ts'
 import * as clusterTime from '../../../node/core/log/cluster-time.ts'
 import { LocalDatabase } from '../../../node/core/state/local.ts'
 import { CartBacklog } from '../../../node/shop/carts/replication/backlog.ts'
@@ -212,8 +213,14 @@ export const cartMutants: readonly Mutant[] = [
     name: 'carts expire by the wall clock of the primary',
     scenario: clockJump,
     violation: lostInTheEnd,
-    apply: () =>
-      mutate(clusterTime, 'advanceClusterTimeMs', (_advance, timeMs, wallMs) => Math.max(timeMs, wallMs)),
+    apply: () => {
+      mutate(
+        calendar,
+        'checkCalendar',
+        (_check, state, { wallsMs }) => [state, wallsMs[0]!] as [typeof state, number],
+      )
+      mutate(clusterTime, 'advanceClusterTimeMs', (_advance, timeMs, wallMs) => Math.max(timeMs, wallMs))
+    },
   },
   {
     name: 'a cart change is acknowledged before a second replica has it',

@@ -201,7 +201,7 @@ const byType: { readonly [type in EventType]?: Compose } = {
   'order.reopened': reopened,
 }
 
-/** Anybody can order in a stranger's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
+/** Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
 function omitTypedText(order: OrderRecord): OrderRecord {
   const details: ReadonlySet<string> = new Set(orderDetailFields)
   const rest = Object.fromEntries(

@@ -34,7 +34,7 @@ export function isLinkable(order: OrderRecord): boolean {
   return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
 }
 
-/** Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones may be a stranger's. */
+/** Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones went to somebody else. */
 export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
   return claims.emailChangeIndex === order.emailChangeIndex
 }

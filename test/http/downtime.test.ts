@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { dayMs } from '../../node/util/ids.ts'
-import { buyLamps, configure } from '../fixtures/invoices.ts'
+import { buyer, buyerContact, buyLamps, configure } from '../fixtures/invoices.ts'
 import { asAdmin, createTestNode, fetchFrom, lamp, type TestNode } from '../fixtures/shop.ts'
 import { startCluster } from '../fixtures/simulated-cluster.ts'
 import type { Host } from '../sim/machines/host.ts'
@@ -51,7 +51,7 @@ test('three days of downtime count for deadlines, keys and events', { tags: 'sca
 })
 
 test(
-  'downtime counts although the quorum returns late, and one clock stood still',
+  'downtime counts although the quorum returns late, and one clock had stopped',
   { tags: 'scale' },
   async () => {
     const { cluster, buy, listInvoiceDays } = await begin(3)
@@ -74,6 +74,50 @@ test('the others outvote a primary whose clock jumps', { tags: 'scale' }, async 
   cluster.primary?.setClock(400 * dayMs)
   await buy(true)
   expect(await listInvoiceDays()).toEqual([0])
+})
+
+test('a home server whose clock is wrong does not date the order', { tags: 'scale' }, async () => {
+  const { cluster, admin, toDay } = await begin(3)
+  await cluster.runFor(2_000)
+  const home = cluster.hosts.find((host) => host !== cluster.primary)!
+  home.setClock(400 * dayMs)
+  const guest = cluster.guest()
+  await cluster.add(guest, home)
+  const { order } = await cluster.run(
+    home.api.orders.place(guest, { key: 'k', hash: '*', contact: buyerContact }),
+  )
+  expect(toDay((await admin(`orders/${order.id}`)).json['createdAt'])).toBe(0)
+})
+
+test('a doubted jump ends keys, but cancels nothing, and leaves no trace on an invoice', async () => {
+  const { cluster, app, admin, startMs, toDay, buy } = await begin(1)
+  const key = { role: 'reader', ends: new Date(startMs + dayMs).toISOString() }
+  const token = String((await admin('keys/erp', 'PUT', key)).json['key'])
+  const useKey = async () => (await cluster.run(fetchFrom(app(), '/api/admin/products', { token }))).status
+  const unpaid = await buy(false)
+  cluster.primary?.kill()
+  cluster.hosts[0]?.setClock(90 * dayMs)
+  cluster.hosts[0]?.start()
+  await cluster.runFor(15_000)
+  await buy(true)
+  expect([await useKey(), (await admin(`orders/${unpaid.id}`)).json['status']]).toEqual([401, 'placed'])
+
+  cluster.primary?.setClock(0)
+  await cluster.runFor(15_000)
+  const [invoice] = (await admin('invoices')).json['items']!
+  expect([await useKey(), toDay(invoice!['orderedAt']), toDay(invoice!['paidAt'])]).toEqual([200, 0, 0])
+})
+
+test('a held invoice names its buyer, although she was erased meanwhile', async () => {
+  const { cluster, app, admin, buy } = await begin(1)
+  cluster.primary?.setClock(400 * dayMs)
+  const { id } = await buy(true)
+  await cluster.run(app().node.orders.change(id, { to: 'shipped' }))
+  await cluster.run(app().node.erasures.erase(buyerContact.email))
+  cluster.primary?.setClock(0)
+  await cluster.runFor(15_000)
+  expect((await admin('invoices')).json['items']).toMatchObject([{ buyer }])
+  expect((await admin(`orders/${id}`)).json).not.toHaveProperty('contact')
 })
 
 test.for([

@@ -174,6 +174,7 @@ export const pureFiles = [
   'shop/orders/intent',
   'shop/orders/invoicing',
   'shop/orders/outbox-plan',
+  'shop/orders/pending-erasure',
   'shop/orders/reopening',
   'shop/orders/state-machine',
   'shop/orders/unpaid-limits',

@@ -12,6 +12,8 @@ export const calendarSchema = z.object({
   isDoubted: z.boolean(),
   /** Set if the doubt began with downtime. It lasts as long, so that neither waiting nor a restart changes the verdict. */
   isAfterDowntime: z.literal(true).optional(),
+  /** The part of `offsetMs` that is doubted: a jump forward that the calendar has followed, because the time may have passed. */
+  doubtedMs: z.int().optional(),
 })
 /** The calendar's state. */
 export type Calendar = z.infer<typeof calendarSchema>
@@ -48,32 +50,37 @@ function findMedianMs(wallsMs: readonly number[], calendarMs: number): number {
 }
 
 /** Returns the next state of the calendar, and the time with which to date a command now. */
-export function checkCalendar(
-  { offsetMs, isDoubted, isAfterDowntime }: Calendar,
-  readings: ClockReadings,
-): [Calendar, timestampMs: number] {
-  const calendarMs = readings.clusterTimeMs + offsetMs
-  const medianMs = findMedianMs(readings.wallsMs, calendarMs)
-  const jumpMs = medianMs - calendarMs
+export function checkCalendar(calendar: Calendar, readings: ClockReadings): [Calendar, timestampMs: number] {
+  const { isDoubted, isAfterDowntime, doubtedMs: earlierJumpMs = 0 } = calendar
+  const offsetMs = calendar.offsetMs - earlierJumpMs
+  const trustedMs = readings.clusterTimeMs + offsetMs
+  const medianMs = findMedianMs(readings.wallsMs, trustedMs)
+  const jumpMs = Math.round(medianMs - trustedMs)
   if (Math.abs(jumpMs) <= clockToleranceMs) return [{ offsetMs, isDoubted: false }, medianMs]
   const isStarting = isDoubted ? isAfterDowntime === true : readings.uptimeMs < startupMs
   // A clock that was wrong at a start may take its jump back.
   const jumpMinMs = -jumpMaxMs - Math.max(0, offsetMs)
   const isPlausible = jumpMs >= jumpMinMs && jumpMs <= (isStarting ? downtimeMaxMs : jumpMaxMs)
   if (readings.isConfirmed || (isPlausible && readings.isQuorum))
-    return [{ offsetMs: Math.round(offsetMs + jumpMs), isDoubted: false }, medianMs]
+    return [{ offsetMs: offsetMs + jumpMs, isDoubted: false }, medianMs]
+  const doubted: Calendar = { offsetMs, isDoubted: true, ...(isStarting && { isAfterDowntime: true }) }
   // If the time may really have passed, a deadline from the old date would end as soon as that is confirmed.
   const mayHavePassed = jumpMs > 0 && (isStarting || jumpMs <= downtimeMaxMs)
-  return [
-    { offsetMs, isDoubted: true, ...(isStarting && { isAfterDowntime: true }) },
-    mayHavePassed ? medianMs : calendarMs,
-  ]
+  if (!mayHavePassed) return [doubted, trustedMs]
+  const doubtedMs = Math.abs(jumpMs - earlierJumpMs) <= clockToleranceMs ? earlierJumpMs : jumpMs
+  return [{ ...doubted, offsetMs: offsetMs + doubtedMs, doubtedMs }, medianMs]
+}
+
+/** Returns the calendar's time without a doubted jump. Whatever can't be undone, such as a deletion, goes by it. */
+export function getTrustedMs(source: { calendarMs(): number; calendar(): Calendar }): number {
+  return source.calendarMs() - (source.calendar().doubtedMs ?? 0)
 }
 
 /** Returns whether two states of the calendar are the same. */
 export function isSameCalendar(one: Calendar, other: Calendar): boolean {
   return (
     one.offsetMs === other.offsetMs &&
+    one.doubtedMs === other.doubtedMs &&
     one.isDoubted === other.isDoubted &&
     one.isAfterDowntime === other.isAfterDowntime
   )

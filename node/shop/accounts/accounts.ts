@@ -159,7 +159,7 @@ export class UserService {
   }
 
   async #newAccount(input: Registration): Promise<AccountRecord> {
-    const { clock, homes, random, hasher } = this.#context
+    const { clusterTime, homes, random, hasher } = this.#context
     const email = cleanEmail(input.email)
     const name = input.name?.trim()
     const account: AccountRecord = {
@@ -167,7 +167,7 @@ export class UserService {
       email,
       ...(name === undefined || name === '' ? {} : { name }),
       passwordHash: await hasher.hash(input.password, 'anonymous'),
-      createdAt: formatInstant(clock.wallMs()),
+      createdAt: formatInstant(clusterTime.calendarMs()),
     }
     // Validate before proposing: voters can't apply a log entry that does not parse.
     if (!accountRecordSchema.safeParse(account).success)

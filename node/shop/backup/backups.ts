@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
 import type { Core } from '../../core/wiring.ts'
@@ -81,7 +82,7 @@ export class BackupService {
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
     const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
-    const atMs = clusterTime.calendarMs()
+    const atMs = getTrustedMs(clusterTime)
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let images = 0
     let missingImages = 0

@@ -1,4 +1,4 @@
-import { clockToleranceMs } from '../../core/log/calendar.ts'
+import { clockToleranceMs, getTrustedMs } from '../../core/log/calendar.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
@@ -107,11 +107,11 @@ export class BackupScheduler {
 
   /** A backup that a wrong clock dated in the future must neither delay nor displace the later ones. */
   #isPast(atMs: number): boolean {
-    return atMs <= this.#context.clusterTime.calendarMs() + clockToleranceMs
+    return atMs <= getTrustedMs(this.#context.clusterTime) + clockToleranceMs
   }
 
   #ageMs(): number {
-    return Math.max(0, this.#context.clusterTime.calendarMs() - newestBackupAtMs(this.#candidates()))
+    return Math.max(0, getTrustedMs(this.#context.clusterTime) - newestBackupAtMs(this.#candidates()))
   }
 
   #status(): BackupStatus {
@@ -165,7 +165,7 @@ export class BackupScheduler {
   async #take({ storage, keep }: ScheduleSettings): Promise<void> {
     const { backups, clusterTime, clock, metrics, logger } = this.#context
     const beganMs = clock.monotonicMs()
-    const atMs = clusterTime.calendarMs()
+    const atMs = getTrustedMs(clusterTime)
     const sizeBytes = await storage.write(atMs, await backups.take())
     this.#newestAtMs = atMs
     metrics.add('backups_taken_total')

@@ -7,14 +7,14 @@ import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type OrderId, type UserId } from '../../util/ids.ts'
 import { checkAccount, deleteAccount, revocationResultSchema } from '../accounts/commands.ts'
 import type { ErasureJob } from '../accounts/erasures-table.ts'
-import { isClosed } from '../orders/order.ts'
 import type { OrderRows, OrderHead } from '../orders/orders-table.ts'
+import { isErasable } from '../orders/pending-erasure.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import { buyersPerCommandMax, emailChangesSchema, ordersPerCommandMax } from './erasure.ts'
 
 function eraseOrder(tables: OrderRows, order: OrderHead): void {
-  if (!isClosed(order)) return tables.orders.markErasurePending(order.id)
+  if (!isErasable(order)) return tables.orders.markErasurePending(order.id)
   tables.orders.erasePersonalData(order.id)
   tables.invoices.eraseBuyers(order.id)
 }

@@ -1,4 +1,5 @@
 import { z } from 'zod'
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
@@ -8,7 +9,7 @@ import type { OrderId, UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { accountByEmail, type UserService } from '../accounts/accounts.ts'
 import { getRetainedUntil, getRetentionCutoff } from '../invoices/retention.ts'
-import { isClosed } from '../orders/order.ts'
+import { isErasable } from '../orders/pending-erasure.ts'
 import { withdrawalsPerPageMax } from '../withdrawals/withdrawal.ts'
 import type { WithdrawalRows } from '../withdrawals/withdrawals-table.ts'
 import {
@@ -185,7 +186,7 @@ export class ErasureService {
     const orders = ids
       .flatMap((id) => stores.shop.orders.getHead(id) ?? [])
       .map((order) => {
-        const found = { id: order.id, number: order.number, isClosed: isClosed(order) }
+        const found = { id: order.id, number: order.number, isClosed: isErasable(order) }
         const heads = stores.shop.invoices.listHeads(order.id)
         const last = heads.at(-1)
         return last === undefined
@@ -195,13 +196,12 @@ export class ErasureService {
     return { orders, next }
   }
 
-  /** Cluster time decides, so that a wrong wall clock can't end a retention period early. */
   async #expireBuyers(): Promise<void> {
     const { log, shop, clusterTime } = this.#context
     // After a restore, the retention period may be shorter than the one that staff had set.
     while (log.isPrimary() && shop.orders.review.throughIndex() === null) {
       const { value, revision } = shop.pricing.settings()
-      const issuedBefore = getRetentionCutoff(clusterTime.calendarMs(), value)
+      const issuedBefore = getRetentionCutoff(getTrustedMs(clusterTime), value)
       if (!shop.invoices.hasExpiredBuyers(issuedBefore)) return
       const body = { issuedBefore, revision }
       if (!(await log.submit(expireBuyers, body, { waitLocal: true }))) return

@@ -57,7 +57,7 @@ export class MailChannel implements Channel<Attempt> {
   readonly attemptsPerTick = 80
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
-  /** Each kind has its own, so that orders never hold up a password reset, nor a stranger's resets for more than an hour. */
+  /** Each kind has its own, so that orders never hold up a password reset, nor an attacker's resets for more than an hour. */
   readonly #limiters = { order: new MailLimiter(dayMs), account: new MailLimiter(hourMs) }
 
   constructor(context: MailContext) {
@@ -169,9 +169,9 @@ export class MailChannel implements Channel<Attempt> {
   }
 
   #record(source: Source, result: Result, startedAtMs: number): MailDelivery {
-    const { clock } = this.#context
+    const { clock, clusterTime } = this.#context
     const durationMs = Math.round(clock.monotonicMs() - startedAtMs)
-    const delivery = { ...source, ...result, at: formatInstant(clock.wallMs()), durationMs }
+    const delivery = { ...source, ...result, at: formatInstant(clusterTime.calendarMs()), durationMs }
     this.history.add(source.audience, delivery)
     return delivery
   }

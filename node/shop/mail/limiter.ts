@@ -27,7 +27,7 @@ function hasRoom(log: SlidingLog, startMs: number, max: number): boolean {
   return log.size < max
 }
 
-/** Limits e-mails that a stranger can cause for free: for each mailbox, and per hour in all. */
+/** Limits e-mails that anybody can cause for free: for each mailbox, and per hour in all. */
 export class MailLimiter {
   readonly #mailboxWindowMs: number
   readonly #all: SlidingLog = new Map()

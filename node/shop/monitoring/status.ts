@@ -1,6 +1,7 @@
 import { findPulling } from '../../core/cluster/backlog.ts'
 import { effectiveCapacity } from '../../core/cluster/capacity/overload.ts'
 import type { MemberRecord, NodeAddress } from '../../core/cluster/member.ts'
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
@@ -137,7 +138,7 @@ export class StatusReporter {
     if (!clusterTime.calendar().isDoubted || primary === null) return undefined
     const toDate = (atMs: number): string => formatInstant(atMs).slice(0, 10)
     const wallMs = failureDetector.readWallMs(primary.id) ?? clock.wallMs()
-    return { calendar: toDate(clusterTime.calendarMs()), clock: toDate(wallMs) }
+    return { calendar: toDate(getTrustedMs(clusterTime)), clock: toDate(wallMs) }
   }
 
   #toMemberState(member: MemberRecord): MemberState {

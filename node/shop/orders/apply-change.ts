@@ -1,6 +1,7 @@
 /** Applies the commands that change a placed order. */
 
 import { contactSchema } from '../../../crdt/order-details.ts'
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { failed, succeeded } from '../../core/module.ts'
@@ -11,8 +12,9 @@ import { isInReview, withHold } from './holds.ts'
 import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import { countRestocked, findImpliedStatus, isAborted, isSale } from './ledger.ts'
 import type { CorrectionBody, TransitionBody } from './order-change.ts'
-import { isClosed, omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
+import { omitPersonalData, type HistoryEntry, type Hold, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { completeErasure } from './pending-erasure.ts'
 import { checkReopening, reopen } from './reopening.ts'
 import {
   changesMax,
@@ -87,11 +89,7 @@ function update(
   publishEntry(tables, before.status, after)
   release(tables, before, after, index)
   if (!isWithheld) issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  if (after.erasure === undefined || !isClosed(after)) return toOutcome(after, after)
-  tables.orders.erasePersonalData(after.id)
-  tables.invoices.eraseBuyers(after.id)
-  tables.erasures.append({ index, guests: [], orders: [] })
-  return toOutcome(after, omitPersonalData(after))
+  return toOutcome(after, completeErasure(tables, after, index))
 }
 
 /** Appends an entry that the caller has planned to an order's history, and stores all that follows from it. */
@@ -225,7 +223,7 @@ export function applyCorrection(
 /** Cancels an order whose payment deadline has passed. Returns whether it did. */
 export function applyExpiry(tables: OrderRows, id: OrderId, position: EntryPosition): ApplyOutcome<boolean> {
   const before = tables.orders.get(id)
-  if (before === null || !tables.deadlines.isDue(id, tables.calendarMs())) return succeeded(false)
+  if (before === null || !tables.deadlines.isDue(id, getTrustedMs(tables))) return succeeded(false)
   const entry = { status: 'cancelled', at: formatInstant(position.atMs), by: 'system' } as const
   const { effect } = appendEntry(tables, before, entry, position)
   return succeeded(true, effect)
@@ -253,17 +251,22 @@ export function applyInvoice(
     const { withheldDocuments, ...rest } = order
     if (withheldDocuments !== undefined) tables.orders.rewrite(rest, index)
     issueDocuments(tables, rest, listDueDocuments(tables, rest, true), seller, formatInstant(atMs))
+    completeErasure(tables, rest, index)
   }
   return succeeded(listDocuments(tables, order))
 }
 
 /** Issues the documents that were held while the calendar was doubted. Returns false if they are not held, or must still wait. */
-export function applyHeldInvoice(tables: OrderRows, id: OrderId, atMs: number): ApplyOutcome<boolean> {
+export function applyHeldInvoice(
+  tables: OrderRows,
+  id: OrderId,
+  { index, atMs }: EntryPosition,
+): ApplyOutcome<boolean> {
   if (tables.calendar().isDoubted || !tables.invoices.release(id)) return succeeded(false)
-  const order = tables.orders.get(id)
+  const order = tables.orders.get(id)!
   const { seller } = tables.pricing.settings().value
-  if (order !== null)
-    issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
+  issueDocuments(tables, order, listDueDocuments(tables, order, true), seller, formatInstant(atMs))
+  completeErasure(tables, order, index)
   return succeeded(true)
 }
 

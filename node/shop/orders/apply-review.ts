@@ -10,6 +10,7 @@ import { issueDocuments, listDocuments, listDueDocuments } from './invoicing.ts'
 import type { Release } from './order-change.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
+import { completeErasure } from './pending-erasure.ts'
 import { restartDeadline } from './reopening.ts'
 import { getOrderAtRevision } from './state-machine.ts'
 
@@ -66,7 +67,7 @@ export function applyRelease(
     if (release.notify) publishSince(tables, after, publishedRevision)
   } else if (due.length > 0) tables.orders.rewrite(after, index)
   issueDocuments(tables, after, due, seller, formatInstant(atMs))
-  return succeeded(omitPersonalData(after), orderReleased(after))
+  return succeeded(omitPersonalData(after), orderReleased(completeErasure(tables, after, index)))
 }
 
 /** Ends the review for the orders that are not listed, unless one still is. Returns whether the review is over. */

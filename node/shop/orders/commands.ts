@@ -112,7 +112,7 @@ export const endReview = command('review.end', { level: 1, body: z.object({}), a
 export const issueHeldInvoice = command('order.issue-held-invoice', {
   level: 1,
   body: z.object({ order: orderIdSchema }),
-  apply: (rows: OrderRows, { order }, { atMs }) => applyHeldInvoice(rows, order, atMs),
+  apply: (rows: OrderRows, { order }, position) => applyHeldInvoice(rows, order, position),
 })
 
 /** All commands of orders. */

@@ -1,3 +1,4 @@
+import { getTrustedMs } from '../../core/log/calendar.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import { expireOrder, issueHeldInvoice } from './commands.ts'
 import type { OrderContext } from './orders-table.ts'
@@ -11,7 +12,7 @@ export function expireUnpaidOrders(context: OrderContext): void {
   const { clusterTime, log, shop } = context
   const expireDue = async (): Promise<void> => {
     while (log.isPrimary()) {
-      const due = shop.deadlines.listDue(clusterTime.calendarMs(), batchMax)
+      const due = shop.deadlines.listDue(getTrustedMs(clusterTime), batchMax)
       const expired = await Promise.all(due.map((order) => log.submit(expireOrder, { order })))
       if (!expired.includes(true)) return
     }

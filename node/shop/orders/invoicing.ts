@@ -105,6 +105,8 @@ export function issueDocuments(
   if (issuer === null) return
   if (tables.calendar().isDoubted) return invoices.hold(order.id)
   const { locale, texts } = invoices.letterhead()
+  // A step may have been dated by a jump of the clocks that was then taken back.
+  const cap = <At extends string | null>(at: At) => (at !== null && at > issuedAt ? issuedAt : at)
   for (const part of listParts(order).filter((_part, position) => due.includes(position))) {
     const corrects = numbers[0] ?? null
     const number = invoices.issue({
@@ -113,9 +115,9 @@ export function issueDocuments(
       invoicedAt: invoice?.issuedAt ?? issuedAt,
       order: order.id,
       orderNumber: order.number!,
-      orderedAt: order.placedAt ?? order.createdAt,
-      shippedAt: order.history.find(({ status }) => status === 'shipped')?.at ?? null,
-      paidAt: findPaidAt(order),
+      orderedAt: cap(order.placedAt ?? order.createdAt),
+      shippedAt: cap(order.history.find(({ status }) => status === 'shipped')?.at ?? null),
+      paidAt: cap(findPaidAt(order)),
       amountDue: getAmountDue(order),
       ...(corrects === null ? toPayment(tables, order) : {}),
       issuedAt,

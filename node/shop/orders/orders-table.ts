@@ -68,10 +68,15 @@ export type OrderRows = AccountRows &
 export type OrderHead = Pick<OrderRecord, 'id' | 'number' | 'user' | 'status'> & {
   readonly index: LogIndex
   readonly payment: OrderPayment | null
+  /** 1 while its invoice waits for a trusted date, or for the review after a restore. */
+  readonly awaitsInvoice: 0 | 1
 }
 
 const selectHead = `SELECT log_index AS "index", id, user, status, json ->> '$.number' AS number,
-  json ->> '$.payment' AS payment FROM orders`
+  json ->> '$.payment' AS payment,
+  (EXISTS (SELECT 1 FROM held_invoices WHERE "order" = orders.id)
+    OR json ->> '$.publishedRevision' IS NOT NULL AND json ->> '$.withheldDocuments[0]' IS 0) AS awaitsInvoice
+  FROM orders`
 const ofOrder = 'log_index = (SELECT log_index FROM orders WHERE id = ?)'
 
 type UpdateRow = Omit<OrderUpdate, 'tags'> & { tags: string }

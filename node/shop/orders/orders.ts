@@ -176,7 +176,7 @@ export class OrderService {
 
   /** Turns the cart into an order. Returns it as `pending` if it does not commit within `--order-wait`. */
   async #checkOut(user: UserId, request: RoutedOrderRequest): Promise<OrderRecord> {
-    const { clock, nodeConfig, stores } = this.#context
+    const { clock, clusterTime, nodeConfig, stores } = this.#context
     const id = computeOrderId(user, request.key)
     const deadlineMs = clock.monotonicMs() + nodeConfig.orderWaitMs
     const tracked = this.#outbox.getIntents(id)
@@ -194,7 +194,8 @@ export class OrderService {
     // 2. Compare the cart with what the shopper agreed to.
     const currency = stores.shop.currency.code() ?? initialCurrency(nodeConfig.currency).code
     const complete = this.#carts.isComplete(user)
-    const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs: clock.wallMs() }
+    const nowMs = clusterTime.calendarMs()
+    const input = { user, id, request, complete, catalog: stores.shop, currency, nowMs }
     const proposal = createIntent(document, input)
     const isRetry = document.getOutcome(id) !== null || document.hasSoldTo(id)
     if (proposal === null || proposal.isRefusal || isRetry) {

@@ -47,7 +47,7 @@ export class Outbox {
     context.replication.register(data, {
       backlog: () => {
         const { count, oldestAtMs } = context.stores.local.outbox.summary()
-        const isBehind = oldestAtMs !== null && context.clock.wallMs() - oldestAtMs > overdueAfterMs
+        const isBehind = oldestAtMs !== null && context.clusterTime.calendarMs() - oldestAtMs > overdueAfterMs
         return { pending: count, isBehind }
       },
     })

@@ -76,9 +76,13 @@ export function followOrderOutcomes(
  * Passes a refused intent to the outbox if its request has ended by now. The outcome removes the intent from the cart, and
  * the home server that should mark the refusal as late may be gone for good.
  */
-function reportLateRefusal({ clock, nodeConfig }: OrderContext, carts: CartService, item: OrderUpdate): void {
+function reportLateRefusal(
+  { clusterTime, nodeConfig }: OrderContext,
+  carts: CartService,
+  item: OrderUpdate,
+): void {
   for (const intent of carts.peek(item.user)?.pendingIntents() ?? [])
-    if (intent.id === item.order && clock.wallMs() - intent.createdAtMs >= nodeConfig.orderWaitMs)
+    if (intent.id === item.order && clusterTime.calendarMs() - intent.createdAtMs >= nodeConfig.orderWaitMs)
       carts.intentPending.emit(intent)
 }
 

@@ -18,7 +18,10 @@ function findDiscount({ discounts }: OrderRows, { quote }: OrderRecord) {
 
 /** Returns why an order can't take back what its expiry gave away, or null. `after` is the reopened order. */
 export function checkReopening(tables: OrderRows, before: OrderRecord, after: OrderRecord): Rejection | null {
-  if (isErased(tables, before.user)) return { problem: 'the customer was erased' }
+  if (isErased(tables, before.user) || before.erasure !== undefined)
+    return { problem: 'the customer was erased' }
+  // Nothing else is left of the erasure of a guest.
+  if (before.contact === undefined) return { problem: 'the order has no contact, or it was erased' }
   const [earlier, later] = [countRestocked(before), countRestocked(after)]
   for (const [line, { variant, title }] of before.lines.entries()) {
     const units = earlier[line]! - later[line]!

@@ -162,7 +162,7 @@ export class StripeService {
     const shop = this.#reconciler.shopId
     const amount = toStripeAmount(getAmountDue(order), this.#currency())
     const fields = { ...page, shop, order: order.id, currency: order.currency, amount: amount ?? 0 }
-    const { clock } = this.#context
+    const { clock, clusterTime } = this.#context
     const create = (expiresAtSeconds: number | undefined, suffix = ''): Promise<RemoteSession> =>
       this.#client.request('create-session', async (stripe) => {
         if (amount === null) throw stripeError('amount', 'Stripe can’t charge this fraction of the currency')
@@ -172,9 +172,9 @@ export class StripeService {
         const key = `souk-${shop}-${order.id}-session-${record.sessionCount + 1}-${digest}`
         return await stripe.createSession(session, key + suffix)
       })
-    const expiry = computeSessionExpiry(getDeadline(order), clock.wallMs())
+    const expiry = computeSessionExpiry(getDeadline(order), clusterTime.calendarMs())
     const session = await create(expiry).catch((error: unknown) => {
-      // This node's clock may be wrong. The primary ends the session at the order's deadline anyway.
+      // The cluster's clocks may be wrong. The primary ends the session at the order's deadline anyway.
       if (getFailure(error) === 'rejected' && expiry !== undefined) return create(undefined)
       if (getFailure(error) !== 'server-error') throw error
       // Stripe repeats a 500 for a day. A session that it may have created is harmless, because nobody gets its URL.

@@ -1,4 +1,5 @@
 import { formatInstant } from '../../core/log/outcome.ts'
+import type { ClusterTime } from '../../util/clock.ts'
 import type { Environment } from '../../util/environment.ts'
 import type { Delivery } from '../events/delivery/delivery.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
@@ -12,7 +13,8 @@ import type { Webhook } from './webhook.ts'
 const unavailableStatuses: ReadonlySet<number> = new Set([408, 429, 502, 503, 504])
 const goneStatus = 410
 
-type SenderContext = Environment & Pick<WebhookPorts, 'post' | 'serializeEvent'>
+type SenderContext = Environment &
+  Pick<WebhookPorts, 'post' | 'serializeEvent'> & { readonly clusterTime: ClusterTime }
 
 /** Signs and sends single events, and retains each webhook's recent delivery attempts in memory. */
 export class WebhookSender {
@@ -25,9 +27,9 @@ export class WebhookSender {
 
   /** Makes one delivery attempt. `testId` marks a test event and is used as its message id. */
   async send(name: string, webhook: Webhook, event: FeedEvent, testId?: string): Promise<Delivery> {
-    const { clock, post } = this.#context
+    const { clock, clusterTime, post } = this.#context
     const startedAtMs = clock.monotonicMs()
-    const at = formatInstant(clock.wallMs())
+    const at = formatInstant(clusterTime.calendarMs())
     const { status, text } = await post(this.#buildRequest(webhook, event, testId ?? String(event.number)))
     const delivery = {
       at,
@@ -43,8 +45,8 @@ export class WebhookSender {
   }
 
   #buildRequest({ url, secrets, events }: Webhook, event: FeedEvent, id: string): OutgoingPost {
-    const { clock, serializeEvent } = this.#context
-    const nowMs = clock.wallMs()
+    const { clusterTime, serializeEvent } = this.#context
+    const nowMs = clusterTime.calendarMs()
     const body = JSON.stringify({ ...serializeEvent(event, events.includes(event.type)), id })
     const valid = secrets.filter(({ endsAtMs }) => endsAtMs === null || endsAtMs > nowMs)
     const keys = valid.map(({ secret }) => secret)

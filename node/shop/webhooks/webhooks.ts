@@ -34,7 +34,7 @@ export class WebhookService {
     this.#context = context
     this.#sender = new WebhookSender(context)
     const disable = async (name: string, why: string): Promise<void> => {
-      const disabled = { at: formatInstant(context.clock.wallMs()), why }
+      const disabled = { at: formatInstant(context.clusterTime.calendarMs()), why }
       await this.#update(name, (webhook) => (webhook === null ? null : { ...webhook, disabled }))
     }
     this.#dispatcher = new Dispatcher<Delivery>(
@@ -80,7 +80,7 @@ export class WebhookService {
     { url, events, isOn }: WebhookInput,
     idempotencyKey?: string,
   ): Promise<string | null> {
-    const { random, clock } = this.#context
+    const { random, clusterTime } = this.#context
     // Skip the URL check when disabling a webhook without changing its URL, so that disabling always works.
     const message = isOn || this.#get(name)?.url !== url ? await this.#context.checkUrl(url) : null
     if (message !== null)
@@ -89,7 +89,9 @@ export class WebhookService {
     const after = await this.#resolveCursor('latest')
     let shown: string | null = null
     await this.#update(name, (before) => {
-      const disabled = isOn ? null : (before?.disabled ?? { at: formatInstant(clock.wallMs()), why: null })
+      const disabled = isOn
+        ? null
+        : (before?.disabled ?? { at: formatInstant(clusterTime.calendarMs()), why: null })
       const fields = { url, events: [...events], disabled }
       const newest = before?.secrets[0] ?? fresh
       const isOwn =
@@ -112,9 +114,9 @@ export class WebhookService {
 
   /** Rotates the secret and returns the new one. The old secret keeps signing for a day. @throws SoukError `not-found` */
   async rotateSecret(name: string): Promise<string> {
-    const { random, clock } = this.#context
+    const { random, clusterTime } = this.#context
     const secret = generateSecret(random)
-    const nowMs = clock.wallMs()
+    const nowMs = clusterTime.calendarMs()
     await this.#updateExisting(name, (webhook) => {
       const old = webhook.secrets
         .map((previous) => ({ ...previous, endsAtMs: previous.endsAtMs ?? nowMs + secretGracePeriodMs }))
@@ -136,8 +138,13 @@ export class WebhookService {
   async test(name: string): Promise<Delivery> {
     const webhook = this.#get(name)
     if (webhook === null) throw notFoundError(name)
-    const { random, clock } = this.#context
-    const event = { number: 0, at: formatInstant(clock.wallMs()), type: 'webhook.test', subject: name }
+    const { random, clusterTime } = this.#context
+    const event = {
+      number: 0,
+      at: formatInstant(clusterTime.calendarMs()),
+      type: 'webhook.test',
+      subject: name,
+    }
     const id = `test-${Buffer.from(random.bytes(8)).toString('hex')}`
     return await this.#sender.send(name, webhook, event, id)
   }

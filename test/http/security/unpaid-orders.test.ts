@@ -1,4 +1,4 @@
-/** What a stranger gets and learns by ordering without paying. */
+/** What an anonymous client gets and learns by ordering without paying. */
 
 import { randomUUID } from 'node:crypto'
 import { expect, test } from 'vitest'

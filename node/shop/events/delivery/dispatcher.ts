@@ -134,8 +134,8 @@ export class Dispatcher<Attempt> {
 
   /** Converts cluster time to a wall-clock timestamp. Cluster time may lag after the whole cluster was down. */
   #toWallTime(clusterTimeMs: number): string {
-    const { clock, clusterTime } = this.#context
-    return formatInstant(clock.wallMs() - (clusterTime.nowMs() - clusterTimeMs))
+    const { clusterTime } = this.#context
+    return formatInstant(clusterTime.calendarMs() - (clusterTime.nowMs() - clusterTimeMs))
   }
 
   #scheduleDispatch(): void {

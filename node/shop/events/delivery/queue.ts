@@ -116,7 +116,7 @@ export class DeliveryQueue {
     return Number.isFinite(oldest) ? oldest : null
   }
 
-  /** How many more events can be enqueued now. Deferred events take no room. */
+  /** How many more events can be enqueued now. Deferred events don't count. */
   get capacity(): number {
     const waiting = [...this.#active.values()].filter(({ startedAtMs }) => startedAtMs === null)
     return this.deferred.hasRoom ? Math.max(0, this.#policy.connectionsMax * 2 - waiting.length) : 0

@@ -18,6 +18,7 @@ async function placeOrders(app: TestNode, notes: readonly string[]): Promise<str
   const { token } = await guest(app)
   for (const [day, note] of notes.entries()) {
     app.host.setClock((day + 0.5) * dayMs)
+    app.host.parts.clusterTime.checkClocks()
     const item = { sku: 'LAMP', quantity: day + 1 }
     expect((await fetchFrom(app, '/api/cart/items', { token, json: item })).status).toBe(200)
     const contact = {

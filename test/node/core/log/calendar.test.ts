@@ -33,7 +33,7 @@ test.for<[string, number[], Partial<ClockReadings>, offset: number, isDoubted: b
     ...given,
   }
   expect(checkCalendar({ offsetMs: 0, isDoubted: false }, readings)).toMatchObject([
-    { offsetMs: offset * dayMs, isDoubted },
+    { offsetMs: dated * dayMs, isDoubted, ...(offset !== dated && { doubtedMs: dated * dayMs }) },
     dated * dayMs,
   ])
 })

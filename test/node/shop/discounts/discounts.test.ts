@@ -150,7 +150,7 @@ describe('once per customer', () => {
     expect(await shop.outcome(undefined, 'Ada@example.org')).toBe('already-used')
   })
 
-  test('is not used up by an unpaid order that a stranger places in the address, as a guest or with an account', async () => {
+  test('is not used up by an unpaid order that somebody else places in the address, as a guest or with an account', async () => {
     const shop = await startShop(once)
     const { user: guest } = await shop.order(undefined, 'ada@example.org')
     expect(await shop.outcome(guest, 'other@example.org')).toBe('already-used')

@@ -188,7 +188,7 @@ test('an event without an e-mail does not end an outage', () => {
   expect(due(queue, 2)).toEqual([])
 })
 
-test.each(policies)('%s that wait for an earlier one leave room for other subjects', (_name, policy) => {
+test.each(policies)('%s that wait for an earlier one leave capacity for other subjects', (_name, policy) => {
   const queue = createQueue('a'.repeat(20), policy)
   expect([due(queue, 1), queue.capacity]).toEqual([[1], 2 * policy.connectionsMax])
 })

@@ -178,7 +178,7 @@ test('e-mails about unpaid orders wait at a limit, which a payment lifts and a p
   await cluster.run(orders.change(ids[4]!, { to: 'cancelled' }))
   expect((await settle()).toSorted()).toEqual(['a.da', 'a.da', 'ada', 'ada'])
 
-  // The payment of a confirmed order makes room for one that waits. The canceled order's e-mails are dropped.
+  // The payment of a confirmed order frees the limit for one that waits. The canceled order's e-mails are dropped.
   await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
   await cluster.runFor(10_000)
   expect(await settle()).toEqual(['bo', 'di'])

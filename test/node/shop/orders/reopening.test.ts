@@ -63,6 +63,13 @@ test('a reopened order takes its stock and its code once, and can expire again',
   expect(count()).toEqual({ left: 3, uses: 0 })
 })
 
+test('the order of an erased guest is not reopened', async () => {
+  const { cluster, api, change, expire } = await startShop(3)
+  await expire()
+  await cluster.run(api.erasures.erase(buyerContact.email))
+  await expect(change({ to: 'reopened' })).rejects.toThrow(/erased/)
+})
+
 test('a late transfer pays the reopened order, which gets a new invoice for the voided one', async () => {
   const { cluster, api, id, place, change, count, expire } = await startShop(2, { isOncePerCustomer: true })
   await cluster.run(api.orders.issueInvoice(id, 'Souk'))

@@ -75,6 +75,21 @@ test('a release can catch up on the events and documents, once', async () => {
   expect((await listInvoices(cluster)).filter(({ order }) => order === unpaid)).toHaveLength(1)
 })
 
+test.for([true, false])(
+  'an erasure waits until staff have decided on the invoice: %s',
+  async (issueDocuments) => {
+    const { cluster, api, get, change, unpaid } = await restoreShop()
+    const { name, email } = get(unpaid).contact!
+    await cluster.run(api.erasures.erase(email!))
+    await change(unpaid, { to: 'paid', reference: 'transfer' })
+    await change(unpaid, { to: 'shipped' })
+    await cluster.run(api.review.release([unpaid], { issueDocuments, notify: false }))
+    const invoices = (await listInvoices(cluster)).filter(({ order }) => order === unpaid)
+    expect(invoices).toMatchObject(issueDocuments ? [{ buyer: { name }, erasure: 'retained' }] : [])
+    expect(get(unpaid).contact).toBeUndefined()
+  },
+)
+
 test('a finished order joins the review when it changes, and only its later credits get a credit note', async () => {
   const { cluster, api, change, listReview, listEvents, unpaid, shipped } = await restoreShop()
   await change(shipped, { to: 'credited', reference: 'lost', amount: 1 })

@@ -268,3 +268,14 @@ test('a node whose clock is behind Stripe’s still opens a session', async () =
   shop.account.nowMs = () => Date.parse(shop.order.payBy!)
   expect(await shop.checkOut()).toBe(shop.account.sessions[0]?.url)
 })
+
+test('a session is not recorded if the calendar passes the deadline while Stripe creates it', async () => {
+  const shop = await new StripeShop().start()
+  shop.lose = () => {
+    const calendar = { offsetMs: 2 * hourMs, isDoubted: false }
+    Object.assign(shop.cluster.primary!.parts.clusterTime, { checkClocks: () => undefined })
+    shop.cluster.primary!.parts.clusterTime.onAnnouncement(0, calendar)
+    return null
+  }
+  await expect(shop.checkOut()).rejects.toMatchObject({ code: 'conflict' })
+})

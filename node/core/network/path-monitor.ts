@@ -12,19 +12,21 @@ import type { Peer } from './reconnect.ts'
 const intervalMs = 250
 /** How many probes one outage gets, which is a minute's worth. After that, the reconnect backoff finds the member. */
 const probesMax = 240
+/** How long the old connections get after a response, because a member that resumes may respond to the probe first. */
+const graceMs = 100
 
 type PathMonitorOptions = {
   readonly clock: Pick<Clock, 'timer'>
   /** Returns the members from which no direct connection has received anything for a while. */
   readonly listSilent: () => readonly Peer[]
   readonly probe: (p2p: string) => Promise<ProbeResult>
-  /** Called when a member that is still silent accepts a connection, after an earlier attempt has failed. */
+  /** Called once per outage, when a member responds to a probe and stays silent otherwise. */
   readonly onHealed: (peer: MemberId) => void
 }
 
-type Outage = { probesLeft: number; hasFailed: boolean }
+type Outage = { probesLeft: number; isHealed: boolean }
 
-/** Probes silent members until one probe connects. A paused member accepts the first, and so keeps its connections. */
+/** Probes silent members until one probe connects. A paused member does not respond to it, and so keeps its connections. */
 export class PathMonitor {
   readonly #options: PathMonitorOptions
   #outages = new Map<MemberId, Outage>()
@@ -50,18 +52,23 @@ export class PathMonitor {
     const earlier = this.#outages
     this.#outages = new Map()
     for (const peer of this.#options.listSilent()) {
-      const outage = earlier.get(peer.id) ?? { probesLeft: probesMax, hasFailed: false }
+      const outage = earlier.get(peer.id) ?? { probesLeft: probesMax, isHealed: false }
       this.#outages.set(peer.id, outage)
       if (outage.probesLeft > 0) void this.#probe(peer, outage)
     }
   }
 
   async #probe({ id, p2p }: Peer, outage: Outage): Promise<void> {
+    const { clock, probe, listSilent, onHealed } = this.#options
     outage.probesLeft -= 1
-    const isOpen = (await this.#options.probe(p2p)) === 'open'
-    if (this.#outages.get(id) !== outage || outage.probesLeft === 0) return
-    if (!isOpen) return void (outage.hasFailed = true)
+    const result = await probe(p2p)
+    if (result === 'refused' || result === 'unknown') return
     outage.probesLeft = 0
-    if (outage.hasFailed) this.#options.onHealed(id)
+    if (result === 'unresponsive') return
+    clock.timer(graceMs, () => {
+      if (this.#outages.get(id) !== outage || outage.isHealed) return
+      outage.isHealed = listSilent().some((peer) => peer.id === id)
+      if (outage.isHealed) onHealed(id)
+    })
   }
 }

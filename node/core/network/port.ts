@@ -18,8 +18,11 @@ export type RequestOptions = { readonly timeoutMs: number; readonly lane?: Lane 
 /** A connected peer and its hello. */
 export type PeerInfo = { readonly id: MemberId; readonly hello: Hello }
 
-/** The result of a TCP probe. `refused` means that no process listens or that a firewall rejects this node. */
-export type ProbeResult = 'refused' | 'open' | 'unknown'
+/**
+ * The result of a TCP probe. `refused` means that no process listens or that a firewall rejects this node. `open` means that
+ * the process responded, and `unresponsive` that only its kernel accepted the connection.
+ */
+export type ProbeResult = 'refused' | 'open' | 'unresponsive' | 'unknown'
 
 /** The callbacks through which a `Transport` delivers to the node. */
 export interface TransportHandlers {

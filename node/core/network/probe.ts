@@ -26,7 +26,10 @@ export async function probe(p2p: string, resolver: DnsResolver): Promise<ProbeRe
   const { host: name, port } = parseAddress(p2p)
   const hosts = await Promise.race([resolver.resolve(name), sleep(probeTimeoutMs, [])])
   const results = await Promise.all(hosts.map((host) => probeAddress({ host, port }, deadlineMs)))
-  return (['open', 'unknown', 'refused'] as const).find((result) => results.includes(result)) ?? 'unknown'
+  return (
+    (['open', 'unresponsive', 'unknown', 'refused'] as const).find((result) => results.includes(result)) ??
+    'unknown'
+  )
 }
 
 /** Probes one IP address. Retries a connection that is accepted and then reset, which indicates a dying process. */
@@ -36,7 +39,7 @@ async function probeAddress(address: Address, untilMs: number): Promise<ProbeRes
     if (result !== 'reset') return result
     await sleep(retryDelayMs)
   }
-  return 'open'
+  return 'unresponsive'
 }
 
 function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
@@ -48,7 +51,7 @@ function attempt({ host, port }: Address, timeoutMs: number): Promise<Attempt> {
       socket.destroy()
       resolve(result)
     }
-    const timeout = setTimeout(() => done(accepted ? 'open' : 'unknown'), timeoutMs)
+    const timeout = setTimeout(() => done(accepted ? 'unresponsive' : 'unknown'), timeoutMs)
     socket.on('connect', () => {
       accepted = true
       socket.write(greeting)

@@ -156,7 +156,7 @@ describe('faults of the network', () => {
     fixture.network.pause(paused.id)
     expect(await fixture.settle(one.transport.probe(dead.p2p))).toBe('refused')
     expect(await fixture.settle(one.transport.probe(dark.p2p))).toBe('unknown')
-    expect(await fixture.settle(one.transport.probe(paused.p2p))).toBe('open')
+    expect(await fixture.settle(one.transport.probe(paused.p2p))).toBe('unresponsive')
     expect(one.handlers.disconnectedFrom).toEqual([dead.id])
     one.transport.send(paused.id, { kind: 'timeout-now', term: 1 })
     await fixture.scheduler.runFor(1_000)

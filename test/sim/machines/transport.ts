@@ -139,7 +139,8 @@ export class SimTransport implements Transport {
     const silent = !isRejected && (this.#network.isDark(p2p) || this.#cutOff(p2p))
     await wait(this.clock, silent ? probeTimeoutMs : this.#network.delayMs() * 2)
     if (silent) return 'unknown'
-    return target === undefined || !target.listening ? 'refused' : 'open'
+    if (target === undefined || !target.listening) return 'refused'
+    return target.clock.paused ? 'unresponsive' : 'open'
   }
 
   publish(topic: string, message: unknown, to?: MemberId): void {

@@ -47,6 +47,6 @@ test('a connection reset by a dying process is retried', async () => {
   }
 })
 
-test('a port that accepts but never responds counts as open', async () => {
-  expect(await probe(await listening(() => undefined), names)).toBe('open')
+test('a port that accepts but never responds is neither open nor refused', async () => {
+  expect(await probe(await listening(() => undefined), names)).toBe('unresponsive')
 })

@@ -167,9 +167,12 @@ export async function readDocuments(cluster: ChaosCluster, host: Host): Promise<
   return (await allPages<InvoiceDocument>(cluster, host, '/api/admin/invoices?')).map(toBookedDocument)
 }
 
-/** Reads all orders that were placed. */
-export async function readPlacedOrders(cluster: ChaosCluster): Promise<BookedOrderDocument[]> {
-  const orders = await allPages<BookedOrderDocument>(cluster, cluster.hosts[0] as Host, '/api/admin/orders?')
+/** Reads all orders that were placed in the shop that `host` belongs to. */
+export async function readPlacedOrders(
+  cluster: ChaosCluster,
+  host = cluster.hosts[0] as Host,
+): Promise<BookedOrderDocument[]> {
+  const orders = await allPages<BookedOrderDocument>(cluster, host, '/api/admin/orders?')
   return orders.filter(({ number }) => number !== null)
 }
 

@@ -5,6 +5,7 @@
 
 import type { BookedDocument, Books } from '../sim/checkers/books.ts'
 import type { TimelineRecord } from '../sim/checkers/timelines.ts'
+import type { ScenarioRecord } from './checkers/scenarios.ts'
 import type { MailRecord, PaymentRecord } from './provider-records.ts'
 
 /** `fail` means that the request had no effect (such as a 503), `unknown` that it may have had one (such as a 504). */
@@ -283,6 +284,12 @@ type FinalLine =
     }
   | { readonly type: 'final'; readonly of: 'payments'; readonly record: PaymentRecord; readonly atMs: number }
   | { readonly type: 'final'; readonly of: 'mail'; readonly record: MailRecord; readonly atMs: number }
+  | {
+      readonly type: 'final'
+      readonly of: 'scenario'
+      readonly record: ScenarioRecord
+      readonly atMs: number
+    }
   /** A wait that timed out. */
   | { readonly type: 'final'; readonly of: 'stuck'; readonly why: string; readonly atMs: number }
 

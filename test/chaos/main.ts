@@ -96,6 +96,9 @@ async function run(): Promise<number> {
   ]
   if (tooFew.length > 0) console.error(`chaos: too few ${tooFew.join(' and ')}: the machine was too busy`)
   const shortfalls = findShortfalls(history)
+  if (share >= 1 && only === null && without.length === 0 && missing.length === 0)
+    for (const [what, count] of Object.entries(summary.shopFaults))
+      if (count === 0) shortfalls.push(`the run had no ${what}`)
   for (const shortfall of shortfalls) console.error(`chaos: ${shortfall}`)
   if (missing.length > 0) console.error(`chaos: Skipped some kinds of faults. ${formatMissing(missing)}`)
   const hasPassed = violations.length === 0 && tooFew.length === 0 && shortfalls.length === 0

@@ -35,4 +35,6 @@ export type MailRecord = {
   }[]
   /** How many messages got a 451. */
   readonly failures: number
+  /** How many recipients got a 450. */
+  readonly deferrals: number
 }

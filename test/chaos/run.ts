@@ -23,6 +23,7 @@ import { Cashier } from './workload/cashier.ts'
 import { ChaosCatalog } from './workload/catalog.ts'
 import { Client } from './workload/client.ts'
 import { EventConsumers } from './workload/event-consumers.ts'
+import { Hoarder, hoarded } from './workload/hoarder.ts'
 import { ImageUploader } from './workload/images.ts'
 import { intrude } from './workload/intruder.ts'
 import { Mailboxes } from './workload/mailboxes.ts'
@@ -75,6 +76,7 @@ class Run {
   readonly #stripe: ChaosStripe
   readonly #payer: Payer
   readonly #mailboxes: Mailboxes
+  readonly #hoarder: Hoarder
   #isOver = false
 
   constructor(options: RunOptions, cluster: ChaosCluster) {
@@ -88,6 +90,7 @@ class Run {
     this.#stripe = new ChaosStripe(cluster, this.#random.fork('stripe'))
     this.#payer = new Payer(this.#staff('payer'), this.#stripe)
     this.#mailboxes = new Mailboxes(cluster)
+    this.#hoarder = new Hoarder((name, ip) => this.#createShopper(name, { hasAccount: false, ip }))
   }
 
   readonly #over = (): boolean => this.#isOver
@@ -119,34 +122,28 @@ class Run {
     })
   }
 
-  #makeShoppers(): void {
-    const { shoppers, patience } = this.#options
-    for (let index = 0; index < shoppers; index += 1) {
-      const name = `s${index + 1}`
-      const random = this.#random.fork(name)
-      const hasAccount = index % 3 === 0
-      const [client, wares, isOver] = [this.#client(name), this.#wares, this.#over]
-      const { codes } = this.#manager
-      this.#shoppers.push(
-        new ChaosShopper({ name, client, random, wares, codes, hasAccount, patience, isOver }),
-      )
-    }
+  #createShopper(name: string, traits: { hasAccount: boolean; ip?: string }): ChaosShopper {
+    const [client, random] = [this.#client(name), this.#random.fork(name)]
+    const [wares, isOver, { codes }, { patience }] = [this.#wares, this.#over, this.#manager, this.#options]
+    return new ChaosShopper({ name, client, random, wares, codes, patience, isOver, ...traits })
   }
 
   async perform(): Promise<void> {
-    const { nodes, minutes, print, only } = this.#options
+    const { nodes, minutes, shoppers, print, only } = this.#options
     const environment = { ...(await this.#stripe.start()), ...(await this.#mailboxes.start()) }
     await this.#cluster.begin(nodes, environment)
     const administrators = this.#administrators()
-    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting])
+    for (const handle of [...this.#wares.steady, ...this.#wares.fleeting, hoarded.handle])
       await administrators[0]?.put(handle)
     await this.#manager.open(
       this.#wares.steady.slice(0, trackedCount).map((handle) => this.#wares.toSku(handle)),
     )
     await this.#programs.registerWebhook()
     await this.#mailboxes.open()
-    this.#makeShoppers()
+    for (let index = 0; index < shoppers; index += 1)
+      this.#shoppers.push(this.#createShopper(`s${index + 1}`, { hasAccount: index % 3 === 0 }))
     await Promise.all(this.#shoppers.slice(0, earlyShoppersCount).map((shopper) => shopper.open()))
+    await this.#hoarder.open()
     await this.#payer.open()
     print(`${nodes} nodes are up; ${minutes} minutes of chaos begin`)
     const scene = new Scene({
@@ -175,7 +172,7 @@ class Run {
     await this.#stripe.record()
     await this.#images.record()
     await this.#programs.record()
-    print('a backup is restored twice')
+    print('a backup is restored twice, and the shops are off for days')
     await restoreTwice(this.#cluster)
   }
 
@@ -201,6 +198,7 @@ class Run {
     const works = [
       ...this.#shoppers.map((shopper) => shopper.shop()),
       ...administrators.map((administrator) => administrator.work()),
+      this.#hoarder.work(this.#over),
       this.#manager.work(),
       this.#cashier.work(),
       this.#payer.work(),

@@ -1,6 +1,7 @@
 /** The checkers find nothing wrong in an empty history, so a run must also show that it tested something. */
 
 import { countCoverage } from '../sim/checkers/books.ts'
+import { listOrdersOf } from './checkers/hoarding.ts'
 import { cartChangeKinds, type History, type Kind } from './history.ts'
 
 /** A shorter run on a busy machine may have no order and no catalog read by chance. */
@@ -16,6 +17,27 @@ function* findProviderShortfalls(history: History, isLong: boolean): Generator<s
   for (const { record } of history.final('mail')) {
     if (record.confirmations.length === 0) yield 'no order was confirmed'
     if (isLong && record.failures === 0) yield 'the SMTP server never failed'
+  }
+}
+
+/** Counts the faults around the core that a run has reached. A full run of ten minutes must reach each. */
+export function countShopFaults(history: History): { readonly [what: string]: number } {
+  const countFaults = (kind: string): number =>
+    history.faults.filter((line) => line.kind === kind && line.phase === 'end').length
+  const countScenarios = (kind: string): number =>
+    history.final('scenario').filter(({ record }) => record.kind === kind).length
+  return {
+    'refused orders of the hoarder': listOrdersOf(history, 'hoarder').filter(
+      ({ last }) => last.problem === 'unpaid-limit',
+    ).length,
+    'purchases of the hoarded product': listOrdersOf(history, 'customer').filter(
+      ({ last }) => last.status === 201,
+    ).length,
+    'deferred e-mails': history.final('mail')[0]?.record.deferrals ?? 0,
+    'hung backup directories': countFaults('hung backup directory'),
+    'failed fsyncs': countFaults('failing fsync'),
+    'restores with open orders': countScenarios('restore with open orders'),
+    downtimes: countScenarios('downtime'),
   }
 }
 

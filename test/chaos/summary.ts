@@ -4,6 +4,7 @@ import { cartChanges, lateOrders } from './checkers/availability.ts'
 import type { Violation } from './checkers/violation.ts'
 import type { Abilities } from './harness/abilities.ts'
 import { cartChangeKinds, type History, type Operation } from './history.ts'
+import { countShopFaults } from './shortfalls.ts'
 import { Timeline } from './timeline.ts'
 
 /** A fault may still affect requests for this long after it began. */
@@ -25,6 +26,7 @@ export type Summary = {
   readonly lateOrders: number
   /** What Stripe and the SMTP server saw, by name. */
   readonly providers: Row
+  readonly shopFaults: Row
   readonly stalledSeconds: number
   readonly violations: readonly Violation[]
 }
@@ -136,6 +138,7 @@ export function summarize(history: History, abilities: Abilities | null, violati
     cartChanges: { counted, late: late.length },
     lateOrders: lateOrders(history, timeline).length,
     providers: providerRow(history),
+    shopFaults: countShopFaults(history),
     stalledSeconds: Math.round(history.stalls.reduce((sum, { lastedMs }) => sum + lastedMs, 0) / 1_000),
     violations,
   }
@@ -176,6 +179,10 @@ export function renderMarkdown(summary: Summary): string {
     '## Faults, and the slowest request that fell into one: median over the faults (most)',
     '',
     ...table(summary.faultsByKind),
+    '',
+    '## Faults around the core',
+    '',
+    ...table([summary.shopFaults]),
     '',
     '## Operations',
     '',

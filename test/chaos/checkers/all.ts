@@ -6,11 +6,13 @@ import { books } from './books.ts'
 import { carts } from './carts.ts'
 import { catalog } from './catalog.ts'
 import { eventConsumers } from './event-consumers.ts'
+import { hoarding } from './hoarding.ts'
 import { images } from './images.ts'
 import { mail } from './mail.ts'
 import { nodes } from './nodes.ts'
 import { orders } from './orders.ts'
 import { payments } from './payments.ts'
+import { scenarios } from './scenarios.ts'
 import { timelines } from './timelines.ts'
 import type { Checker, Violation } from './violation.ts'
 
@@ -19,6 +21,7 @@ const checkers: readonly Checker[] = [
   catalog,
   orders,
   books,
+  hoarding,
   payments,
   mail,
   carts,
@@ -27,6 +30,7 @@ const checkers: readonly Checker[] = [
   eventConsumers,
   images,
   timelines,
+  scenarios,
 ]
 
 /** Runs all checkers, and returns their violations in chronological order. */

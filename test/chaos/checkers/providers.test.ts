@@ -35,6 +35,7 @@ const mailbox: MailRecord = {
   orders: [first, second].map(({ number, to }) => ({ number, email: to })),
   confirmations: [first, second, first],
   failures: 1,
+  deferrals: 1,
 }
 
 function createHistory(payments: Partial<PaymentRecord>, mail: Partial<MailRecord>, minutes = 1): History {

@@ -89,7 +89,11 @@ export class ChaosCluster {
     return join(this.directory, 'admin-token')
   }
 
-  async #newHost(recorder: HostOptions['recorder'] = this.recorder, list = this.hosts): Promise<Host> {
+  async #newHost(
+    recorder: HostOptions['recorder'] = this.recorder,
+    list = this.hosts,
+    environment = this.#environment,
+  ): Promise<Host> {
     const index = this.#nextIndex
     this.#nextIndex += 1
     if (index > namesMax) throw new Error('too many nodes for one run')
@@ -100,7 +104,8 @@ export class ChaosCluster {
       secretFile: this.#secretFile,
       adminTokenFile: this.#adminTokenFile,
       recorder,
-      environment: list === this.hosts ? this.#environment : {},
+      environment,
+      clients: this.network.clients,
       // Only some hosts get a small disk or an adjustable clock, so that the others run at full speed.
       hasSmallDisk: this.abilities['small disks'].available && index % 3 === 2,
       hasOwnClock: this.abilities['clock jumps'].available && index % 2 === 1,
@@ -111,8 +116,8 @@ export class ChaosCluster {
   }
 
   /** Adds a stopped non-member on the same network. It is left out of the history, because the checkers expect only members. */
-  async addOutsider(): Promise<Host> {
-    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders)
+  async addOutsider(environment: NodeJS.ProcessEnv): Promise<Host> {
+    return await this.#newHost({ add: () => undefined, nowMs: () => 0 }, this.outsiders, environment)
   }
 
   /** Starts `count` nodes, and waits until the cluster is healthy. Only members get `environment`. */

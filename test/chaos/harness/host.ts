@@ -49,6 +49,8 @@ export type HostOptions = {
   readonly recorder: Pick<Recorder, 'add' | 'nowMs'>
   /** Further environment variables of the node. */
   readonly environment: NodeJS.ProcessEnv
+  /** The IP address of the test process, whose X-Forwarded-For the node trusts. */
+  readonly clients: string
   readonly hasSmallDisk: boolean
   readonly hasOwnClock: boolean
 }
@@ -112,13 +114,13 @@ export class Host {
 
   /** Spawns the node. `join` has the p2p addresses of all nodes. */
   async launch(join: readonly string[]): Promise<void> {
-    const { spot, secretFile, adminTokenFile, environment, hasOwnClock } = this.#options
+    const { spot, secretFile, adminTokenFile, environment, clients, hasOwnClock } = this.#options
     const http = `${spot.host}:${spot.httpPort}`
     const flags = ['--name', this.name, '--data', this.dataDirectory, '--http', http, '--p2p', this.p2p]
     flags.push('--secret-file', secretFile, '--admin-token-file', adminTokenFile)
     flags.push('--order-wait', `${orderWaitMs}ms`, '--stop-delay', '500ms', '--webhooks-to-private-addresses')
-    // All clients share one IP address, and exceed the rate limits.
-    flags.push('--shoppers-per-address', '1000000', '--disable-budgets')
+    // Most clients share one IP address, and exceed the rate limits.
+    flags.push('--shoppers-per-address', '1000000', '--disable-budgets', '--trusted-proxy', clients)
     flags.push('--backup-every', '1h', '--backup-to', this.backupDirectory)
     flags.push('--join', join.join(','), '--expect', String(join.length))
     const [program = '', ...args] = [
@@ -133,7 +135,8 @@ export class Host {
     this.#isEnding = false
     const log = openSync(this.logFile, 'a', 0o600)
     if (hasOwnClock && !existsSync(this.#clockFile)) writeFileSync(this.#clockFile, '+0s\n')
-    const env = { ...process.env, ...environment, ...(hasOwnClock ? clockEnvironment(this.#clockFile) : {}) }
+    const clock = existsSync(this.#clockFile) ? clockEnvironment(this.#clockFile) : {}
+    const env = { ...process.env, ...environment, ...clock }
     const child = spawn(program, args, { stdio: ['ignore', log, log], env })
     closeSync(log)
     this.#child = child
@@ -268,7 +271,7 @@ export class Host {
     return join(this.#options.directory, `${this.name}.clock`)
   }
 
-  /** Sets the offset of the node's wall clock. */
+  /** Sets the offset of the node's wall clock. Without `hasOwnClock`, it applies from the next start. */
   setClock(offsetMs: number): void {
     const { recorder } = this.#options
     const seconds = Math.round(offsetMs / 1_000)

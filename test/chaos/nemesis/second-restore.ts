@@ -1,20 +1,24 @@
-/** The last fault of a run: restores one backup twice next to the running shop, and places orders in all three. */
+/** The last faults of a run: restores one backup twice next to the running shop, sells in all three, and turns them off for days. */
 
 import { execFile } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { TestSmtpServer } from '../../fixtures/smtp-server.ts'
 import {
   recordTimelines,
   type FeedEntry,
   type FeedResponse,
   type TimelineProbe,
 } from '../../sim/checkers/timelines.ts'
-import { readDocuments } from '../final.ts'
-import { until, type ChaosCluster } from '../harness/cluster.ts'
+import type { ScenarioRecord } from '../checkers/scenarios.ts'
+import { noteStuck, readDocuments, readPlacedOrders } from '../final.ts'
+import type { ChaosCluster } from '../harness/cluster.ts'
 import { entry, type Host } from '../harness/host.ts'
 import { sendRequest } from '../workload/http.ts'
+import { correctClocks, performDowntime } from './downtime.ts'
+import { performReview } from './review.ts'
+import { ShopClient } from './scenario.ts'
 
 type EventDocument = {
   readonly id: string
@@ -48,46 +52,51 @@ function probeHost({ name, url }: Host, token: string): TimelineProbe {
   return { name, read }
 }
 
-/** Places an order, and issues its invoice. */
-async function sell({ name, url }: Host, adminToken: string): Promise<void> {
-  const variants = [{ sku: 'RESTORED', price: { amount: 100, currency: 'USD' } }]
-  await until(`${name} sells`, async () => {
-    const product = { method: 'PUT', token: adminToken, json: { title: 'Restored', variants } }
-    await sendRequest(`${url}/api/admin/products/restored`, product)
-    const guest = await sendRequest(`${url}/api/guests`, { method: 'POST' })
-    const post = { method: 'POST', token: (guest.json as { token?: string } | null)?.token ?? '' }
-    await sendRequest(`${url}/api/cart/items`, { ...post, json: { sku: 'RESTORED', quantity: 1 } })
-    const order = await sendRequest(`${url}/api/orders`, { ...post, key: randomUUID(), json: { hash: '*' } })
-    if (order.status !== 201) return `${order.status} ${order.problem}`
-    const path = `/api/admin/orders/${(order.json as { id: string }).id}/invoice`
-    const invoice = await sendRequest(`${url}${path}`, { method: 'POST', token: adminToken })
-    return invoice.status === 200 ? null : `${invoice.status} ${invoice.problem} for the invoice`
-  })
-}
-
 async function restoreAndStart(host: Host, file: string): Promise<void> {
   await promisify(execFile)(process.execPath, [entry, 'restore', file, '--data', host.dataDirectory])
   await host.launch([host.p2p])
   await host.ready()
 }
 
-/** Records the feeds and documents of the three shops. Call it after the final state was recorded, because it places one more order. */
+/** Places an invoiced order in each shop, and records their feeds and documents. */
+async function recordShops(cluster: ChaosCluster, hosts: readonly Host[]): Promise<void> {
+  const { adminToken, recorder } = cluster
+  for (const host of hosts) {
+    const shop = new ShopClient(cluster, host)
+    await shop.send(`orders/${(await shop.order()).id}/invoice`, { method: 'POST' })
+  }
+  const record = await recordTimelines(hosts.map((host) => probeHost(host, adminToken)))
+  recorder.add({ type: 'final', of: 'timelines', record, atMs: recorder.nowMs() })
+  const shops = await Promise.all(hosts.map((host) => readDocuments(cluster, host)))
+  recorder.add({ type: 'final', of: 'documents', shops, atMs: recorder.nowMs() })
+}
+
+/** Runs the restores, and then lets days pass. Call it after the final state was recorded, because it changes the orders. */
 export async function restoreTwice(cluster: ChaosCluster): Promise<void> {
-  const { directory, adminToken, recorder } = cluster
+  const { directory, adminToken, recorder, network, abilities } = cluster
   const original = cluster.hosts[0] as Host
+  await correctClocks(cluster)
+  const shop = new ShopClient(cluster, original)
+  const [neverPaid, paidLater] = [await shop.order(), await shop.order()]
   const file = join(directory, 'shop.backup')
   const headers = { authorization: `Bearer ${adminToken}` }
   await writeFile(file, await (await fetch(`${original.url}/api/admin/backup`, { headers })).bytes())
-  const restored = [await cluster.addOutsider(), await cluster.addOutsider()]
+  const statuses = new Map((await readPlacedOrders(cluster)).map(({ number, status }) => [number, status]))
+  const smtp = await new TestSmtpServer().listen(network.clients)
+  const first = await cluster.addOutsider({ SOUK_SMTP_URL: `smtp://${network.clients}:${smtp.port}?tls=off` })
+  const second = await cluster.addOutsider({})
+  const record = (scenario: Promise<ScenarioRecord>): Promise<boolean> =>
+    noteStuck(cluster, async () =>
+      recorder.add({ type: 'final', of: 'scenario', record: await scenario, atMs: recorder.nowMs() }),
+    )
   try {
-    await Promise.all(restored.map((host) => restoreAndStart(host, file)))
-    const hosts = [original, ...restored]
-    for (const host of hosts) await sell(host, adminToken)
-    const record = await recordTimelines(hosts.map((host) => probeHost(host, adminToken)))
-    recorder.add({ type: 'final', of: 'timelines', record, atMs: recorder.nowMs() })
-    const shops = await Promise.all(hosts.map((host) => readDocuments(cluster, host)))
-    recorder.add({ type: 'final', of: 'documents', shops, atMs: recorder.nowMs() })
+    await Promise.all([first, second].map((host) => restoreAndStart(host, file)))
+    await recordShops(cluster, [original, first, second])
+    await second.abandoned()
+    if (!abilities['clock jumps'].available) return
+    const review = performReview(cluster, first, smtp, { statuses, neverPaid, paidLater })
+    await Promise.all([review, performDowntime(cluster)].map(record))
   } finally {
-    await Promise.all(restored.map((host) => host.abandoned()))
+    await Promise.all([first.abandoned(), second.abandoned(), smtp.close()])
   }
 }

@@ -19,6 +19,7 @@ function isDeferred(address: string): boolean {
 export class Mailboxes {
   readonly #cluster: ChaosCluster
   readonly #server = new TestSmtpServer()
+  #deferrals = 0
 
   constructor(cluster: ChaosCluster) {
     this.#cluster = cluster
@@ -29,7 +30,10 @@ export class Mailboxes {
     const host = this.#cluster.network.clients
     const server = await this.#server.listen(host)
     server.failsEvery = failsEvery
-    server.defers = isDeferred
+    server.defers = (address) => {
+      this.#deferrals += Number(isDeferred(address))
+      return isDeferred(address)
+    }
     return { SOUK_SMTP_URL: `smtp://${host}:${server.port}?tls=off` }
   }
 
@@ -73,6 +77,7 @@ export class Mailboxes {
         return number === undefined ? [] : [{ number, to, messageId }]
       }),
       failures: this.#server.failureCount,
+      deferrals: this.#deferrals,
     })
     const findMissing = (): string | null => {
       const confirmed = new Set(read().confirmations.map(({ number }) => number))

@@ -98,6 +98,7 @@ export function toBookedOrder(
     id,
     status,
     lines: toLines(order.lines).map(({ sku, ...line }) => ({ variant: sku, ...line })),
+    client: order.contact?.email?.split('@')[1] ?? '',
     code: order.discountCode,
     pricesIncludeTax,
     discount: order.discount.amount,

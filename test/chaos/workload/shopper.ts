@@ -33,6 +33,8 @@ export type ChaosShopperOptions = {
   /** The discount codes so far, oldest first. */
   readonly codes: readonly { readonly code: string }[]
   readonly hasAccount: boolean
+  /** The shopper's own IP address. Those without one share that of the test process. */
+  readonly ip?: string
   readonly patience: number
   readonly isOver: () => boolean
 }
@@ -80,7 +82,9 @@ export class ChaosShopper {
   }
 
   get #address(): string {
-    return `${this.process.replace('/', '.')}@chaos.test`
+    // The checkers tell the clients apart by the domain.
+    const { name, ip } = this.#options
+    return `${this.process.replace('/', '.')}@${ip === undefined ? 'chaos' : name}.test`
   }
 
   get token(): string | null {
@@ -101,6 +105,17 @@ export class ChaosShopper {
       await this.#order()
       return this.#orders.some(({ id }) => id !== null) ? null : 'no order was accepted'
     })
+  }
+
+  /** Orders one line under a new identity, and does not pay. */
+  async buyAsNewGuest(sku: string, quantity: number): Promise<void> {
+    this.#forget()
+    await this.#arrive()
+    if (this.#token !== null) await this.#change('cart.add', 'POST', '/api/cart/items', { sku, quantity })
+    const seen = this.#lastCart
+    if (seen === null) return
+    const choices = { contact: { email: this.#address } }
+    await this.#place({ key: this.#key(), hash: '*', total: seen.total, seen, choices, id: null }, true)
   }
 
   async shop(): Promise<void> {
@@ -167,17 +182,17 @@ export class ChaosShopper {
     input: RecordedRequest,
     reading: BodyKind,
     timeoutMs: number,
-    more: Partial<OperationSpec> & { json?: unknown; key?: string; headers?: Request['headers'] } = {},
+    more: Partial<OperationSpec> & { json?: unknown; key?: string } = {},
   ): Promise<OperationResult> {
-    const { client, patience } = this.#options
-    const { json, key, headers, ...doing } = more
+    const { client, patience, ip } = this.#options
+    const { json, key, ...doing } = more
     const request: Request = {
       method,
       timeoutMs: timeoutMs * patience,
       ...(this.#token === null ? {} : { token: this.#token }),
       ...(json === undefined ? {} : { json }),
       ...(key === undefined ? {} : { key }),
-      ...(headers === undefined ? {} : { headers }),
+      ...(ip === undefined ? {} : { headers: { 'x-forwarded-for': ip } }),
     }
     const who = this.user === '' ? {} : { user: this.user }
     const named = { ...who, ...(key === undefined ? {} : { key }), ...input }

@@ -6,12 +6,13 @@ import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import type { Outcome } from '../history.ts'
 import type { Client } from './client.ts'
+import { hoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { toMoney } from './responses.ts'
 
 const [thinkMinMs, thinkMaxMs] = [500, 2_500]
 const timeoutMs = 3_000
-/** All shoppers have one IP address, and leave many orders unpaid, so together they hoard up to this limit (P23). */
+/** The hoarder reaches this limit (P23). So do the shoppers together, who have one IP address and leave many orders unpaid. */
 export const unpaidUnitsMax = 20
 
 /** What an admin client needs. */
@@ -38,11 +39,11 @@ export class StoreManager {
     this.#options = options
   }
 
-  /** Configures the checkout, tracks `skus`, and creates a code. Call it before the faults begin. */
+  /** Configures the checkout, tracks `skus` and the hoarded product, and creates a code. Call it before the faults begin. */
   async open(skus: readonly string[]): Promise<void> {
     const { cluster, random } = this.#options
-    const levels = skus.map((sku) => {
-      const quantity = 2 + random.below(6)
+    const levels = [...skus, hoarded.sku].map((sku) => {
+      const quantity = sku === hoarded.sku ? hoarded.quantity : 2 + random.below(6)
       this.supplied.set(sku, quantity)
       const json = { quantity, expectedQuantity: '*' }
       return { path: `/api/admin/stock/${sku}`, request: { method: 'PATCH', key: `track-${sku}`, json } }

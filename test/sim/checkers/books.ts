@@ -29,6 +29,8 @@ export type BookedOrder = {
     readonly quantity: number
     readonly unitPrice: number
   }[]
+  /** Who placed it, for the limit on unpaid units. */
+  readonly client?: string
   readonly code: string | null
   readonly pricesIncludeTax: boolean
   readonly discount: number
@@ -58,7 +60,7 @@ export type Books = {
   }[]
   readonly codes: readonly { readonly code: string; readonly uses: number; readonly usesMax: number }[]
   readonly documents: readonly BookedDocument[]
-  /** The limit on unpaid units, if all orders are from one client. */
+  /** The limit on the unpaid units of each `client`. */
   readonly unpaidUnitsMax?: number
 }
 
@@ -152,8 +154,10 @@ export function countUnpaidUnits({ orders, stock }: Books): number {
 }
 
 function* checkUnpaid(books: Books): Generator<string> {
-  const [units, max = Infinity] = [countUnpaidUnits(books), books.unpaidUnitsMax]
-  if (units > max) yield `one client has ${units} unpaid units of ${max}`
+  for (const [client = 'one client', orders] of Map.groupBy(books.orders, (order) => order.client)) {
+    const [units, max = Infinity] = [countUnpaidUnits({ ...books, orders }), books.unpaidUnitsMax]
+    if (units > max) yield `${client} has ${units} unpaid units of ${max}`
+  }
 }
 
 function* checkStock({ stock }: Books, balances: readonly Balance[]): Generator<string> {

@@ -1,0 +1,40 @@
+/** A client that tries to reserve all stock of a product without paying, and the customers who buy it meanwhile (P23). */
+
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { ChaosShopper } from './shopper.ts'
+
+/** The product that only the hoarder and the customers order, and its initial stock. */
+export const hoarded = { handle: 'poster', sku: 'POSTER', quantity: 200 }
+const thinkMs = 1_000
+
+/** Orders under ever new guest identities from one IP address. */
+export class Hoarder {
+  readonly #createShopper: (name: string, ip: string) => ChaosShopper
+  readonly #self: ChaosShopper
+  #customers = 0
+
+  constructor(createShopper: (name: string, ip: string) => ChaosShopper) {
+    this.#createShopper = createShopper
+    this.#self = createShopper('hoarder', '2001:db8::1')
+  }
+
+  /** Hoards once, so that even a short run does. Call it before the faults begin. */
+  async open(): Promise<void> {
+    await this.#hoard(0, () => false)
+  }
+
+  async work(isOver: () => boolean): Promise<void> {
+    while (!isOver()) await this.#hoard(thinkMs, isOver)
+  }
+
+  /** Orders all stock, then half of it, and so on. Then a customer in another network orders one unit. */
+  async #hoard(pauseMs: number, isOver: () => boolean): Promise<void> {
+    for (let quantity = hoarded.quantity; quantity > 0 && !isOver(); quantity >>= 1) {
+      await this.#self.buyAsNewGuest(hoarded.sku, quantity)
+      await sleep(pauseMs)
+    }
+    this.#customers += 1
+    const customer = this.#createShopper(`customer${this.#customers}`, `2001:db8:${this.#customers}::1`)
+    if (!isOver()) await customer.buyAsNewGuest(hoarded.sku, 1)
+  }
+}

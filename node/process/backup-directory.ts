@@ -14,20 +14,24 @@ const defaultTimeoutMs = 60_000
 /** Pieces of a backup are collected to this size, because each write opens the file, which is slow on a network mount. */
 const writeSizeBytesMin = 1024 * 1024
 
-const filePattern = /^shop-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
+const filePattern = /^shop-(\d{6,})-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.backup$/
 const beaconPattern = /^beacon-[0-9a-f]{32}\.json$/
 const erasedPattern = /^erased-accounts-.+\.txt$/
 
-/** Returns a name such as `shop-20260131T140000Z.backup`. */
-function toFileName(atMs: number): string {
-  return `shop-${new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')}.backup`
+/** A backup's file. Its `sequence` is above that of all files before it, so a wrong clock can't change their order. */
+type BackupFile = { readonly name: string; readonly sequence: number; readonly atMs: number }
+
+/** Returns a name such as `shop-000042-20260131T140000Z.backup`. */
+function toFileName(sequence: number, atMs: number): string {
+  const time = new Date(atMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+  return `shop-${String(sequence).padStart(6, '0')}-${time}.backup`
 }
 
-function parseFileTime(name: string): number | null {
+function parseFileName(name: string): BackupFile | null {
   const parts = filePattern.exec(name)?.slice(1).map(Number)
   if (parts === undefined) return null
-  const [year, month, ...rest] = parts as [number, number, number, number, number, number]
-  return Date.UTC(year, month - 1, ...rest)
+  const [sequence, year, month, ...rest] = parts as [number, number, number, number, number, number, number]
+  return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest) }
 }
 
 /** Yields the pieces joined into blocks of at least `writeSizeBytesMin`, and the rest. */
@@ -60,10 +64,9 @@ export class BackupDirectory implements BackupStorage {
     this.#files = new FileProcess(timeoutMs)
   }
 
-  async times(): Promise<number[]> {
+  async newestAtMs(): Promise<number> {
     await this.#create()
-    const times = (await this.#files.run('readdir', this.#path)).flatMap((name) => parseFileTime(name) ?? [])
-    return times.sort((one, other) => other - one)
+    return (await this.#list())[0]?.atMs ?? 0
   }
 
   async write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number> {
@@ -88,7 +91,8 @@ export class BackupDirectory implements BackupStorage {
       // Appending creates the file again if somebody has deleted it meanwhile.
       if ((await files.run('stat', part)).size !== sizeBytes)
         throw new Error(`${part} was changed while it was written`)
-      await files.run('rename', part, join(this.#path, toFileName(atMs)))
+      const [newest] = await this.#list()
+      await files.run('rename', part, join(this.#path, toFileName((newest?.sequence ?? 0) + 1, atMs)))
       await files.run('fsync', this.#path)
       return sizeBytes
     } catch (error) {
@@ -98,8 +102,9 @@ export class BackupDirectory implements BackupStorage {
     }
   }
 
-  async delete(atMs: number): Promise<void> {
-    await this.#files.run('rm', join(this.#path, toFileName(atMs)), { force: true })
+  async prune(keep: number): Promise<void> {
+    for (const { name } of (await this.#list()).slice(keep))
+      await this.#files.run('rm', join(this.#path, name), { force: true })
   }
 
   async noteErased(ids: readonly (UserId | OrderId)[]): Promise<void> {
@@ -131,6 +136,12 @@ export class BackupDirectory implements BackupStorage {
   /** Ends the child process. It also ends with the node's process. */
   close(): void {
     this.#files.close()
+  }
+
+  /** Returns the backups, the one that was written last first. */
+  async #list(): Promise<BackupFile[]> {
+    const found = (await this.#files.run('readdir', this.#path)).flatMap((name) => parseFileName(name) ?? [])
+    return found.sort((one, other) => other.sequence - one.sequence || other.atMs - one.atMs)
   }
 
   async #create(): Promise<void> {

@@ -2,6 +2,7 @@
 
 import { closeSync, openSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { clockToleranceMs } from '../core/log/calendar.ts'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
 import { verifyBackup, type Summary } from '../shop/backup/file.ts'
 import { restore, type RestorePorts } from '../shop/restore.ts'
@@ -29,8 +30,12 @@ function formatAge(ms: number): string {
 export function describeBackup(summary: Summary, nowMs: number): string[] {
   const { atMs, cluster, index, orders, newestOrder, accounts, carts, catalogVersion } = summary
   const { images, missingImages, unreached } = summary
+  const age =
+    atMs > nowMs + clockToleranceMs
+      ? 'which is in the future by this clock'
+      : `${formatAge(nowMs - atMs)} old`
   const lines = [
-    `a backup of ${formatTime(atMs)}, ${formatAge(nowMs - atMs)} old, of cluster ${cluster} through log entry ${index}`,
+    `a backup of ${formatTime(atMs)}, ${age}, of cluster ${cluster} through log entry ${index}`,
     `orders: ${orders}, accounts: ${accounts}, carts: ${carts}, catalog version: ${catalogVersion}, images: ${images}`,
     newestOrder === null
       ? 'not in it: all orders, and whatever else changed after that time'

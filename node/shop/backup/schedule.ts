@@ -27,13 +27,14 @@ const unrecordedMessage =
   'could not record an erasure in --backup-to; restoring an older backup would bring the data back'
 const recordRetryDelayMs = 30_000
 
-/** Stores backup files, keyed by the cluster time at which each was started. Every call ends, if only by a timeout. */
+/** Stores backup files in the order in which they were written, whatever their dates. Every call ends, if only by a timeout. */
 export interface BackupStorage extends BeaconStore {
-  /** Returns the times of all stored backups, newest first. */
-  times(): Promise<number[]>
+  /** Returns the date of the backup that was written last, or 0 if there is none. */
+  newestAtMs(): Promise<number>
   /** Writes a backup atomically and returns its size in bytes. Leaves no file behind on failure. */
   write(atMs: number, pieces: AsyncIterable<Uint8Array>): Promise<number>
-  delete(atMs: number): Promise<void>
+  /** Deletes all backups but the `keep` that were written last. */
+  prune(keep: number): Promise<void>
   /** Durably records the erasure of users and orders, so that restoring an older backup erases them again. */
   noteErased(ids: readonly (UserId | OrderId)[]): Promise<void>
 }
@@ -80,8 +81,8 @@ export class BackupScheduler {
     const { schedule, clock } = this.#context
     if (schedule === null) return
     schedule.storage
-      .times()
-      .then(([newestAtMs = 0]) => (this.#newestAtMs = newestAtMs))
+      .newestAtMs()
+      .then((newestAtMs) => (this.#newestAtMs = newestAtMs))
       .catch((error: unknown) => this.#logError(error, 'could not list the backups in --backup-to'))
       .finally(() => every(clock, pollIntervalMs, () => this.#poll(schedule)))
   }
@@ -105,7 +106,7 @@ export class BackupScheduler {
     }
   }
 
-  /** A backup that a wrong clock dated in the future must neither delay nor displace the later ones. */
+  /** A backup that a wrong clock dated in the future must not delay the later ones. */
   #isPast(atMs: number): boolean {
     return atMs <= getTrustedMs(this.#context.clusterTime) + clockToleranceMs
   }
@@ -171,8 +172,7 @@ export class BackupScheduler {
     metrics.add('backups_taken_total')
     logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
     try {
-      for (const old of (await storage.times()).filter((time) => this.#isPast(time)).slice(keep))
-        await storage.delete(old)
+      await storage.prune(keep)
     } catch (error) {
       this.#logError(error, 'could not delete an old backup')
     }

@@ -6,7 +6,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { BackupDirectory, readErasedIds } from '../../../node/process/backup-directory.ts'
-import { createAccountId, type NodeName } from '../../../node/util/ids.ts'
+import { createAccountId, dayMs, type NodeName } from '../../../node/util/ids.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 
 const noon = Date.UTC(2026, 0, 31, 12)
@@ -27,7 +27,7 @@ async function* pieces(...texts: (string | Error)[]): AsyncGenerator<Uint8Array>
 test('a backup is written atomically and is owner-only', async () => {
   const path = join(temporaryDirectory(), 'shared', 'back-ups')
   const [one, other] = ['n1', 'n2'].map((node) => open(path, node)) as [BackupDirectory, BackupDirectory]
-  expect(await one.times()).toEqual([])
+  expect(await one.newestAtMs()).toBe(0)
   expect(await one.write(noon, pieces('ab', 'c'))).toBe(3)
   const names: string[] = []
   const looking = async function* (): AsyncGenerator<Uint8Array> {
@@ -35,16 +35,30 @@ test('a backup is written atomically and is owner-only', async () => {
     names.push(...readdirSync(path))
   }
   await other.write(noon + 1_000, looking())
-  expect(names).toEqual(['shop-20260131T120000Z.backup', 'unfinished-n2.part'])
-  expect(readFileSync(join(path, 'shop-20260131T120000Z.backup'), 'utf8')).toBe('abc')
-  expect(statSync(join(path, 'shop-20260131T120000Z.backup')).mode & 0o777).toBe(0o600)
+  expect(names).toEqual(['shop-000001-20260131T120000Z.backup', 'unfinished-n2.part'])
+  expect(readFileSync(join(path, 'shop-000001-20260131T120000Z.backup'), 'utf8')).toBe('abc')
+  expect(statSync(join(path, 'shop-000001-20260131T120000Z.backup')).mode & 0o777).toBe(0o600)
   // A file left by a crash does no harm, and other files are not touched.
   writeFileSync(join(path, 'unfinished-n1.part'), 'x')
   writeFileSync(join(path, 'notes.txt'), 'x')
   await expect(one.write(noon + 2_000, pieces('e', new Error('no space')))).rejects.toThrow('no space')
-  expect(await one.times()).toEqual([noon + 1_000, noon])
-  await one.delete(noon)
-  expect(readdirSync(path)).toEqual(['notes.txt', 'shop-20260131T120001Z.backup'])
+  expect(await one.newestAtMs()).toBe(noon + 1_000)
+  await one.prune(1)
+  expect(readdirSync(path)).toEqual(['notes.txt', 'shop-000002-20260131T120001Z.backup'])
+})
+
+test('a backup that a wrong clock has dated keeps its position in the listing, and is deleted in its turn', async () => {
+  const path = temporaryDirectory()
+  const directory = open(path, 'n1')
+  const read = (): string[] =>
+    readdirSync(path)
+      .toSorted()
+      .map((name) => readFileSync(join(path, name), 'utf8'))
+  for (const [text, days] of Object.entries({ future: 400, right: 0, past: -400 }))
+    await directory.write(noon + days * dayMs, pieces(text))
+  expect(read()).toEqual(['future', 'right', 'past'])
+  await directory.prune(2)
+  expect(read()).toEqual(['right', 'past'])
 })
 
 test('erased accounts are read from the lists of all nodes, also after a line that was cut short', async () => {

@@ -12,3 +12,8 @@ test.for([
   const summary: Partial<Summary> = { atMs: 0, unreached: [] }
   expect(describeBackup(summary as Summary, minutes * 60_000)[0]).toContain(`, ${age} old,`)
 })
+
+test('a backup that a wrong clock dated in the future does not pass for a fresh one', () => {
+  const summary: Partial<Summary> = { atMs: 3_600_000, unreached: [] }
+  expect(describeBackup(summary as Summary, 0)[0]).toContain('in the future')
+})

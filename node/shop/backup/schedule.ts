@@ -2,7 +2,7 @@ import { clockToleranceMs, getTrustedMs } from '../../core/log/calendar.ts'
 import type { Core } from '../../core/wiring.ts'
 import type { Emitter } from '../../util/emitter.ts'
 import { isSoukError } from '../../util/errors.ts'
-import type { OrderId, UserId } from '../../util/ids.ts'
+import type { MemberId, OrderId, UserId } from '../../util/ids.ts'
 import { every, pause } from '../../util/timing.ts'
 import type { BackupService } from './backups.ts'
 import type { BeaconStore } from './beacons.ts'
@@ -91,6 +91,14 @@ export class BackupScheduler {
   age(): { readonly ageMs: number; readonly everyMs: number } | null {
     const { schedule } = this.#context
     return schedule === null ? null : { ageMs: this.#ageMs(), everyMs: schedule.everyMs }
+  }
+
+  /** Returns the members whose backups fail, if that leaves a backup overdue. */
+  listFailing(): MemberId[] {
+    const { schedule } = this.#context
+    const failing = this.#candidates().filter(({ isAlive, state }) => isAlive && state === 'failed')
+    const isOverdue = failing.length > 0 && schedule !== null && this.#ageMs() >= schedule.everyMs
+    return isOverdue ? failing.map(({ id }) => id) : []
   }
 
   async #recordErasures(storage: BackupStorage): Promise<void> {

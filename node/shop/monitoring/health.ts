@@ -27,6 +27,7 @@ export type HealthIssue = {
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
     | 'wrong-clock'
+    | 'backup-overdue'
     | 'few-voters'
     | 'unavailable'
     | 'replicating'
@@ -89,6 +90,8 @@ export type HealthInput = {
   readonly siblings: readonly string[]
   /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
   readonly doubtedDates?: { readonly calendar: string; readonly clock: string } | undefined
+  /** The members whose backups fail while one is overdue. */
+  readonly failingBackups?: readonly string[]
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
@@ -113,6 +116,7 @@ export function computeHealth(input: HealthInput): Health {
     ...groupMemberIssues(input),
     ...describeCutLinks(input),
     findVoterShortage(input),
+    findOverdueBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
   ].filter((trouble) => trouble !== null)
   const [worst] = troubles
@@ -259,6 +263,17 @@ function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null
     nodes: [],
     sentence: `Invoices are on hold: the clocks have jumped from ${dates.calendar} to ${dates.clock}.`,
     remedy: 'Correct the clocks, or confirm that they are right (docs/operating.md, “A clock has jumped”).',
+  }
+}
+
+function findOverdueBackup({ failingBackups: nodes = [] }: HealthInput): HealthIssue | null {
+  if (nodes.length === 0) return null
+  return {
+    kind: 'backup-overdue',
+    nodes,
+    sentence: `A backup is overdue: it failed at ${formatList(nodes, 'and')}.`,
+    remedy:
+      'Check that --backup-to responds and has space. The log says more, and each node retries every ten minutes.',
   }
 }
 

@@ -6,6 +6,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
+import type { BackupScheduler } from '../backup/schedule.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
 import {
@@ -26,7 +27,9 @@ export type MemberStatus = ReturnType<StatusReporter['member']>
 /** The response of `/api/cluster`: the cluster as this node sees it. */
 export type ClusterView = ReturnType<StatusReporter['view']>
 
-type StatusReporterOptions = Core<{ readonly orders: OrderTable }>
+type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
+  readonly backupScheduler: Pick<BackupScheduler, 'listFailing'>
+}
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
 export class StatusReporter {
@@ -128,6 +131,9 @@ export class StatusReporter {
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
+      failingBackups: this.#options.backupScheduler
+        .listFailing()
+        .flatMap((id) => members.get(id)?.node ?? []),
       doubtedDates: this.#findDoubtedDates(),
     })
   }

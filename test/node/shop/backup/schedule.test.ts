@@ -48,7 +48,7 @@ test(
   { tags: 'scale' },
   async () => {
     const { cluster, disks } = await begin()
-    cluster.mayLog = /a backup failed/
+    cluster.mayLog = /a backup failed|A backup is overdue/
     await cluster.runFor(everyMs / 2)
     const first = disks.find(({ attempts }) => attempts === 1) as BackupDisk
     first.isFull = true
@@ -56,6 +56,8 @@ test(
     expect([first.attempts, countAttempts(disks)]).toEqual([2, 3])
     const kinds = cluster.hosts.map(({ api }) => api.clusterEvents.after().map(({ kind }) => kind))
     expect(kinds.map((kinds) => kinds.filter((kind) => kind === 'backup-failed').length)).toEqual([1, 1, 1])
+    const getHealth = () => cluster.primary?.api.cluster.view().condition.sentence
+    expect(getHealth()).toBe('The cluster is healthy.')
     for (const disk of disks) disk.isFull = true
     const before = disks.map(({ files }) => [...files])
     await cluster.runFor(12 * 60_000)
@@ -64,9 +66,11 @@ test(
     expect(countAttempts(disks)).toBeLessThanOrEqual(3 + 2 * 3)
     for (const { parts } of cluster.hosts)
       expect(parts.backupScheduler.age()?.ageMs).toBeGreaterThan(11 * 60_000)
+    expect(getHealth()).toMatch(/^A backup is overdue: it failed at /)
     for (const disk of disks) disk.isFull = false
     await cluster.runFor(11 * 60_000)
     expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before.flat().length)
+    expect(getHealth()).toBe('The cluster is healthy.')
   },
 )
 

@@ -11,7 +11,7 @@ import { renderMarkdown } from './summary.ts'
 
 const seed = 7
 const nodes = 5
-/** Twelve seconds. With startup, healing and checking, the test takes a minute on two slow cores. */
+/** Twelve seconds. With startup, healing and checking, the test takes a minute and a half on two slow cores. */
 const minutes = 0.2
 const shoppers = 6
 /** Relaxes the latency limits for a busy test machine. `npm run chaos` uses those of an idle machine. */

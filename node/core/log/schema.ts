@@ -8,6 +8,7 @@ export const logSchema: Schema = {
     core: [
       `CREATE TABLE node (
         id INTEGER PRIMARY KEY CHECK (id = 1),
+        crc INTEGER NOT NULL,
         member_id TEXT NOT NULL,
         private_key BLOB NOT NULL,
         cluster_id TEXT,
@@ -17,7 +18,7 @@ export const logSchema: Schema = {
         snapshot_term INTEGER NOT NULL,
         snapshot_config TEXT NOT NULL,
         stale_reason TEXT,
-        recovery_records TEXT NOT NULL DEFAULT '[]'
+        recovery_records TEXT NOT NULL
       );
       CREATE TABLE entries (
         "index" INTEGER PRIMARY KEY,

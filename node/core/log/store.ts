@@ -2,24 +2,13 @@ import { crc32 } from 'node:zlib'
 import { Emitter } from '../../util/emitter.ts'
 import { CorruptDatabaseError, assert } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { emptyConfig } from '../raft/config.ts'
 import type { HardState, LogEntry, LogReader, RaftConfig, RaftEffects } from '../raft/types.ts'
 import type { Connection, Durability } from '../sqlite/connection.ts'
 import { computeHeaderCrc, isDamaged, verifyEntry, type EntryRow } from './checksums.ts'
 import type { KnownIncarnation, Incarnation, RecoveryRecord } from './incarnations.ts'
+import { readNode, updateNode } from './node-row.ts'
 import { LogTail, entrySizeBytes } from './tail.ts'
 
-type NodeRow = {
-  member_id: string
-  private_key: Uint8Array
-  cluster_id: string | null
-  term: number
-  vote: string | null
-  snapshot_index: number
-  snapshot_term: number
-  snapshot_config: string
-  recovery_records: string
-}
 type Write = Pick<RaftEffects, 'hardState' | 'truncateFrom'> & { append: readonly LogEntry[] }
 
 /** A node's permanent identity. `clusterId` is null until it has joined or bootstrapped a cluster. */
@@ -40,17 +29,6 @@ const measureAfterBytes = 256 * 1024
  * knows only an older one, the data directory looks restored from a copy, and the node must rejoin.
  */
 const incarnationsMax = 10_000
-
-/** Writes the identity of a new `log.db`. */
-export function createNode(connection: Connection, memberId: MemberId, privateKey: Uint8Array): void {
-  connection.run(
-    `INSERT INTO node (id, member_id, private_key, term, snapshot_index, snapshot_term, snapshot_config)
-     VALUES (1, ?, ?, 0, 0, 0, ?)`,
-    memberId,
-    Buffer.from(privateKey),
-    JSON.stringify(emptyConfig),
-  )
-}
 
 /** The last compacted entry. The log holds the entries after `index`. */
 type SnapshotPoint = { readonly index: LogIndex; readonly term: Term; readonly config: RaftConfig }
@@ -86,8 +64,7 @@ export class LogStore implements LogReader {
     const sql = 'SELECT starts, id, age FROM incarnations ORDER BY starts DESC LIMIT 1'
     this.#incarnation = connection.one<Incarnation>(sql) ?? { starts: 0, id: '' as IncarnationId, age: 0 }
     this.#writtenAge = this.#incarnation.age
-    const row = connection.one<NodeRow>('SELECT * FROM node')
-    assert(row !== undefined, 'log.db has its identity from the moment it exists')
+    const row = readNode(connection)
     this.#identity = {
       memberId: row.member_id as MemberId,
       privateKey: new Uint8Array(row.private_key),
@@ -110,7 +87,7 @@ export class LogStore implements LogReader {
     const own = this.#identity.clusterId
     assert(own === null || own === clusterId, 'a node never changes its cluster')
     if (own !== null) return
-    this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
+    updateNode(this.#connection, { cluster_id: clusterId })
     this.#identity = { ...this.#identity, clusterId }
   }
 
@@ -122,7 +99,7 @@ export class LogStore implements LogReader {
     )
     const config: RaftConfig = { voters: [this.#identity.memberId], learners: [] }
     this.#connection.transaction(() => {
-      this.#connection.run('UPDATE node SET cluster_id = ?', clusterId)
+      updateNode(this.#connection, { cluster_id: clusterId })
       this.#writeSnapshotPoint({ index: 0, term: 0, config }, 1)
     })
     this.#setSnapshotPoint({ index: 0, term: 0, config })
@@ -224,8 +201,7 @@ export class LogStore implements LogReader {
   }
 
   #write({ hardState, truncateFrom, append }: Write): void {
-    if (hardState !== null)
-      this.#connection.run('UPDATE node SET term = ?, vote = ?', hardState.term, hardState.vote)
+    if (hardState !== null) updateNode(this.#connection, { term: hardState.term, vote: hardState.vote })
     if (truncateFrom !== null) this.#connection.run('DELETE FROM entries WHERE "index" >= ?', truncateFrom)
     for (const entry of append) {
       const { index, term, kind, data } = entry
@@ -261,7 +237,7 @@ export class LogStore implements LogReader {
       this.#writeSnapshotPoint({ index, term, config }, Number.MAX_SAFE_INTEGER)
       // If the snapshot is from a newer term, adopt that term and clear the vote, because the log's last term must never
       // exceed the node's current term (Raft, section 5.1).
-      if (term > this.#hardState.term) this.#connection.run('UPDATE node SET term = ?, vote = NULL', term)
+      if (term > this.#hardState.term) updateNode(this.#connection, { term, vote: null })
     })
     this.#setSnapshotPoint({ index, term, config })
     if (term > this.#hardState.term) this.#hardState = { term, vote: null }
@@ -277,8 +253,11 @@ export class LogStore implements LogReader {
   ): void {
     this.#connection.transaction(() => {
       this.#connection.run('DELETE FROM entries WHERE "index" < ?', keepFrom)
-      const sql = 'UPDATE node SET snapshot_index = ?, snapshot_term = ?, snapshot_config = ?'
-      this.#connection.run(sql, index, term, JSON.stringify(config))
+      updateNode(this.#connection, {
+        snapshot_index: index,
+        snapshot_term: term,
+        snapshot_config: JSON.stringify(config),
+      })
     }, durability)
   }
 
@@ -350,13 +329,13 @@ export class LogStore implements LogReader {
   }
 
   setRecoveryRecords(records: readonly RecoveryRecord[]): void {
-    this.#connection.run('UPDATE node SET recovery_records = ?', JSON.stringify(records))
+    updateNode(this.#connection, { recovery_records: JSON.stringify(records) })
     this.#recoveryRecords = records
   }
 
   /** Marks the data directory as stale, so that the node refuses to start from it. */
   markStale(reason: string): void {
-    this.#connection.run('UPDATE node SET stale_reason = ?', reason)
+    updateNode(this.#connection, { stale_reason: reason })
   }
 
   writtenRows(): number {

@@ -3,7 +3,8 @@
 import { CorruptDatabaseError, StorageError, StaleDataError } from '../../util/errors.ts'
 import type { ClusterId, IncarnationId, MemberId } from '../../util/ids.ts'
 import type { Application } from '../application.ts'
-import { LogStore, createNode } from '../log/store.ts'
+import { createNode, readNode } from '../log/node-row.ts'
+import { LogStore } from '../log/store.ts'
 import type { Combined, Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { LocalDatabase } from './local.ts'
@@ -116,24 +117,26 @@ export function createStores<Modules extends readonly Module[]>(
 
 /** Returns the cluster id that a database holds, bypassing all caches. */
 export function readClusterId(connections: Connections, name: StoreName): ClusterId | null {
-  const sql =
-    name === 'log'
-      ? 'SELECT cluster_id AS id FROM node'
-      : "SELECT value ->> '$' AS id FROM meta WHERE key = 'cluster_id'"
+  if (name === 'log') return readNode(connections.log).cluster_id as ClusterId | null
+  const sql = "SELECT value ->> '$' AS id FROM meta WHERE key = 'cluster_id'"
   return connections[name].one<{ id: ClusterId | null }>(sql)?.id ?? null
 }
 
 /** Returns why the data directory was marked unusable (it is an old copy, or its cluster was replaced), or null. */
 export function readStaleReason({ log }: Connections): string | null {
-  return log.one<{ reason: string | null }>('SELECT stale_reason AS reason FROM node')?.reason ?? null
+  return readNode(log).stale_reason
 }
 
 /** Opens a database that no log or snapshot can rebuild. Without it the node must rejoin as a new member. */
 function openRequired(storage: StorageBackend, name: 'log' | 'local'): Connection {
   if (!storage.has(name)) throw new StorageError(storage.title, `${name}.db is missing; ${remedy}`)
+  let connection: Connection | undefined
   try {
-    return storage.open(name)
+    connection = storage.open(name)
+    if (name === 'log') readNode(connection)
+    return connection
   } catch (error) {
+    connection?.close()
     if (error instanceof CorruptDatabaseError)
       throw new StorageError(storage.title, `${error.message}; ${remedy}`, error)
     throw error

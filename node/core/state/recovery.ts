@@ -10,6 +10,7 @@ import { mergeRecoveryRecords } from '../cluster/incarnations/recovery-record.ts
 import type { MemberRecord } from '../cluster/member.ts'
 import { skipAhead } from '../cluster/timelines/timeline.ts'
 import type { RecoveryRecord } from '../log/incarnations.ts'
+import { updateNode } from '../log/node-row.ts'
 import type { AppliedState } from '../log/rows.ts'
 import type { Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
@@ -83,16 +84,16 @@ function rebindLog(stores: Stores & StoreHandles, record: RecoveryRecord, logSta
   log.transaction(() => {
     log.run('DELETE FROM entries')
     log.run('DELETE FROM peer_incarnations')
-    log.run(
-      `UPDATE node SET cluster_id = ?, recovery_records = ?, stale_reason = NULL, term = ?, vote = NULL,
-       snapshot_index = ?, snapshot_term = ?, snapshot_config = ?`,
-      record.to,
-      JSON.stringify(mergeRecoveryRecords(known, [record]) ?? known),
+    updateNode(log, {
+      cluster_id: record.to,
+      recovery_records: JSON.stringify(mergeRecoveryRecords(known, [record]) ?? known),
+      stale_reason: null,
       term,
-      index,
-      term,
-      JSON.stringify(config),
-    )
+      vote: null,
+      snapshot_index: index,
+      snapshot_term: term,
+      snapshot_config: JSON.stringify(config),
+    })
   })
 }
 

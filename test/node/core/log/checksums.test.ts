@@ -105,3 +105,13 @@ test.for(['term = term + 1', `kind = 'noop'`, '"index" = "index" + 1000'])(
     expect(() => host.start()).toThrow(CorruptDatabaseError)
   },
 )
+
+test.for(['term = term - 1', 'vote = NULL', 'snapshot_term = snapshot_term + 1'])(
+  'a node that no longer knows its term, its vote or the start of its log does not start: %s',
+  async (assignment) => {
+    const [host] = (await begin(1)).hosts as [Host]
+    host.kill()
+    host.stores.connections.log.database.exec(`UPDATE node SET ${assignment}`)
+    expect(() => host.start()).toThrow(/fails its checksum; wipe this node/)
+  },
+)

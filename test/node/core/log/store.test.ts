@@ -125,8 +125,11 @@ describe.each(storageBackends)('LogStore in %s', (_kind, createBackend) => {
     const { log, connections } = createBackend().open()
     log.persist({ ...noWrite, append: [entry(1, 1), entry(2, 1)] })
     const run = connections.log.run.bind(connections.log)
+    let updates = 0
     connections.log.run = (sql, ...values) => {
-      if (sql.includes('SET term')) throw new SoukError('disk-full', 'no space')
+      // The first update has the snapshot point, and the second the term.
+      if (sql.includes('INTO node')) updates += 1
+      if (updates === 2) throw new SoukError('disk-full', 'no space')
       return run(sql, ...values)
     }
     expect(() => log.resetTo(9, 2, config)).toThrow('no space')

@@ -8,6 +8,7 @@ import { omitUndefined } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'
 import { appendEntry, applyTransition, setHold } from '../orders/apply-change.ts'
 import { orderChanged } from '../orders/apply.ts'
+import { isInReview, toReviewed } from '../orders/holds.ts'
 import { getAmountDue } from '../orders/ledger.ts'
 import type { TransitionBody } from '../orders/order-change.ts'
 import { omitPersonalData, type HistoryEntry, type OrderRecord } from '../orders/order.ts'
@@ -53,6 +54,23 @@ function store(tables: PaymentRows, record: StripeRecord, before: OrderRecord): 
   tables.stripe.put({ ...record, changedMs: tables.clusterTimeMs() })
   const after = tables.orders.get(record.order)!
   return succeeded(true, after.history.length > before.history.length ? orderChanged(after) : undefined)
+}
+
+/**
+ * Appends what Stripe reports to an order. Until the shop has caught up with Stripe after a restore, the lost data may have had
+ * it, with its e-mail and document. An older order then returns to the review, even if staff have released it.
+ */
+function appendReport(
+  tables: PaymentRows,
+  order: OrderRecord,
+  entry: HistoryEntry,
+  position: EntryPosition,
+): void {
+  const { orders, stripe } = tables
+  const index = stripe.catchUpIndex()
+  const isOld =
+    index !== null && (orders.getHead(order.id)!.index <= index || orders.review.hasIntent(order.id))
+  appendEntry(tables, isOld ? toReviewed(order) : order, entry, position)
 }
 
 /** Returns whether a session asks for what its order still needs. Otherwise it must expire. */
@@ -104,7 +122,7 @@ export function applySession(
     ({ status, reference }) => status === 'paid' && reference === session.payment,
   )
   if (session.status === 'paid' && !isRecorded)
-    appendEntry(tables, marked, byStripe('paid', session.amount, session.payment, position.atMs), position)
+    appendReport(tables, marked, byStripe('paid', session.amount, session.payment, position.atMs), position)
   else if (isProcessing !== wasProcessing) tables.orders.update(marked, position.index, 'changed')
   if (session.status === 'paid' && session.payment !== null)
     tables.unmatched.settle(session.payment, 'Stripe')
@@ -164,7 +182,7 @@ export function applyRefunds(
     const order = tables.orders.get(body.order)!
     const entry = planEntry(order, refund, position.atMs)
     if (entry === null || refund.status === 'requested') return refund
-    appendEntry(tables, order, entry, position)
+    appendReport(tables, order, entry, position)
     return { ...refund, recorded: refund.status }
   }
   // Failures come first, because they make room for a refund that was made in Stripe's dashboard instead.
@@ -203,11 +221,12 @@ export function applyDisputes(
   return store(tables, record, before)
 }
 
-/** Notes that the primary is about to send a refund to Stripe. Returns false if it must not, because it was withdrawn. */
+/** Notes that the primary is about to send a refund to Stripe. Returns false if it was withdrawn, or its order is in review. */
 export function applyRefundSending(
-  { stripe }: PaymentRows,
+  { stripe, orders }: PaymentRows,
   { order, payment, token }: { order: OrderId; payment: string; token: string },
 ): ApplyOutcome<boolean> {
+  if (isInReview(orders.get(order) ?? {})) return succeeded(false)
   const record = stripe.get(order)
   const index = record.refunds.findIndex(
     (one) => one.payment === payment && one.token === token && one.status === 'requested',

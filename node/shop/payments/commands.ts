@@ -91,6 +91,16 @@ export const settleUnmatched = command('stripe.unmatched-settle', {
       : failed('not-found', 'there is no such payment without an order'),
 })
 
+/** Records that the primary has read all of Stripe's events since a restore or recovery. */
+export const endCatchUp = command('stripe.caught-up', {
+  level: 1,
+  body: z.object({}),
+  apply({ stripe }: PaymentRows) {
+    stripe.setCatchUpIndex(null)
+    return succeeded(null)
+  },
+})
+
 /** All commands of payments. */
 export const paymentCommands = [
   recordSession,
@@ -101,4 +111,5 @@ export const paymentCommands = [
   recordDisputes,
   recordUnmatched,
   settleUnmatched,
+  endCatchUp,
 ]

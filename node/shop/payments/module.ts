@@ -13,6 +13,7 @@ export const paymentsModule = defineModule({
   name: 'payments',
   needs: [catalogModule, ordersModule],
   tables: { stripe_orders: 'voters', stripe_payments: 'voters', stripe_unmatched: 'voters' },
+  meta: { stripe_catch_up_index: 'voters' },
   migrations: {
     shop: [
       `CREATE TABLE stripe_orders (
@@ -41,8 +42,8 @@ export const paymentsModule = defineModule({
       CREATE INDEX stripe_unsettled ON stripe_unmatched (number) WHERE settled_by IS NULL;`,
     ],
   },
-  rows: ({ connection }) => ({
-    stripe: new StripeTable(connection),
+  rows: ({ connection, meta }) => ({
+    stripe: new StripeTable(connection, meta),
     unmatched: new UnmatchedTable(connection),
   }),
   rpcs: [connectionRpc],

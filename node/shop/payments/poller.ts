@@ -7,6 +7,7 @@ import { every, repeatingTask } from '../../util/timing.ts'
 import { orderReleased } from '../orders/apply-review.ts'
 import { orderChanged } from '../orders/apply.ts'
 import type { StripeClient } from './client.ts'
+import { endCatchUp } from './commands.ts'
 import { isLater, listedMax } from './payment.ts'
 import { getFailure, type Notice } from './port.ts'
 import type { Reconciler } from './reconciler.ts'
@@ -113,7 +114,7 @@ export class StripePoller {
   /** Takes one step of a pass. It finds disputes, refunds that were made or failed at Stripe, and payments that a restore lost. */
   async #readEvents(): Promise<void> {
     if (!this.#context.log.isPrimary()) return
-    const { clock, clusterTime } = this.#context
+    const { clock, clusterTime, log, shop } = this.#context
     const { keyId } = this.#client.gateway
     if (keyId !== this.#events.keyId)
       this.#events = { keyId, sinceSeconds: 0, changedMs: clusterTime.nowMs(), dueMs: 0, pass: null }
@@ -123,6 +124,7 @@ export class StripePoller {
       const pass = (events.pass = await this.#fill(events.pass, events.sinceSeconds))
       await this.#handleSome(pass)
       if (pass.queue.length > 0 || pass.cursor !== null) return
+      if (!pass.hasFailed && shop.stripe.catchUpIndex() !== null) await log.submit(endCatchUp, {})
       const sinceSeconds = pass.newestSeconds - eventsOverlapSeconds
       if (!pass.hasFailed && sinceSeconds > events.sinceSeconds) {
         events.sinceSeconds = sinceSeconds
@@ -175,7 +177,9 @@ export class StripePoller {
       const order = orderIdSchema.safeParse(notice.order).data
       if (notice.shop !== this.#reconciler.shopId || order === undefined) return false
       if ((orders.getHead(order)?.number ?? null) === null) return !unmatched.hasSession(notice.id)
-      return stripe.get(order).sessions.every(({ id, status }) => id !== notice.id || status === 'expired')
+      const status = stripe.get(order).sessions.find(({ id }) => id === notice.id)?.status ?? 'expired'
+      // An open session is polled anyway, but maybe only after the pass that ends the catch-up.
+      return status === 'expired' || (status !== 'paid' && stripe.catchUpIndex() !== null)
     }
     const order = stripe.findOrder(notice.payment)
     if (order === null) return false

@@ -1,6 +1,7 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
+import type { Meta } from '../../core/sqlite/meta.ts'
 import type { Core } from '../../core/wiring.ts'
-import type { OrderId } from '../../util/ids.ts'
+import type { LogIndex, OrderId } from '../../util/ids.ts'
 import type { OrderRows } from '../orders/orders-table.ts'
 import { isActive, isPending, listUnsettled, withdrawnFailure, type StripeRecord } from './payment.ts'
 import type { UnmatchedTable } from './unmatched-table.ts'
@@ -13,9 +14,20 @@ export type PaymentContext = Core<PaymentRows>
 /** Tables `stripe_orders`, with one record per order, and `stripe_payments`, which finds the order of a payment. */
 export class StripeTable {
   readonly #connection: Connection
+  readonly #meta: Meta
 
-  constructor(connection: Connection) {
+  constructor(connection: Connection, meta: Meta) {
     this.#connection = connection
+    this.#meta = meta
+  }
+
+  /** Returns the log index of the last order change before a restore, until the primary has read all of Stripe's events since. */
+  catchUpIndex(): LogIndex | null {
+    return this.#meta.get<LogIndex | null>('stripe_catch_up_index', null)
+  }
+
+  setCatchUpIndex(index: LogIndex | null): void {
+    this.#meta.set('stripe_catch_up_index', index)
   }
 
   /** Returns an order's record, which is empty if Stripe was never involved. */

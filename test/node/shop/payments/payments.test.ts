@@ -142,6 +142,35 @@ test('a payment whose order a restore lost is listed until it is settled, whatev
   expect(list()).toEqual([])
 })
 
+test.each(['before', 'after'])(
+  'a lost payment of a session from %s the backup takes its released order back into review',
+  async (when) => {
+    const shop = await new StripeShop().start()
+    const seller = { name: 'Souk', address: '', taxId: '', note: '' }
+    await shop.cluster.run(shop.node.api.quotes.update((settings) => ({ ...settings, seller })))
+    if (when === 'before') await shop.checkOut()
+    const file = await shop.backUp()
+    await shop.pay()
+    shop.lose = () => 'request'
+    await shop.restore(file)
+    await shop.release()
+    shop.lose = () => null
+    await shop.waitFor(() => shop.order.status === 'paid')
+    expect(shop.node.stores.shop.invoices.listNumbers(shop.id)).toEqual([])
+    expect(await shop.listToShip()).toEqual([])
+    expect(await shop.cluster.run(shop.node.api.review.get())).toEqual({ isOpen: true, orders: 1 })
+  },
+)
+
+test('once Stripe’s events are read, the payment of a released order needs no review', async () => {
+  const shop = await new StripeShop().start()
+  await shop.restore(await shop.backUp())
+  await shop.release()
+  await shop.pass(3_000)
+  await shop.pay()
+  expect(await shop.listToShip()).toEqual([shop.id])
+})
+
 test('a dispute holds its order until it is won, also without a webhook', async () => {
   const shop = await new StripeShop().start()
   const payment = await shop.pay()

@@ -172,11 +172,29 @@ test('refunds that a restore lost are not made again, and are not taken for a ne
   await shop.restore(file)
   await shop.release()
   await shop.refund('c', { amount: 300 })
+  // Staff may have meant to repeat the lost refund, so they see it first.
+  await shop.pass(10_000)
+  expect([shop.account.refunds.length, shop.order.holds]).toEqual([2, ['restored']])
+  await shop.release()
   await shop.settle()
   await expect(shop.refund('b', { amount: 300 })).rejects.toMatchObject({
     data: { errors: [{ path: 'reference' }] },
   })
   expect([shop.account.refunds.length, getLedger(shop.order).refunded]).toEqual([3, 900])
+})
+
+test('a lost refund that is found after the review has ended waits for another release', async () => {
+  const { shop } = await startPaid()
+  await shop.change({ to: 'shipped' })
+  const file = await shop.backUp()
+  await shop.refund('a', oneLamp)
+  await shop.settle()
+  shop.lose = () => 'request'
+  await shop.restore(file)
+  await shop.release()
+  shop.lose = () => null
+  await shop.waitFor(() => getLedger(shop.order).refunded > 0)
+  expect(shop.order).toMatchObject({ holds: ['restored'], publishedRevision: 4 })
 })
 
 test('a refund that is queued in a backup waits for the release of its order', async () => {

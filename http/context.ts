@@ -106,6 +106,7 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     /** The wall clock, for displayed times. */
     now: options.now,
     publicUrl,
+    signer,
     tokens,
     apiKeys,
     orderLinks,

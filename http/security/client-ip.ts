@@ -3,6 +3,7 @@ import type { Context } from 'hono'
 import ipaddr from 'ipaddr.js'
 import type { Logger } from '../../node/util/clock.ts'
 import { getIncoming, type Incoming } from '../common/input.ts'
+import type { TokenSigner } from './tokens.ts'
 
 type ClientOptions = {
   /** X-Forwarded-For and X-Forwarded-Proto are accepted only from these proxies. */
@@ -11,6 +12,8 @@ type ClientOptions = {
 }
 
 const unknownAddress = 'unknown'
+/** The length of a client's id in base64url: 96 bits. */
+const clientIdLength = 16
 
 /** Private IP ranges. Only their requests trigger the untrusted-proxy warning, so internet clients cannot. */
 const privateRanges = ['loopback', 'private', 'uniqueLocal']
@@ -40,9 +43,14 @@ function toNetwork(address: string): string {
   return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
 }
 
-/** Widens the IPv6 prefix from `ClientIpResolver` to its /48, which tunnel brokers give away. IPv4 is returned unchanged. */
-export function toSite(network: string): string {
-  return network.replace(/[^:]+::\/56$/, ':/48')
+/**
+ * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail addresses cost nothing, so
+ * it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48, which tunnel brokers give away.
+ */
+export function computeClientId(signer: TokenSigner, network: string): string {
+  const site = network.replace(/[^:]+::\/56$/, ':/48')
+  // Nodes may list their keys in any order.
+  return signer.sign('client', site).toSorted()[0]!.slice(0, clientIdLength)
 }
 
 /** Determines a client's IP address and scheme, also behind trusted proxies. */

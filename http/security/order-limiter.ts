@@ -7,7 +7,7 @@ import { ignoreNotFound, isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../node/util/ids.ts'
 import { LruMap } from '../../node/util/lru.ts'
 import type { Budget } from './budgets.ts'
-import { toSite } from './client-ip.ts'
+import { computeClientId } from './client-ip.ts'
 import type { Client, RateLimiter } from './rate-limiter.ts'
 import type { TokenSigner } from './tokens.ts'
 
@@ -18,8 +18,6 @@ import type { TokenSigner } from './tokens.ts'
 const rememberedOrdersMax = 10_000
 /** Every ten order lines are charged as one more order, because they take as much storage. */
 const linesPerOrder = 10
-/** The length of a client's id in base64url: 96 bits. */
-const clientIdLength = 16
 
 type Shopper = Client & { readonly user: UserId }
 type Admission = { isOutcomeCharged: boolean }
@@ -66,7 +64,10 @@ export class OrderLimiter {
     if (hasCode) this.#limiter.charge('discountCodes', shopper, 1)
     let result: PlaceOrderResult
     try {
-      result = await this.#orders.place(user, { ...request, client: this.#identify(shopper) })
+      result = await this.#orders.place(user, {
+        ...request,
+        client: computeClientId(this.#signer, shopper.address),
+      })
     } catch (error) {
       if (isSoukError(error) && error.code === 'out-of-stock') this.#chargeSoldOut(shopper, id)
       throw error
@@ -81,14 +82,6 @@ export class OrderLimiter {
     if (status === 'refused') this.#limiter.charge('refusedOrders', shopper, 1)
     else if (status === 'placed') this.#limiter.reset('refusedOrders', user)
     return result
-  }
-
-  /**
-   * Returns the id under which the log counts a shopper's unpaid orders. Sessions, accounts and e-mail addresses cost nothing,
-   * so it is the IP address, as a keyed hash. Nodes may list their keys in any order.
-   */
-  #identify({ address }: Shopper): string {
-    return this.#signer.sign('client', toSite(address)).toSorted()[0]!.slice(0, clientIdLength)
   }
 
   /**

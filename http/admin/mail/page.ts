@@ -40,7 +40,7 @@ const limitFields = [
   {
     name: 'unverifiedPerHourMax',
     label: 'Limit per hour',
-    hint: 'For emails about unpaid orders, which anybody can place. Further ones wait. Emails about accounts are counted separately.',
+    hint: 'For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.',
   },
   {
     name: 'unverifiedPerAddressMax',

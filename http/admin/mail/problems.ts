@@ -23,7 +23,7 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   content: 'An email could not be rendered. If this lasts, check the primary’s log.',
   recipient: 'The SMTP server refused the recipient. Check the address.',
   limit:
-    'Too many emails went to unverified addresses. Cancel spam orders, or raise the limits on the Email page.',
+    'Too many emails went to unverified addresses. Delete spam orders, or raise the limits on the Email page.',
 }
 
 /** A problem as a headline and its remedy. */

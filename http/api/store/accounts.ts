@@ -20,6 +20,7 @@ import {
 import { nodeResponse } from '../../common/response-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import type { Shopper } from '../../security/auth.ts'
+import { computeClientId } from '../../security/client-ip.ts'
 import { withHomeHeader } from '../../security/home-header.ts'
 import type { SessionClaims } from '../../security/tokens.ts'
 import { anybody, shopper } from '../endpoint.ts'
@@ -117,9 +118,12 @@ export async function requestPasswordReset(
   { email }: z.output<typeof resetRequestBody>,
   key?: string,
 ): Promise<void> {
-  shop.attempts.count('passwordLinksPerHour', shop.clientIps.of(context))
+  const address = shop.clientIps.of(context)
+  shop.attempts.count('passwordLinksPerHour', address)
   const id = key === undefined ? undefined : computeCommandId('forgotten', [key, email.toLowerCase()])
-  await shop.node.users.requestPasswordReset(omitUndefined({ email, id }))
+  await shop.node.users.requestPasswordReset(
+    omitUndefined({ email, id, client: computeClientId(shop.signer, address) }),
+  )
 }
 
 /**

@@ -112,13 +112,20 @@ export class AccountTable {
     return JSON.parse(row?.times ?? '[]') as number[]
   }
 
-  /** Stores an account's password reset request times, and appends the newest request's event, if the account exists. */
-  setResetRequestTimes(id: UserId, timesMs: readonly number[]): void {
+  /** Returns the client that last requested a password reset for the account, if it is known. */
+  getResetClient(id: UserId): string | null {
+    const sql = 'SELECT reset_client AS client FROM accounts WHERE id = ?'
+    return this.#connection.one<{ client: string | null }>(sql, id)?.client ?? null
+  }
+
+  /** Stores an account's password reset request times and newest client, and appends the newest request's event, if the account exists. */
+  setResetRequestTimes(id: UserId, timesMs: readonly number[], client: string | null): void {
     const account = this.get(id)
     if (account === null) return
     this.#connection.run(
-      'UPDATE accounts SET reset_request_times = ? WHERE id = ?',
+      'UPDATE accounts SET reset_request_times = ?, reset_client = ? WHERE id = ?',
       JSON.stringify(timesMs),
+      client,
       id,
     )
     this.#appendEvent('account.password-forgotten', id, account.sessionsSince ?? 0)

@@ -254,15 +254,23 @@ export class UserService {
   }
 
   /**
-   * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`.
+   * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`. The limits on e-mail count by `client`.
    * @throws `no-primary`, `outcome-unknown`
    */
-  async requestPasswordReset({ email, id }: { email: string; id?: CommandId }): Promise<void> {
+  async requestPasswordReset({
+    email,
+    id,
+    client,
+  }: {
+    email: string
+    id?: CommandId
+    client?: string
+  }): Promise<void> {
     const { log, random } = this.#context
     const account = await this.#accountByEmail(cleanEmail(email))
     // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.
     const user = account?.id ?? createAccountId(random.bytes(16))
-    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user })
+    await log.propose(recordPasswordReset, id ?? log.freshCommandId(), { user, client })
   }
 
   /**

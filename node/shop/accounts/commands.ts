@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { succeeded, failed, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { RunningDigest } from '../../util/digest.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { clientIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { isGuest, type LogIndex, type UserId } from '../../util/ids.ts'
 import {
   addressesMax,
@@ -131,13 +131,14 @@ export const revokeSessions = command('account.revoke-sessions', {
  */
 export const recordPasswordReset = command('account.record-password-reset', {
   level: 1,
-  body: z.object({ user: userIdSchema }),
-  apply(tables: AccountRows, { user }) {
+  body: z.object({ user: userIdSchema, client: clientIdSchema.optional() }),
+  apply(tables: AccountRows, { user, client }) {
     const timeMs = tables.clusterTimeMs()
     const recent = tables.accounts
       .getResetRequestTimes(user)
       .filter((atMs) => atMs > timeMs - resetRequestWindowMs)
-    if (recent.length < resetRequestsMax) tables.accounts.setResetRequestTimes(user, [...recent, timeMs])
+    if (recent.length < resetRequestsMax)
+      tables.accounts.setResetRequestTimes(user, [...recent, timeMs], client ?? null)
     return succeeded(null)
   },
 })

@@ -33,9 +33,9 @@ export const accountsModule = defineModule({
   meta: { accounts_digest: { scope: 'voters', scrub: false } },
   migrations: {
     shop: [
-      `-- reset_request_times holds the times of the last hour's password reset requests.
+      `-- reset_request_times holds the times of the last hour's password reset requests, and reset_client who made the last.
       CREATE TABLE accounts (
-        id TEXT PRIMARY KEY, email_key TEXT NOT NULL UNIQUE, json TEXT NOT NULL, reset_request_times TEXT
+        id TEXT PRIMARY KEY, email_key TEXT NOT NULL UNIQUE, json TEXT NOT NULL, reset_request_times TEXT, reset_client TEXT
       ) WITHOUT ROWID;
       -- The accounts that revoked all their sessions. Every node pulls these.
       CREATE INDEX accounts_by_sessions ON accounts (json_extract(json, '$.sessionsSince'))

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { dayMs, hourMs, type OrderId } from '../../util/ids.ts'
+import { dayMs, hourMs, type OrderId, type UserId } from '../../util/ids.ts'
 import { runSchema, type Checkpoint, type Run } from '../events/delivery/delivery.ts'
 import type { Channel, Reader } from '../events/delivery/dispatcher.ts'
 import { DeliveryHistory, sanitizeResponse } from '../events/delivery/history.ts'
@@ -41,7 +41,9 @@ export const mailPolicy: QueuePolicy = {
 }
 
 /** The dependencies of the mail services. */
-export type MailContext = Core<FeedRows & Pick<OrderRows, 'orders'> & { readonly mail: ProgressTable }> &
+export type MailContext = Core<
+  FeedRows & Pick<OrderRows, 'orders' | 'unpaid' | 'accounts'> & { readonly mail: ProgressTable }
+> &
   MailPorts & { readonly feed: EventFeed; readonly settings: SettingsService }
 
 /** `delivery` is null if the event has no e-mail for the audience. */
@@ -57,8 +59,13 @@ export class MailChannel implements Channel<Attempt> {
   readonly attemptsPerTick = 80
   readonly history = new DeliveryHistory<MailDelivery>()
   readonly #context: MailContext
-  /** Each kind has its own, so that orders never hold up a password reset, nor an attacker's resets for more than an hour. */
-  readonly #limiters = { order: new MailLimiter(dayMs), account: new MailLimiter(hourMs) }
+  /** Each kind has its own, so that orders never hold up a password reset, nor resets that others request for more than an hour. */
+  readonly #limiters = {
+    order: new MailLimiter(dayMs),
+    account: new MailLimiter(hourMs),
+    orderCopy: new MailLimiter(hourMs),
+    withdrawalCopy: new MailLimiter(hourMs),
+  }
 
   constructor(context: MailContext) {
     this.#context = context
@@ -88,10 +95,7 @@ export class MailChannel implements Channel<Attempt> {
     try {
       const mail = await composeMail(event, audience)
       if (mail === null) return { outcome: 'skipped', delivery: null }
-      result =
-        audience === 'customer'
-          ? await this.#transmitLimited(event, mail, key)
-          : await this.#transmit(mail, key)
+      result = await this.#transmitLimited(event, audience, mail, key)
     } catch (error) {
       const answer = sanitizeResponse(redactAddresses(String(error)))
       if (!isSoukError(error))
@@ -137,19 +141,36 @@ export class MailChannel implements Channel<Attempt> {
     return order !== null && !isSale(order.status)
   }
 
-  /** Sends a customer's e-mail, unless it exceeds a limit on unverified addresses. Withdrawals have limits of their own. */
-  async #transmitLimited(event: FeedEvent, mail: Mail, key: string): Promise<Result> {
+  /** Returns the client that caused an e-mail, if it is known. A canceled order has none. */
+  #findClient({ type, subject }: FeedEvent): string | null {
+    const { accounts, unpaid } = this.#context.stores.shop
+    if (type === 'account.password-forgotten') return accounts.getResetClient(subject as UserId)
+    return type.startsWith('order.') ? unpaid.getClient(subject as OrderId) : null
+  }
+
+  /** Sends an e-mail, unless it is free to cause and exceeds a limit. The receipts of withdrawals have limits of their own. */
+  async #transmitLimited(event: FeedEvent, audience: Audience, mail: Mail, key: string): Promise<Result> {
     const { settings, clock } = this.#context
     const order = this.#findOrder(event)
-    const limiter = order === null ? this.#limiters.account : this.#limiters.order
-    const isExempt = order === null ? event.type.startsWith('withdrawal.') : isPaidOrShipped(order)
+    const isCopy = audience === 'merchant'
+    const isExempt = order === null ? !isCopy && event.type.startsWith('withdrawal.') : isPaidOrShipped(order)
     if (isExempt) {
-      // Its confirmation went to a customer after all, so a sale does not use up the limits.
-      if (order !== null) limiter.release(order.id, mail.to)
+      // It was a customer's order after all, so a sale does not use up the limits.
+      if (order !== null)
+        for (const kind of ['order', 'orderCopy'] as const) this.#limiters[kind].release(order.id, mail.to)
       return await this.#transmit(mail, key)
     }
+    const [ofOrder, other] = isCopy
+      ? (['orderCopy', 'withdrawalCopy'] as const)
+      : (['order', 'account'] as const)
+    const limiter = this.#limiters[order === null ? other : ofOrder]
+    // The merchant's copies all go to one address, and use up the same quota at the provider.
+    const limits = {
+      ...settings.read(mailSetting).value,
+      ...(isCopy && { unverifiedPerAddressMax: Infinity }),
+    }
     const id = event.type === 'order.placed' ? event.subject : String(event.number)
-    if (!limiter.acquire(id, mail.to, settings.read(mailSetting).value, clock.monotonicMs()))
+    if (!limiter.acquire(id, mail.to, limits, clock.monotonicMs(), this.#findClient(event)))
       return { problem: 'limit', status: null, answer: 'over the limit on emails to unverified addresses' }
     const result = await this.#transmit(mail, key)
     if (result.problem !== null) limiter.release(id, mail.to)

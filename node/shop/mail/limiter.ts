@@ -4,7 +4,7 @@ import { hourMs } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { defaultMailLimits, type MailSettings } from './mail.ts'
 
-/** The most mailboxes that are counted, at about 300 bytes each. The default limits reach 2,400 in a day. */
+/** The most mailboxes, and clients, that are counted, at about 300 bytes each. The default limits reach 4,800 in a day. */
 const mailboxesMax = 50_000
 
 /** When each counted e-mail was sent, by its id, oldest first. */
@@ -19,7 +19,7 @@ function toMailboxKey(address: string): string {
 }
 
 /** Drops the entries up to `startMs`, and returns whether fewer than `max` remain. */
-function hasRoom(log: SlidingLog, startMs: number, max: number): boolean {
+function hasCapacity(log: SlidingLog, startMs: number, max: number): boolean {
   for (const [id, atMs] of log) {
     if (atMs > startMs) break
     log.delete(id)
@@ -27,31 +27,45 @@ function hasRoom(log: SlidingLog, startMs: number, max: number): boolean {
   return log.size < max
 }
 
-/** Limits e-mails that anybody can cause for free: for each mailbox, and per hour in all. */
+/**
+ * Limits e-mails that an anonymous client can cause for free: for each mailbox, and per hour in all. Beyond the hourly limit, as
+ * many again are reserved for clients that have none among the counted ones, so that one client can't delay everybody else.
+ */
 export class MailLimiter {
   readonly #mailboxWindowMs: number
   readonly #all: SlidingLog = new Map()
   readonly #byMailbox = new LruMap<string, SlidingLog>(mailboxesMax)
+  /** The id of each client's latest e-mail. */
+  readonly #latestByClient = new LruMap<string, string>(mailboxesMax)
 
   constructor(mailboxWindowMs: number) {
     this.#mailboxWindowMs = mailboxWindowMs
   }
 
   /** Counts an e-mail, once per `id` and mailbox. Returns false, and counts nothing, if it would exceed a limit. */
-  acquire(id: string, to: string, settings: MailSettings, nowMs: number): boolean {
+  acquire(
+    id: string,
+    to: string,
+    settings: MailSettings,
+    nowMs: number,
+    client: string | null = null,
+  ): boolean {
     const key = toMailboxKey(to)
     const own = this.#byMailbox.get(key) ?? new Map<string, number>()
     if (own.has(id)) return true
     const perAddress = settings.unverifiedPerAddressMax ?? defaultMailLimits.unverifiedPerAddressMax
     const perHour = settings.unverifiedPerHourMax ?? defaultMailLimits.unverifiedPerHourMax
-    if (
-      !hasRoom(own, nowMs - this.#mailboxWindowMs, perAddress) ||
-      !hasRoom(this.#all, nowMs - hourMs, perHour)
-    )
-      return false
+    if (!hasCapacity(own, nowMs - this.#mailboxWindowMs, perAddress)) return false
+    if (!hasCapacity(this.#all, nowMs - hourMs, perHour) && !this.#hasReserve(client, perHour)) return false
+    if (client !== null) this.#latestByClient.set(client, id)
     this.#byMailbox.set(key, own.set(id, nowMs))
     this.#all.getOrInsert(id, nowMs)
     return true
+  }
+
+  #hasReserve(client: string | null, perHour: number): boolean {
+    if (client === null || this.#all.size >= 2 * perHour) return false
+    return !this.#all.has(this.#latestByClient.peek(client) ?? '')
   }
 
   /** Stops counting an e-mail. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { titleLengthMax, type OrderIntent } from '../../../crdt/cart.ts'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
-import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
+import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'
 import { variantReferenceShape } from '../catalog/variant.ts'
@@ -15,9 +15,6 @@ export const choiceFields = {
   discountCode: discountCodeSchema.optional(),
   paymentMethod: paymentMethodSchema.optional(),
 }
-
-/** Schema of `OrderTerms.client`. */
-export const clientSchema = text().min(1).max(64).optional()
 
 /** Schema of an order intent, as stored in the outbox, the cart document and the log. */
 export const orderIntentSchema = z.object({
@@ -48,7 +45,7 @@ export const orderIntentSchema = z.object({
   terms: z.object({
     total: z.int().min(0).optional(),
     ...choiceFields,
-    client: clientSchema,
+    client: clientIdSchema.optional(),
     availabilityIndex: z.int().min(0),
   }),
 })

@@ -3,10 +3,10 @@ import { orderDetailsSchema } from '../../../crdt/order-details.ts'
 import { changes } from '../../core/cluster/changes.ts'
 import { homeRequestFields } from '../../core/homes/messages.ts'
 import { rpc } from '../../core/network/messages.ts'
-import { text, userIdSchema } from '../../util/id-schemas.ts'
+import { clientIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { cartViewSchema, shownCartLengthMax } from '../carts/cart.ts'
 import { keySchema } from '../carts/messages.ts'
-import { choiceFields, clientSchema } from './intent.ts'
+import { choiceFields } from './intent.ts'
 import { orderRecordSchema, orderUpdateSchema } from './order.ts'
 
 const index = z.int().min(0)
@@ -17,7 +17,7 @@ const orderRequestSchema = z.object({
   ...orderDetailsSchema.shape,
   ...choiceFields,
   defaultPaymentMethod: choiceFields.paymentMethod,
-  client: clientSchema,
+  client: clientIdSchema.optional(),
   /** See `OrderTerms`. The node with the client's request sets it, so a delayed copy of this RPC keeps the old value. */
   availabilityIndex: index,
   /** Set if the voters have just confirmed that no variant is sold out. */

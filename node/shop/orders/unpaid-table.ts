@@ -10,7 +10,7 @@ export type UnpaidItem = {
 
 /**
  * Tables `unpaid_orders`, with what each order takes while it is neither paid nor shipped, and `unpaid_totals`, with the sums
- * for each client. No other table names a client.
+ * for each client. No other table names an order's client.
  */
 export class UnpaidTable {
   readonly #connection: Connection
@@ -27,8 +27,13 @@ export class UnpaidTable {
     )
   }
 
+  /** Returns the client of an order, or null once it is paid, shipped or canceled. */
+  getClient(order: OrderId): string | null {
+    const sql = 'SELECT client FROM unpaid_orders WHERE "order" = ?'
+    return this.#connection.one<{ client: string }>(sql, order)?.client ?? null
+  }
+
   put(order: OrderId, client: string, items: readonly UnpaidItem[]): void {
-    if (items.length === 0) return
     const sql = 'INSERT INTO unpaid_orders ("order", client, json) VALUES (?, ?, ?)'
     this.#connection.run(sql, order, client, JSON.stringify(items))
     this.#add(client, items, 1)

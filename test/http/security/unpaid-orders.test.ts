@@ -49,6 +49,17 @@ test('a client is an IPv4 address or an IPv6 /48, at any node and in any session
   expect(clients).toEqual(Array(4).fill({ client: expect.stringMatching(/^[\w-]{16}$/) }))
 })
 
+test('the limits on e-mail know the client of a password reset, and of an order without tracked stock', async () => {
+  const { app } = await stockedShop()
+  const { id } = (await (await fillCart(app, { LAMP: 1 })).order()).json
+  const json = { email: 'ada@example.org' }
+  await app.node.users.register({ ...json, password: 'correct horse' })
+  await fetchFrom(app, '/api/password-resets', { json, from: '192.0.2.1' })
+  const { accounts, unpaid } = app.host.stores.shop
+  const client = unpaid.getClient(String(id) as OrderId)
+  expect([client?.length, accounts.getResetClient(accounts.byEmail(json.email)!.id)]).toEqual([16, client])
+})
+
 test('a retry from another network finds its order', async () => {
   const { app } = await stockedShop()
   const { order } = await fillCart(app, { LAMP: 1 })

@@ -14,3 +14,15 @@ test('by default, a mailbox gets 10 e-mails in its window, and all together 100 
   expect([send(0, toOne), send(1, toMany), send(hourMs - 1, toMany)]).toEqual([10, 90, 0])
   expect([send(2 * hourMs, toOne), send(2 * hourMs, toMany), send(dayMs, toOne)]).toEqual([0, 100, 10])
 })
+
+test('beyond the hourly limit, as many clients again get one e-mail each', () => {
+  const limiter = new MailLimiter(dayMs)
+  let id = 0
+  const send = (nowMs: number, toClient: (index: number) => string): number =>
+    Array.from({ length: 120 }, (_, index) => toClient(index)).filter((client) => {
+      id += 1
+      return limiter.acquire(String(id), `${id}@example.org`, mailSetting.initial, nowMs, client)
+    }).length
+  expect([send(0, () => 'a'), send(1, () => 'b'), send(2, String)]).toEqual([100, 1, 99])
+  expect(send(hourMs, () => 'a')).toBe(1)
+})

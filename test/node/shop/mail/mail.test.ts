@@ -19,10 +19,10 @@ async function switchOn(cluster: SimulatedCluster): Promise<SimulatedCluster> {
   return cluster
 }
 
-async function order(cluster: SimulatedCluster, email = 'ada@sim.test'): Promise<OrderId> {
+async function order(cluster: SimulatedCluster, email = 'ada@sim.test', client?: string): Promise<OrderId> {
   const user = cluster.guest()
   await cluster.add(user, first(cluster))
-  const request = { key: 'k', hash: '*', contact: { email } }
+  const request = { key: 'k', hash: '*', contact: { email }, client }
   return (await cluster.run(first(cluster).api.orders.place(user, request))).order.id
 }
 
@@ -182,6 +182,47 @@ test('e-mails about unpaid orders wait at a limit, which a payment lifts and a p
   await cluster.run(orders.change(ids[3]!, { to: 'paid', reference: 'p' }))
   await cluster.runFor(10_000)
   expect(await settle()).toEqual(['bo', 'di'])
+})
+
+test('a client that uses up the hourly limits delays no confirmation, copy or password reset of another', async () => {
+  const cluster = await switchOn(await stockedCluster(1))
+  const { settings, users } = first(cluster).api
+  await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
+  const act = async (email: string, client: string): Promise<OrderId> => {
+    await cluster.run(users.register({ email, password: 'correct horse' }))
+    await cluster.run(users.requestPasswordReset({ email, client }))
+    return await order(cluster, email, client)
+  }
+  const spam: OrderId[] = []
+  for (let count = 0; count < 5; count += 1) spam.push(await act(`${count}@victim.test`, 'spammer'))
+  const placed = await act('ada@sim.test', 'customer')
+  await cluster.runFor(20_000)
+  expect(received(cluster)).toEqual([expect.stringMatching(/^a/), placed])
+  expect(received(cluster, addresses.merchantAddress).toSorted()).toEqual(
+    [spam[0]!, spam[1]!, placed].toSorted(),
+  )
+  expect(cluster.network.mailServer.mails.filter(({ to }) => to.endsWith('@victim.test'))).toHaveLength(4)
+})
+
+test('the merchant’s copies of withdrawals wait at the hourly limit', async () => {
+  const cluster = await switchOn(await stockedCluster(1))
+  const { settings, withdrawals } = first(cluster).api
+  first(cluster).composeMail = async (_event, audience) => {
+    return { to: `${audience}@sim.test`, senderName: '', subject: '', text: '', html: '', attachments: [] }
+  }
+  await cluster.run(settings.update(mailSetting, () => ({ ...addresses, unverifiedPerHourMax: 2 })))
+  for (const digit of '123') {
+    const statement = { name: 'Ada', email: `${digit}@sim.test`, order: 'none' }
+    const id = `o${digit.repeat(32)}`
+    await cluster.run(
+      withdrawals.receive({ id, statement, orderNumber: null, account: null, periodDays: 14 }),
+    )
+  }
+  await cluster.runFor(3_000)
+  expect([
+    received(cluster, addresses.merchantAddress).length,
+    received(cluster, 'customer@sim.test').length,
+  ]).toEqual([2, 3])
 })
 
 test('an e-mail that fails to render is retried', async () => {

@@ -77,6 +77,7 @@ export function runRestore(
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
     'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
     'older orders wait at /admin/orders/review until staff release them; e-mails that were waiting are not sent',
+    'API keys that were revoked since that time work again: revoke them once more',
     'start this node as usual, and all others with empty directories',
   ]
 }

@@ -118,7 +118,7 @@ function unpaidLimitFields(form: SettingsForm): Html {
   return html`${numberField(form, {
     name: 'unpaidUnitsMax',
     label: 'Units',
-    hint: 'Of all variants whose stock you track. This is also the largest order.',
+    hint: 'Of all variants that can sell out. No order can have more of them.',
   })}
   ${numberField(form, {
     name: 'unpaidScarceVariantsMax',
@@ -150,7 +150,7 @@ function generalView(form: SettingsForm): View {
       ${hidden({ revision: form.typed['revision'] })} ${section('Location', locationFields(form))}
       ${section('Prices', prices)}
       ${section('Payment deadlines', deadline, 'A new order that is neither paid nor shipped in time is canceled, and its stock is returned. An order without a payment method has as long as a transfer, and one paid on delivery never expires. Leave a field empty to keep orders open.')}
-      ${section('Limits on unpaid orders', unpaidLimitFields(form), 'The most that the orders from one IP address can reserve until they are paid or shipped, so that nobody can empty your shop for free. Orders over a limit are listed under “Rejected”.')}
+      ${section('Limits on unpaid orders', unpaidLimitFields(form), 'The most that the orders from one IP address can reserve until they are paid or shipped, so that one client can’t reserve all your stock. Somebody with many addresses still can. Orders over a limit are listed under “Rejected”.')}
       ${section('Invoices', sellerFields(form), 'With a business name, each order gets a numbered invoice when it is paid or shipped. Existing invoices never change.')}
       <div class="toolbar"><button>Save</button></div>
     </form>`

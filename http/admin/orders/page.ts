@@ -35,6 +35,7 @@ import {
   orderHref,
   shipmentHtml,
   describeFailure,
+  explainNotPacked,
   refusalMessages,
   restockCheckbox,
   type Failure,
@@ -177,14 +178,18 @@ async function orderView(
   // The card for the next step comes first: payment if it is outstanding, else shipping.
   const orderedCards =
     isOpenStatus(order.status) && shop.payments.isAwaited(order) ? cards.toReversed() : cards
+  const slipLink = html`<a
+    role="button"
+    class="secondary outline"
+    href="${orderHref(id)}/slip"
+    target="_blank"
+    >Packing slip</a
+  >`
   const body = html`${breadcrumb('/admin/orders', 'Orders')}
     <header class="page-head">
       <h1>${title} ${statusBadge(shop, order)} <small>${relativeTime(shop, createdAt)}</small></h1>
       <div class="toolbar">
-        <a role="button" class="secondary outline" href="${orderHref(id)}/slip" target="_blank"
-          >Packing slip</a
-        >
-        ${refundLink(order)} ${cancelForm(shop, order)}
+        ${explainNotPacked(order) === null ? slipLink : ''} ${refundLink(order)} ${cancelForm(shop, order)}
       </div>
     </header>
     ${staleNotice(found)} ${alert(message)} ${disputeNotices(shop, order, atStripe)}

@@ -25,7 +25,7 @@ import {
   statusBadge,
 } from './components.ts'
 import { releaseCheckboxes, reviewPath } from './holds.ts'
-import { noImplicitSubmit } from './ship.ts'
+import { emptySelectionView, noImplicitSubmit } from './ship.ts'
 
 const pageLength = 50
 
@@ -72,7 +72,15 @@ function reviewForm(shop: AppContext, review: Review, page: OrderPage): Html {
         Open it, and record what it lacks. Do the same for returns and payments of
         <a href="/admin/orders?status=shipped">orders that had shipped</a>.
       </li>
-      <li>Release it. Finish the review when nothing is left to record.</li>
+      <li>
+        Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by
+        transfer, or expect a refund.
+      </li>
+      <li>
+        Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>,
+        and bank details, webhooks, prices, discount codes and stock are as they were then.
+      </li>
+      <li>Release the orders. Finish the review when nothing is left to record.</li>
     </ol>
     <form method="post" class="selectable" action="${reviewPath}">
       ${noImplicitSubmit} ${ordersHtml(shop, page)}
@@ -100,8 +108,9 @@ function paymentsHtml({ i18n, node }: AppContext, payments: readonly UnmatchedPa
   ])
   return html`<h2 id="payments">Payments without an order</h2>
     <p>
-      Find each customer in Stripe. Refund the payment there or send the goods, unless you have already, and
-      then mark it as settled.
+      Stripe has each order’s number and email address, and your copy of the order by email has its items and
+      address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as
+      settled.
     </p>
     ${table('list', ['Payment', 'Amount', 'Action'], rows)}`
 }
@@ -131,6 +140,7 @@ export const reviewPages = [
   adminPage('orders:write').post(reviewPath, async ({ shop, context }) => {
     const form = await readForm(context)
     const ids = check(orderIdSchema.array().max(pageLength), selectedIds(form), 'selection')
+    if (form['finish'] !== 'true' && ids.length === 0) return emptySelectionView(form, reviewPath)
     const { review } = shop.node
     await (form['finish'] === 'true'
       ? review.finish(readRelease(form))

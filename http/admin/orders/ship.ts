@@ -104,9 +104,9 @@ function parcelsView(shop: AppContext, { orders, form, message, reasons }: Parce
 }
 
 /** Renders the response to a bulk action without any order. */
-export function emptySelectionView(form: FormValues): View {
+export function emptySelectionView(form: FormValues, back = returnHref(form)): View {
   const body = html`<h1>No orders selected</h1>
-    <p>Select at least one order. <a href="${returnHref(form)}">Back to orders</a></p>`
+    <p>Select at least one order. <a href="${back}">Back to orders</a></p>`
   return { title: 'No orders selected', body, status: 400 }
 }
 

@@ -107,6 +107,7 @@ describe('the order page', () => {
     })
     expect((await clerk.get('/admin/orders?open=on-hold')).text).toMatch(/S-000001[^]*Withdrawn/)
     expect((await clerk.get(`/admin/orders/${id}/slip`)).text).toContain('No packing slip for S-000001')
+    expect((await clerk.get(`/admin/orders/${id}`)).text).not.toContain('Packing slip')
     expect((await clerk.post('/admin/orders/ship', picked)).status).toBe(409)
     expect((await clerk.post(`/admin/orders/${id}`, { status: 'shipped', key: 'a' })).status).toBe(409)
     await clerk.post(`/admin/orders/${id}`, { status: 'shipped', key: 'b', ignoreHolds: 'true' })

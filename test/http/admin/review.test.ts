@@ -32,6 +32,7 @@ test('staff find the old orders on the dashboard, and release them one by one or
   await clerk.post('/admin/orders/print', { [`pick.${first.id}`]: 'on', sheet: 'invoice' })
   expect((await api('/invoices'))['items']).toEqual([])
 
+  expect((await clerk.post('/admin/orders/review', {})).text).toContain('No orders selected')
   await clerk.post('/admin/orders/review', { [`pick.${first.id}`]: 'on', issueDocuments: 'true' })
   expect((await api('/invoices'))['items']).toHaveLength(1)
   expect(await api(`/orders/${second.id}/release`, 'POST')).not.toHaveProperty('holds')

@@ -26,6 +26,7 @@ type ReconcilerOptions = Dependencies<
   | 'incarnations'
   | 'log'
   | 'members'
+  | 'primaryTracker'
   | 'raftDriver'
   | 'rpc'
   | 'shop'
@@ -39,7 +40,7 @@ type ReconcilerOptions = Dependencies<
  */
 export class Reconciler {
   readonly #options: ReconcilerOptions
-  readonly #deadSinceMs = new Map<MemberId, number>()
+  #deadForMs = new Map<MemberId, number>()
   readonly #sending = new Set<MemberId>()
   readonly #weights: WeightController
   #recordAcksDueMs = 0
@@ -68,7 +69,21 @@ export class Reconciler {
   }
 
   start(): void {
-    every(this.#options.clock, reconcileIntervalMs, () => this.#reconcile())
+    every(this.#options.clock, reconcileIntervalMs, () => {
+      this.#countDowntime()
+      this.#reconcile()
+    })
+  }
+
+  /**
+   * Adds one interval to the downtime of each dead member. Every node counts, so that a failover does not restart the wait for
+   * a dead voter. A node that is paused or cut off does not, because to it every member looks dead.
+   */
+  #countDowntime(): void {
+    const { members, failureDetector, primaryTracker } = this.#options
+    const addedMs = primaryTracker.primary() === null ? 0 : reconcileIntervalMs
+    const dead = members.list().filter(({ id }) => !failureDetector.alive(id))
+    this.#deadForMs = new Map(dead.map(({ id }) => [id, (this.#deadForMs.get(id) ?? 0) + addedMs]))
   }
 
   /** Runs one pass of the primary's control loop. Cheap enough to run after each applied batch of log entries. */
@@ -76,7 +91,6 @@ export class Reconciler {
     this.#detectStall()
     const raftDriver = this.#options.raftDriver
     if (!raftDriver.isPrimary() || !raftDriver.raft.hasCommittedInTerm) {
-      this.#deadSinceMs.clear()
       this.#weights.reset()
       return
     }
@@ -169,13 +183,11 @@ export class Reconciler {
   }
 
   #candidates(raftDriver: RaftDriver) {
-    const { members, failureDetector, clock, selfId } = this.#options
+    const { members, failureDetector, selfId } = this.#options
     const progress = raftDriver.raft.progress()
-    const nowMs = clock.monotonicMs()
     return members.list().map(({ id, zone, eligible }) => {
       const alive = failureDetector.alive(id)
-      if (alive) this.#deadSinceMs.delete(id)
-      const deadForMs = alive ? 0 : nowMs - this.#deadSinceMs.getOrInsert(id, nowMs)
+      const deadForMs = alive ? 0 : (this.#deadForMs.get(id) ?? 0)
       const caughtUp = id === selfId || (progress.get(id)?.caughtUp ?? false)
       return { id, zone, eligible, alive, caughtUp, deadForMs }
     })

@@ -216,6 +216,28 @@ test(
   },
 )
 
+test(
+  'neither a pause of the primary nor a failover restarts the wait for a dead voter',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await startCluster({ nodes: 6 })
+    await waitForVoters(cluster, 5)
+    const voters = cluster.voters()
+    const dead = cluster.hosts.find((host) => voters.includes(host.name) && host !== cluster.primary) as Host
+    dead.kill({ dark: true })
+    for (const isAlone of [false, true, false, true]) {
+      await cluster.runFor(replaceVoterAfterMs / 3)
+      const paused = isAlone ? [cluster.primary as Host] : cluster.up
+      for (const { id } of paused) cluster.network.pause(id)
+      await cluster.runFor(2_000)
+      for (const { id } of paused) cluster.network.resume(id)
+    }
+    await cluster.runFor(replaceVoterAfterMs / 3)
+    expect(cluster.voters()).toHaveLength(5)
+    expect(cluster.voters()).not.toContain(dead.name)
+  },
+)
+
 test('a dead voter stays a voter if there is no replacement', async () => {
   const cluster = await startCluster({ nodes: 3 })
   await waitForVoters(cluster, 3)

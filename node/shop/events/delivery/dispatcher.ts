@@ -11,6 +11,8 @@ import { DeliveryQueue, type DeliveryOutcome, type NextStep, type QueuePolicy } 
 
 /** How often deliveries are retried and their progress is saved to the log, where a new primary resumes. */
 export const tickIntervalMs = 1_000
+/** How soon a delivery is saved. A failover repeats those that are not, so they don't wait for the tick. */
+const checkpointDelayMs = 100
 /** Feed rows read at once for one reader, which takes about 1 ms. */
 const rowsPerRead = 500
 
@@ -59,6 +61,7 @@ export class Dispatcher<Attempt> {
   /** The newest checkpoint that the queues have seen. */
   #revision = 0
   #isTakingOver = false
+  #isCheckpointScheduled = false
   #checkpointing: Promise<void> | null = null
 
   constructor(context: DispatcherContext, channel: Channel<Attempt>) {
@@ -73,6 +76,10 @@ export class Dispatcher<Attempt> {
   tick(): void {
     for (const subscription of this.#subscriptions.values())
       subscription.attemptsLeft = Math.ceil(this.#channel.attemptsPerTick / this.#subscriptions.size)
+    this.#dispatchAndCheckpoint()
+  }
+
+  #dispatchAndCheckpoint(): void {
     this.#dispatch()
     this.#checkpoint().catch((error: unknown) => {
       const data = { channel: this.#channel.name, reason: String(error) }
@@ -140,6 +147,15 @@ export class Dispatcher<Attempt> {
 
   #scheduleDispatch(): void {
     if (this.#term !== null && this.#subscriptions.size > 0) this.#dispatchTask.schedule()
+  }
+
+  #scheduleCheckpoint(): void {
+    if (this.#isCheckpointScheduled) return
+    this.#isCheckpointScheduled = true
+    this.#context.clock.timer(checkpointDelayMs, () => {
+      this.#isCheckpointScheduled = false
+      this.#dispatchAndCheckpoint()
+    })
   }
 
   #dispatch(): void {
@@ -264,6 +280,7 @@ export class Dispatcher<Attempt> {
       const next = queue.recordOutcome(number, attempt.outcome, clusterTime.nowMs(), random.next())
       this.#channel.onAttempt(name, attempt, next)
       this.#scheduleDispatch()
+      if (attempt.outcome === 'accepted') this.#scheduleCheckpoint()
     })
   }
 

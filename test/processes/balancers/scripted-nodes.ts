@@ -21,6 +21,8 @@ export class ScriptedNodes {
   readonly received: Received[] = []
   /** Nodes whose /readyz fails. */
   readonly notReady = new Set<string>()
+  /** Nodes that respond to every request with 503, although they are ready. */
+  readonly busy = new Set<string>()
   /** Nodes that accept connections and never respond, like a paused process. */
   readonly paused = new Set<string>()
   /** How many requests they got, without health checks. */
@@ -60,7 +62,7 @@ export class ScriptedNodes {
     const { method = '', url: path = '', headers } = request
     if (this.paused.has(node)) return void (this.stuckCount += Number(path !== '/readyz'))
     if (path === '/readyz') return void response.writeHead(this.notReady.has(node) ? 503 : 200).end()
-    const step = this.#steps.shift() ?? 'ok'
+    const step = this.busy.has(node) ? 'busy' : (this.#steps.shift() ?? 'ok')
     if (typeof step === 'function') return step(request, response)
     const body = await text(request)
     this.received.push({ node, method, path, headers, body })

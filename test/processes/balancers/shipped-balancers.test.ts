@@ -6,7 +6,7 @@ import { imageUploadSizeBytesMax } from '../../../http/common/limits.ts'
 import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
 import { WebClient, shopHost, type WebRequest } from '../../fixtures/web-client.ts'
 import { needs } from '../../harness/requirements.ts'
-import { ScriptedNodes } from './scripted-nodes.ts'
+import { ScriptedNodes, type Step } from './scripted-nodes.ts'
 import { shippedBalancers, type Balancer } from './shipped-balancers.ts'
 
 const key = { 'idempotency-key': 'one-order' }
@@ -56,7 +56,10 @@ for (const shipped of shippedBalancers) {
       balancer = await shipped.start({ nodes: await nodes.open(), ...places })
       client = new WebClient(balancer.address)
     })
-    afterEach(() => nodes.notReady.clear())
+    afterEach(() => {
+      nodes.notReady.clear()
+      nodes.busy.clear()
+    })
     afterAll(async () => {
       client?.close()
       await balancer?.close()
@@ -104,11 +107,27 @@ for (const shipped of shippedBalancers) {
       expect((await client.request('/products/cluster-of-lamps')).status).toBe(200)
     })
 
-    test('retries any request at another node after a 503', async () => {
+    test('retries any request twice after a 503, and reaches another node', async () => {
       for (const request of [{}, order, withoutKey, { ...order, method: 'PATCH' }, { method: 'DELETE' }]) {
-        nodes.expect('busy')
-        expect(await outcome(request)).toEqual([200, 2])
+        nodes.expect('busy', 'busy')
+        const [status, nodeCount] = await outcome(request)
+        expect([status, nodeCount > 1]).toEqual([200, true])
       }
+    })
+
+    test('does not keep retrying at a node that responds with 503, although it has the fewest connections', async () => {
+      nodes.busy.add('b')
+      const stream: Step = (_request, response) => {
+        response.writeHead(200, { 'content-type': 'text/event-stream', 'x-accel-buffering': 'no' })
+        response.write('data: 1\n\n')
+      }
+      for (let count = 0; count < 4; count += 1) {
+        nodes.expect(stream)
+        const opened = await client.open('/api/events')
+        onTestFinished(() => void opened.destroy())
+      }
+      for (const request of [{}, order, withoutKey, {}, order, withoutKey])
+        expect((await client.request('/api/cart', request)).status).toBe(200)
     })
 
     test('retries only idempotent requests after a broken connection', async () => {

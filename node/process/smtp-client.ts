@@ -33,6 +33,7 @@ async function connect({ host, port, tls, auth }: SmtpServer, name: string) {
     secure: tls === 'implicit',
     requireTLS: tls === 'starttls',
     ignoreTLS: tls === 'off',
+    opportunisticTLS: tls === 'opportunistic',
     tls: { rejectUnauthorized: tls !== 'opportunistic' },
     ...(auth === null ? {} : { auth }),
     ...timeouts,

@@ -14,7 +14,7 @@ export const remedies: { readonly [problem in MailProblem]: string } = {
   'no-sender': 'The shop has no sender address. Enter one on the Email page.',
   connection:
     'The SMTP server is unreachable or busy. Check the host and port in the SMTP URL, and your provider’s status.',
-  tls: 'The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, and the host name on the server’s certificate.',
+  tls: 'The connection to the SMTP server could not be encrypted. Use smtp:// with port 587 or smtps:// with port 465, no tls=off, and the host name on the server’s certificate.',
   login: 'The SMTP server refused the login. Check the user and password in the SMTP URL.',
   sender: 'The SMTP server refused the sender address. Use an address that your SMTP account may send from.',
   policy:

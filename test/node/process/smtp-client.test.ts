@@ -1,8 +1,11 @@
 /** SMTP URLs, and nodemailer against a real SMTP server. */
 
+import { once } from 'node:events'
 import { mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { createServer, type AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { createInterface } from 'node:readline'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { expect, onTestFinished, test } from 'vitest'
 import { createSmtpClient } from '../../../node/process/smtp-client.ts'
@@ -69,6 +72,28 @@ test('logs in to a local server that takes a password only over TLS', async () =
   server.password = 'hunter2'
   const send = createSmtpClient(parse(server.url.replace('//', '//me:hunter2@')))
   expect(await send(mail)).toMatchObject({ failedAt: null })
+})
+
+test('sends without TLS only to a local server that offers STARTTLS and then fails to start it', async () => {
+  const server = createServer((socket) => {
+    let isData = false
+    socket.on('error', () => undefined).write('220 ready\r\n')
+    createInterface({ input: socket }).on('line', (line) => {
+      if (isData && line !== '.') return
+      isData = line === 'DATA'
+      const replies: Record<string, string> = {
+        EHLO: '250-hello\r\n250 STARTTLS',
+        STAR: '454 4.7.0 TLS not available due to local problem',
+        DATA: '354 go on',
+      }
+      socket.write(`${replies[line.slice(0, 4)] ?? '250 ok'}\r\n`)
+    })
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const local = parse(`smtp://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  expect(await createSmtpClient(local)(mail)).toMatchObject({ failedAt: null })
+  expect(await createSmtpClient({ ...local, tls: 'starttls' })(mail)).toMatchObject({ failedAt: 'tls' })
 })
 
 test.each([

@@ -13,6 +13,8 @@ test.each([
   ['recipient', '550 5.1.0 <shop@b.test>: Sender address rejected: User unknown', 'policy'],
   ['recipient', '550 5.1.8 Access denied', 'policy'],
   ['recipient', '530 5.7.0 Authentication required', 'login'],
+  ['login', '530 5.7.0 Must issue a STARTTLS command first', 'tls'],
+  ['login', '538 5.7.11 Encryption required for requested authentication mechanism', 'tls'],
   ['recipient', '421 4.7.0 Too many connections', 'connection'],
   ['message', '554 Message rejected: Email address is not verified', 'policy'],
   ['message', '550 5.4.5 Daily user sending limit exceeded', 'policy'],

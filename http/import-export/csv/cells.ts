@@ -8,6 +8,11 @@ const unsafeText = /^'*(?:[=+\-@\t\r＝＋－＠]|0\d+$|\d{12,}$)/
 /** A code that needs the mark: a formula, a number, a date, or one that begins with an apostrophe itself. */
 const unsafeCode = /^(?:['=+\-@＝＋－＠]|[\d.][\d.,/:eE+ -]*$)/
 
+/** Text that is read as a percentage, as money, or as a date, such as the discount code DEC-25. */
+const formattedNumber = /^(?:[$€£(][\d.,]+\)?|[\d.,]+ ?[%€])$/
+const monthAndNumber =
+  /^(?=.*\d)\d{0,2}[ -]?(?:jan(?:uary)?|feb(?:ruary)?|mar(?:ch)?|apr(?:il)?|may|june?|july?|aug(?:ust)?|sept?|oct|nov|dec|(?:septem|octo|novem|decem)ber)[ -]?\d{0,4}$/i
+
 /** Marks text that a spreadsheet program would change. */
 export function escapeText(text: string): string {
   return unsafeText.test(text) ? `'${text}` : text
@@ -25,6 +30,7 @@ export function escapeCode(code: string): string {
 
 /** Marks text that may be a code, such as a postal code or a tracking number. A short integer survives as a number. */
 export function escapeCell(text: string): string {
+  if (formattedNumber.test(text) || (text.length < 20 && monthAndNumber.test(text))) return `'${text}`
   return /^[\d.]/.test(text) && !/^[1-9]\d{0,10}$/.test(text) ? escapeCode(text) : escapeText(text)
 }
 

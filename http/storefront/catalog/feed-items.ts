@@ -78,13 +78,13 @@ function renderOffer({ node }: AppContext, variant: Variant): string {
   const money = ({ amount, currency }: Money): string =>
     `${formatPrice(amount, node.catalog.currency().digits)} ${currency}`
   const { id, price, barcode, weightGrams, requiresShipping } = variant
-  const [former, gtin] = [findFormerPrice(variant), toGtin(barcode)]
+  const former = findFormerPrice(variant)
   return [
     attribute('availability', node.stock.isSoldOut(id) ? 'out_of_stock' : 'in_stock'),
     attribute('price', money(former ?? price)),
     attribute('sale_price', former === null ? '' : money(price)),
     renderUnitPricing(variant),
-    gtin === undefined ? attribute('identifier_exists', 'no') : attribute('gtin', gtin),
+    barcode ? attribute('gtin', toGtin(barcode)) : attribute('identifier_exists', 'no'),
     attribute('shipping_weight', requiresShipping && weightGrams ? `${weightGrams} g` : ''),
   ].join('')
 }

@@ -41,15 +41,35 @@ export function mapOptions({ options }: Product): ReadonlyMap<string, string> {
   )
 }
 
-/** Returns the digits of a barcode if they are a GTIN-8, -12, -13 or -14 with a correct check digit. */
-export function toGtin(barcode: string | null): string | undefined {
-  const digits = barcode?.replace(/[ -]/g, '') ?? ''
-  if (!/^(\d{8}|\d{12,14})$/.test(digits) || Number(digits) === 0) return undefined
+/** GS1's prefixes for use within a store or company, and for coupons, in a GTIN-13. Google rejects an item with one. */
+const restrictedPrefix = /^(?:0[245]|2|9[89])/
+
+/** Appends GS1's check digit. */
+function withCheckDigit(digits: string): string {
   const weighted = Array.from(
-    digits.padStart(14, '0'),
+    digits.padStart(13, '0'),
     (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
   )
-  return weighted.reduce((sum, one) => sum + one) % 10 === 0 ? digits : undefined
+  return `${digits}${(10 - (weighted.reduce((sum, one) => sum + one) % 10)) % 10}`
+}
+
+function isIsbn10(code: string): boolean {
+  if (!/^\d{9}[\dx]$/i.test(code)) return false
+  const weighted = Array.from(code, (digit, index) => (/x/i.test(digit) ? 10 : Number(digit)) * (10 - index))
+  return weighted.reduce((sum, one) => sum + one) % 11 === 0
+}
+
+/**
+ * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10, and restores the zero
+ * that a spreadsheet program drops from a UPC.
+ */
+export function toGtin(barcode: string | null): string | undefined {
+  const code = barcode?.replace(/[ -]/g, '') ?? ''
+  if (Number(code) === 0) return undefined
+  if (isIsbn10(code)) return withCheckDigit(`978${code.slice(0, -1)}`)
+  const digits = code.length === 11 ? `0${code}` : code
+  if (!/^(\d{8}|\d{12,14})$/.test(digits) || withCheckDigit(digits.slice(0, -1)) !== digits) return undefined
+  return restrictedPrefix.test(digits.padStart(14, '0').slice(1)) ? undefined : digits
 }
 
 /** Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII. Any other id is replaced by its hash. */

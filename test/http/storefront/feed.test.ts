@@ -53,6 +53,26 @@ test('the feed has an item for each variant of an active product, whose link ope
   expect((await fetchFrom(app, `/products/shirt${search}`)).text).toContain('SKU: SHIRT-M')
 })
 
+test('a barcode becomes the GTIN that Google accepts, and never an item without an identifier', async () => {
+  const { app } = await startShop()
+  const gtins = {
+    '36000291452': '036000291452',
+    '0-306-40615-2': '9780306406157',
+    '080442957x': '9780804429573',
+    '96385074': '96385074',
+    '4006381333932': undefined,
+    // For use within a store or company, and a coupon.
+    '2001234567893': undefined,
+    '412345678903': undefined,
+    '9912345678909': undefined,
+  }
+  const variants = Object.keys(gtins).map((barcode) => ({ price, barcode, options: { Code: barcode } }))
+  await load(app, [{ handle: 'codes', title: 'Codes', variants }])
+  const items = await readItems(app)
+  expect(Object.fromEntries(items.map((item) => [item['attribute_value'], item['gtin']]))).toEqual(gtins)
+  expect(items.filter((item) => 'identifier_exists' in item)).toEqual([])
+})
+
 test('values are escaped, and keep to Google’s limits and units', async () => {
   const { app } = await startShop()
   const measured = (

@@ -66,7 +66,9 @@ test('the export has a row per document and rate, with negative credit notes and
 
 test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s unchanged', async (name) => {
   const { app } = await setUp()
-  await buyLamps(app, { contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof' } })
+  await buyLamps(app, {
+    contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof', name: 'DEC-25', city: '50%' },
+  })
   const download = async (query: string): Promise<string> => {
     const response = await app.app.fetch(
       new Request(`http://shop.test/api/admin/${name}/export${query}`, { headers: asAdmin }),
@@ -76,6 +78,7 @@ test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s u
     return Buffer.from(await response.arrayBuffer()).toString()
   }
   expect(await download('')).toMatch(/^\uFEFFNumber,(?=[^]*,264\.88\b)[^]*,"Weg 1; Hof",'01067,/)
+  expect(await download('')).toMatch(/,'DEC-25,.*,'50%,/)
   expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
 })
 

@@ -61,19 +61,14 @@ export class Payments {
     )
   }
 
-  /** Returns the methods that the checkout offers. The first is the default. */
-  listMethods(): PaymentMethod[] {
+  /** Returns the methods that the checkout offers. The first is the default. `isDelivered` is false if nothing is shipped. */
+  listMethods(isDelivered = true): PaymentMethod[] {
     const { bankTransfer, onDelivery } = this.settings().value
     return [
       ...(this.provider === null ? [] : ['online' as const]),
       ...(bankTransfer.enabled ? ['bank-transfer' as const] : []),
-      ...(onDelivery.enabled ? ['on-delivery' as const] : []),
+      ...(onDelivery.enabled && isDelivered ? ['on-delivery' as const] : []),
     ]
-  }
-
-  /** Returns the method of a new order that names none. */
-  getDefaultMethod(): PaymentMethod | undefined {
-    return this.listMethods()[0]
   }
 
   /** Returns an order's method. An order that was placed without one is paid online if the shop has a provider. */

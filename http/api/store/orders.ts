@@ -112,8 +112,8 @@ export async function placeOrder(
   body: OrderBody,
 ): Promise<OrderRecord> {
   const address = shop.clientIps.of(context)
-  await requireOfferedMethod(shop, user, key, body.paymentMethod)
-  const defaults = omitUndefined({ defaultPaymentMethod: shop.payments.getDefaultMethod() })
+  const defaultPaymentMethod = await requireOfferedMethod(shop, user, key, body.paymentMethod)
+  const defaults = omitUndefined({ defaultPaymentMethod })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(shop, { user, key }, body.contact)
   const result = await shop.orderLimiter

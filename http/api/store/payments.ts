@@ -49,7 +49,8 @@ export function describeMethod(
 }
 
 /**
- * Checks that the shop offers a method. The retry of an order passes, even if the shop has disabled its method since.
+ * Checks that the shop offers a method for the user's cart, and returns the default method. The retry of an order passes, even
+ * if the shop has disabled its method since.
  * @throws `invalid-request`, `no-primary`
  */
 export async function requireOfferedMethod(
@@ -57,12 +58,19 @@ export async function requireOfferedMethod(
   user: UserId,
   key: string,
   method: PaymentMethod | undefined,
-): Promise<void> {
-  if (method === undefined || shop.payments.listMethods().includes(method)) return
-  if ((await findOrderByKey(shop, user, key)) !== null) return
-  throw invalidRequest('the shop does not offer this payment method', [
-    { path: 'paymentMethod', message: 'must be one of GET /api/payment-methods' },
-  ])
+): Promise<PaymentMethod | undefined> {
+  const { payments, node } = shop
+  const cart = (method ?? payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(user) : null
+  // An empty cart gets its own error later.
+  const methods = payments.listMethods(
+    cart === null || cart.items.length === 0 || node.quotes.requiresShipping(cart),
+  )
+  if (method === undefined || methods.includes(method) || (await findOrderByKey(shop, user, key)) !== null)
+    return methods[0]
+  const message = payments.listMethods().includes(method)
+    ? 'needs an item that is shipped'
+    : 'must be one of GET /api/payment-methods'
+  throw invalidRequest('the shop does not offer this payment method', [{ path: 'paymentMethod', message }])
 }
 
 /** Returns whether an error rejects an order's payment method. */

@@ -1,19 +1,23 @@
 import { html, raw } from 'hono/html'
 import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
 import { describeMethod } from '../../api/store/payments.ts'
-import type { AppContext } from '../../context.ts'
 import type { Html } from '../../ui/layout.ts'
 import type { Checkout, Pricing } from './checkout-state.ts'
 
-/** Returns whether the provider is the shop's only payment method, so that the checkout has nothing to ask or explain. */
-export function isOnlineOnly({ payments }: AppContext): boolean {
-  return payments.listMethods().join() === 'online'
+function listMethods({ shop, cart }: Checkout): PaymentMethod[] {
+  return shop.payments.listMethods(shop.node.quotes.requiresShipping(cart))
+}
+
+/** Returns whether the provider is the cart's only payment method, so that the checkout has nothing to ask or explain. */
+export function isOnlineOnly(checkout: Checkout): boolean {
+  return listMethods(checkout).join() === 'online'
 }
 
 /** Renders the choice of a payment method, unless the order is free. `assets/checkout.js` replaces it by its id. */
-export function paymentFields({ shop, typed }: Checkout, { quoted }: Pricing): Html {
-  const methods = shop.payments.listMethods()
-  if (methods.length === 0 || isOnlineOnly(shop) || quoted.quote.total === 0)
+export function paymentFields(checkout: Checkout, { quoted }: Pricing): Html {
+  const { shop, typed } = checkout
+  const methods = listMethods(checkout)
+  if (methods.length === 0 || isOnlineOnly(checkout) || quoted.quote.total === 0)
     return html`<div id="payment"></div>`
   const chosen = methods.find((method) => method === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentMethod): Html => {

@@ -3,8 +3,10 @@
 import { noteLengthMax, type Contact } from '../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
-import { normalizeCode } from '../../../node/shop/discounts/discount.ts'
+import { normalizeCode, type DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import { isUnpaid } from '../../../node/shop/orders/ledger.ts'
 import { isSoukError, type SoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
 import { addressToFormValues, shownCountry, validateAddress } from '../../addresses/address.ts'
 import { readContact } from '../../api/store/order-contact.ts'
 import { quoteCart } from '../../api/store/quotes.ts'
@@ -12,7 +14,7 @@ import { emailField } from '../../common/request-schemas.ts'
 import type { CartQuote } from '../../common/serializers.ts'
 import type { AppContext } from '../../context.ts'
 import type { Errors, FormValues } from '../../ui/fields.ts'
-import type { Visit } from '../../ui/pages.ts'
+import { bestEffort, type Visit } from '../../ui/pages.ts'
 import { discountRefusalText } from './explanations.ts'
 
 /** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
@@ -28,8 +30,16 @@ export type Checkout = Omit<Visit, 'shopper'> & {
   readonly key: string
 }
 
-/** Why a code was not applied. `cause` is set if it could not be checked. */
-type CodeError = { readonly code: string; readonly text: string; readonly cause?: SoukError }
+/** Why a code was not applied. `cause` is set if it could not be checked, and `order` if an unpaid order holds it. */
+type CodeError = {
+  readonly code: string
+  readonly text: string
+  readonly cause?: SoukError
+  readonly order?: OrderId
+}
+
+/** How many of a shopper's newest orders are searched for the one that holds a code. */
+const recentOrdersMax = 10
 
 /** The quote for a checkout form. */
 export type Pricing = {
@@ -85,6 +95,23 @@ function toUncheckedError({ i18n }: AppContext, code: string, error: unknown): C
   return { code, text, cause: error }
 }
 
+/** Explains a refusal. A shopper who has left a payment page must learn that this order still holds the code. */
+async function toRefusalError(
+  { shop, cart }: Checkout,
+  code: string,
+  refusal: DiscountRefusal,
+): Promise<CodeError> {
+  const recent =
+    refusal.reason === 'already-used'
+      ? await bestEffort(shop.node.orders.list({ user: cart.user, limit: recentOrdersMax }))
+      : null
+  const order = recent?.items.find(
+    (one) => one.quote?.discountCode?.code === code && one.status === 'placed' && isUnpaid(one),
+  )
+  if (order === undefined) return { code, text: discountRefusalText(shop.i18n, refusal, cart.currency) }
+  return { code, text: shop.i18n.t('discount.unpaidOrder', { number: order.number ?? '' }), order: order.id }
+}
+
 /** Prices the cart for the form. A new code replaces the applied one only if it is valid. */
 export async function priceCheckout(checkout: Checkout): Promise<Pricing> {
   const { shop, context, cart, typed } = checkout
@@ -99,7 +126,7 @@ export async function priceCheckout(checkout: Checkout): Promise<Pricing> {
     try {
       const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
       if (quoted.discountRefusal === null) return { quoted, destination, codeError }
-      codeError ??= { code, text: discountRefusalText(shop.i18n, quoted.discountRefusal, cart.currency) }
+      codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
     } catch (error) {
       codeError ??= toUncheckedError(shop, code, error)
     }

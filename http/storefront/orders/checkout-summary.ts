@@ -58,6 +58,10 @@ export function discountFields({ shop: { i18n, node } }: Checkout, { quoted, cod
   const applied = quoted.quote.discountCode?.code
   if (!node.discounts.hasAny() && applied === undefined && codeError === null)
     return html`<div id="discount"></div>`
+  const orderLink =
+    codeError?.order === undefined
+      ? ''
+      : html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
   const appliedHtml = (code: string): Html =>
     html`<p class="applied-code">
       <span>${i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })}</span>
@@ -90,7 +94,7 @@ export function discountFields({ shop: { i18n, node } }: Checkout, { quoted, cod
         ${i18n.t('discount.apply')}
       </button>
     </div>
-    ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}</small>`}
+    ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`}
     ${applied === undefined ? '' : appliedHtml(applied)}
   </div>`
 }

@@ -168,7 +168,7 @@ function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback):
       <p id="update-failed" class="error" role="alert" data-text="${i18n.t('checkout.updateFailed')}"></p>
       ${legalLinks(checkout.shop)}
       <button id="order">${orderButtonLabel(checkout.shop)}</button>
-      ${isOnlineOnly(checkout.shop) ? html`<p class="pay-next">${i18n.t('checkout.payNext')}</p>` : ''}
+      ${isOnlineOnly(checkout) ? html`<p class="pay-next">${i18n.t('checkout.payNext')}</p>` : ''}
     </aside>
   </form>`
 }

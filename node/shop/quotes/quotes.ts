@@ -68,12 +68,14 @@ export class QuoteService {
   }
 
   /** Returns the countries to which a cart can be ordered, or null for all: the shop ships everywhere, or nothing is shipped. */
-  listCountries({ items }: CartView): string[] | null {
-    const { pricing } = this.#context.shop
-    const countries = listShippingCountries(pricing.settings().value)
-    return countries !== null && items.some(({ variant }) => pricing.requiresShipping(variant))
-      ? countries
-      : null
+  listCountries(cart: CartView): string[] | null {
+    const countries = listShippingCountries(this.#context.shop.pricing.settings().value)
+    return countries !== null && this.requiresShipping(cart) ? countries : null
+  }
+
+  /** Returns whether a cart has an item that is shipped. */
+  requiresShipping({ items }: CartView): boolean {
+    return items.some(({ variant }) => this.#context.shop.pricing.requiresShipping(variant))
   }
 
   /** Changes the newest settings, calling `change` again after a conflict. Throws like `configure`, and what `change` throws. */

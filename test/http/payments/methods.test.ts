@@ -96,6 +96,41 @@ describe('the checkout', () => {
     expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001'])
   })
 
+  test('names the unpaid order that holds a code for one use', async () => {
+    const app = await openShop()
+    await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
+    const shopper = await atCheckout(app)
+    await shopper.send('/checkout', { ...ada, code: 'ONCE', step: 'apply' })
+    await shopper.send('/checkout')
+    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
+    await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
+    const apply = async (): Promise<string> => {
+      await shopper.open('/checkout')
+      const { text } = await shopper.send('/checkout', { ...ada, code: 'once', step: 'apply' })
+      return /id="code-error"[^]*?<\/small/.exec(text)![0]
+    }
+    expect(await apply()).toMatch(new RegExp(`unpaid order S-000001[^]*href="/orders/${id}"`))
+    await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+    expect(await apply()).toContain('You have already used this code.')
+  })
+
+  test('offers no payment on delivery if nothing is delivered', async () => {
+    const app = await openShop()
+    const variants = [{ sku: 'COURSE', price: { amount: 900, currency: 'USD' }, requiresShipping: false }]
+    const json = { title: 'Course', status: 'active', variants }
+    await fetchFrom(app, '/api/admin/products/course', { method: 'PUT', headers: asAdmin, json })
+    const shopper = new Shopper(app)
+    await shopper.post('/cart/items', { sku: 'COURSE', quantity: '1', key: 'a' })
+    expect((await shopper.open('/checkout')).text).not.toContain('on-delivery')
+    expect((await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })).status).toBe(409)
+    await put(app, { bankTransfer: { ...bankTransfer, enabled: false }, onDelivery })
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', ada)
+    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
+    const { json: placed } = await fetchFrom(app, `/api/admin/orders/${id}`, { headers: asAdmin })
+    expect([placed['paymentMethod'], placed['payBy']]).toEqual([undefined, expect.any(String)])
+  })
+
   test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {
     const app = await openShop({ http })
     const pay = async (paymentMethod: string): Promise<Shopper> => {

@@ -17,6 +17,8 @@ const hat = {
   ].map((variant) => ({ ...variant, options: { Colour: variant.id, Fit: 'Wide' }, price: usd(2_900) })),
 }
 const cap = { title: 'Cap', description: '<p>Light</p><p>linen</p>', variants: [{ price: usd(900) }] }
+/** Too long for Google's ids. */
+const longHandle = 'c'.repeat(51)
 const screws = {
   title: 'Screws',
   variants: Array.from({ length: 2_048 }, (_, index) => ({
@@ -29,7 +31,12 @@ const screws = {
 let shop: TestShop
 beforeAll(async () => {
   shop = await openShop({ http: { publicUrl: site } })
-  for (const [handle, json] of Object.entries({ hat, cap, screws })) {
+  for (const [handle, json] of Object.entries({
+    hat,
+    cap,
+    screws,
+    [longHandle]: { ...cap, variants: hat.variants.map(({ options, price }) => ({ options, price })) },
+  })) {
     const put = await fetchFrom(shop.app, `/api/admin/products/${handle}`, {
       method: 'PUT',
       headers: asAdmin,
@@ -115,7 +122,10 @@ test('the feed and the page give each variant and its product the same id', asyn
   const [group, single] = [readData(await get('/products/hat')), readData(await get('/products/cap'))]
   for (const { sku } of [...group.hasVariant, single] as { sku?: string }[])
     expect(feed).toContain(`<g:id>${sku}</g:id>`)
-  expect(group).toMatchObject({ productGroupID: findAll(feed, /<g:item_group_id>(hat)</g)[0] })
+  for (const handle of ['hat', longHandle]) {
+    const [id] = findAll(await get(`/products/${handle}`), /"productGroupID":"([^"]+)"/g)
+    expect(feed).toContain(`<g:item_group_id>${id}</g:item_group_id>`)
+  }
 })
 
 test('a product with one variant is a plain Product', async () => {

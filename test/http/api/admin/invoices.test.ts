@@ -66,9 +66,11 @@ test('the export has a row per document and rate, with negative credit notes and
 
 test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s unchanged', async (name) => {
   const { app } = await setUp()
-  await buyLamps(app, {
+  const { id } = await buyLamps(app, {
     contact: { ...buyerContact, postalCode: '01067', address: 'Weg 1; Hof', name: 'DEC-25', city: '50%' },
   })
+  const shipment = { carrier: 'DHL', tracking: '340434161094042557' }
+  await app.node.orders.change(id, { to: 'shipped', shipment })
   const download = async (query: string): Promise<string> => {
     const response = await app.app.fetch(
       new Request(`http://shop.test/api/admin/${name}/export${query}`, { headers: asAdmin }),
@@ -79,6 +81,7 @@ test.for(['orders', 'invoices'])('a spreadsheet program reads the export of %s u
   }
   expect(await download('')).toMatch(/^\uFEFFNumber,(?=[^]*,264\.88\b)[^]*,"Weg 1; Hof",'01067,/)
   expect(await download('')).toMatch(/,'DEC-25,.*,'50%,/)
+  expect((await download('')).includes(`,'${shipment.tracking},`)).toBe(name === 'orders')
   expect(await download('?decimalMark=comma')).toMatch(/^\uFEFFNumber;(?=[^]*;"264,88")[^]*;'01067;/)
 })
 

@@ -162,15 +162,23 @@ test('a refund at Stripe that exceeds what is left is kept out of the ledger', a
 
 test('refunds that a restore lost are not made again, and are not taken for a new one', async () => {
   const { shop } = await startPaid()
-  shop.lose = () => 'request'
+  let hasTried = false
+  shop.lose = ({ method }) => {
+    hasTried ||= method === 'POST'
+    return method === 'POST' ? 'request' : null
+  }
   await shop.refund('a', { amount: 300 })
+  await shop.waitFor(() => hasTried)
   const file = await shop.backUp()
   shop.lose = () => null
   await shop.refund('b', { amount: 300 })
   await shop.settle()
   shop.account.expireKeys()
+  // Otherwise the review would give the primary time to record the first refund before it may send it.
+  shop.lose = () => 'request'
   await shop.restore(file)
   await shop.release()
+  shop.lose = () => null
   await shop.refund('c', { amount: 300 })
   // Staff may have meant to repeat the lost refund, so they see it first.
   await shop.pass(10_000)

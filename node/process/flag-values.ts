@@ -36,12 +36,17 @@ export const wholeNumber = (min: number, max: number) =>
     .transform(Number)
     .refine((value) => value >= min && value <= max, `a whole number from ${min} to ${max}`)
 
-/** An HTTP(S) base URL without a path. Strips a trailing slash. */
+/** Encodes an internationalized domain or path. Stripe refuses any other URL, and an HTTP header can't hold one. */
+function toAsciiUrl(text: string): string {
+  return /^[!-~]*$/.test(text) ? text : (URL.parse(text)?.href ?? text)
+}
+
+/** An HTTP(S) base URL without a path, in ASCII. Strips a trailing slash. */
 export const url = z
   .string()
   .regex(/^https?:\/\/[^\s/]+\/?$/, 'a URL such as https://shop.example without a path')
   .refine(isReachable, 'an address that others can connect to')
-  .transform((text) => text.replace(/\/$/, ''))
+  .transform((text) => toAsciiUrl(text).replace(/\/$/, ''))
 
 const commaSeparated = z.string().transform((text) => text.split(',').map((part) => part.trim()))
 
@@ -55,6 +60,7 @@ export const pageUrl = z
   .string()
   .regex(/^https?:\/\/[^\s/@#]+(\/[^\s#]*)?$/, 'a URL such as https://pay.example/shop')
   .refine(isReachable, 'an address that others can connect to')
+  .transform(toAsciiUrl)
 
 /** A comma-separated list of IP addresses and CIDR networks, for `--trusted-proxy`. */
 export const trustedProxies = commaSeparated.transform((networks, context) => {

@@ -161,4 +161,12 @@ describe('flags', () => {
     const { publicUrl, nodeConfig } = run([...needed, '--public-url=https://shop.example/'])
     expect([publicUrl, nodeConfig.nodeUrl]).toEqual(['https://shop.example', 'http://127.0.0.1:8081'])
   })
+
+  test('URLs become ASCII, which Stripe, sitemaps and HTTP headers require', () => {
+    const urls = ['--public-url=https://Müller.example', '--payment-url=https://zahlung.例え.example/büro']
+    expect(run([...needed, ...urls])).toMatchObject({
+      publicUrl: 'https://xn--mller-kva.example',
+      paymentUrl: 'https://zahlung.xn--r8jz45g.example/b%C3%BCro',
+    })
+  })
 })

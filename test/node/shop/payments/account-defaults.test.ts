@@ -10,12 +10,19 @@ test('on an account with Managed Payments and Adaptive Pricing, the merchant sel
   expect(shop.account.sessions).toMatchObject([{ adaptive_pricing: { enabled: false } }])
 })
 
+function toLine(currency: string, amount: number) {
+  return { quantity: 1, price_data: { currency, unit_amount: amount, product_data: { name: 'Order' } } }
+}
+
 test.for<[object, string]>([
   [{ managed_payments: undefined }, 'tax code'],
   [{ payment_method_types: ['card'] }, 'unknown parameter: payment_method_types'],
   [{ payment_intent_data: { title: 'x' } }, 'unknown parameter: payment_intent_data.title'],
   [{ locale: 'de-AT' }, 'Invalid locale'],
   [{ success_url: '/paid' }, 'Invalid success_url'],
+  [{ success_url: 'https://müller.example' }, 'non-ASCII'],
+  [{ line_items: [toLine('abc', 100)] }, 'currency'],
+  [{ line_items: [toLine('ugx', 550)] }, 'divisible'],
   [{ metadata: { note: 'x'.repeat(501) } }, 'Invalid metadata.note'],
   [{ expires_at: 29 * 60 }, 'expires_at'],
   [{ expires_at: 24 * 3_600 + 1 }, 'expires_at'],
@@ -23,10 +30,9 @@ test.for<[object, string]>([
   const { gateway, account } = new StripeConnection()
   account.nowMs = () => 0
   const { sessions } = (await gateway.load()).checkout
-  const price = { currency: 'usd', unit_amount: 100, product_data: { name: 'Order' } }
   const valid = {
     mode: 'payment',
-    line_items: [{ quantity: 1, price_data: price }],
+    line_items: [toLine('usd', 100)],
     managed_payments: { enabled: false },
     success_url: 'https://shop.example',
     expires_at: 30 * 60,

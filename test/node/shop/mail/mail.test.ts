@@ -155,21 +155,25 @@ test.each([1, 3])('a pause of all %i nodes repeats no e-mail', async (nodes) => 
   expect(network.mailServer.mails).toHaveLength(6)
 })
 
-test('a primary that is paused and replaced repeats no e-mail that it sent a moment earlier', async () => {
-  const cluster = await switchOn(await stockedCluster(3))
-  const { network } = cluster
-  for (let turn = 0; turn < 3; turn += 1) {
-    await order(cluster, `${turn}@sim.test`)
-    await cluster.waitFor('both arrive', () => network.mailServer.mails.length >= 2 * (turn + 1))
-    await cluster.runFor(300)
-    const { id } = cluster.primary!
-    network.pause(id)
-    await cluster.runFor(2_000)
-    network.resume(id)
-    await cluster.runFor(3_000 + 300 * turn)
-  }
-  expect(network.mailServer.mails).toHaveLength(6)
-})
+test(
+  'a primary that is paused and replaced repeats no e-mail that it sent a moment earlier',
+  { tags: 'scale' },
+  async () => {
+    const cluster = await switchOn(await stockedCluster(3))
+    const { network } = cluster
+    for (let turn = 0; turn < 3; turn += 1) {
+      await order(cluster, `${turn}@sim.test`)
+      await cluster.waitFor('both arrive', () => network.mailServer.mails.length >= 2 * (turn + 1))
+      await cluster.runFor(300)
+      const { id } = cluster.primary!
+      network.pause(id)
+      await cluster.runFor(2_000)
+      network.resume(id)
+      await cluster.runFor(3_000 + 300 * turn)
+    }
+    expect(network.mailServer.mails).toHaveLength(6)
+  },
+)
 
 test('e-mails about unpaid orders wait at a limit, which a payment lifts and a password reset does not share', async () => {
   const cluster = await switchOn(await stockedCluster(1))

@@ -59,7 +59,7 @@ function defineBrand(object: typeof z.object) {
           object({
             label: text(60).min(1),
             href: text(500).regex(
-              /^(https?:\/\/|mailto:|tel:|\/(?!\/))\S*$/,
+              /^(\/|(https?:\/\/|mailto:|tel:|\/[^\s/])\S*)$/,
               'expected a URL such as /about, https://… or mailto:…',
             ),
           }),

@@ -59,7 +59,7 @@ function defineSchemas(object: typeof z.object) {
   const button = object({
     label: text(lengthsMax.label).min(1),
     href: text(lengthsMax.href).regex(
-      /^([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/(?!\/))[^\s\\]*$/,
+      /^(\/|([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/[^\s\\/])[^\s\\]*)$/,
       'expected a URL such as /collections/sale or https://example.com',
     ),
   })

@@ -87,7 +87,7 @@ describe('the OpenAPI document', () => {
   }
 
   test(
-    'passes Redocly’s linter, and has no pattern with the flags of a JavaScript literal',
+    'passes Redocly’s linter, and has no pattern that only JavaScript understands',
     { tags: 'scale' },
     async () => {
       const { text: source } = await fetchFrom((await stockedShop()).app, '/openapi.json')
@@ -96,6 +96,8 @@ describe('the OpenAPI document', () => {
       const errors = problems.filter(({ severity }) => severity === 'error')
       expect(errors.map(({ message, location }) => `${location[0]?.pointer}: ${message}`)).toEqual([])
       expect(source.match(/"pattern":"[^"]*\/[dgimsuvy]+"/g)).toBeNull()
+      // RE2, the engine of Go, has no lookaround.
+      expect(source.match(/"pattern":"[^"]*\(\?<?[!=][^"]*"/g)).toBeNull()
     },
   )
 

@@ -39,7 +39,7 @@ export class DeferredQueue {
   }
 
   /** False while the changes must wait for a checkpoint. The other half is for the attempts that are in flight. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#changes.size < deferredChangesMax / 2
   }
 

@@ -119,7 +119,7 @@ export class DeliveryQueue {
   /** How many more events can be enqueued now. Deferred events don't count. */
   get capacity(): number {
     const waiting = [...this.#active.values()].filter(({ startedAtMs }) => startedAtMs === null)
-    return this.deferred.hasRoom ? Math.max(0, this.#policy.connectionsMax * 2 - waiting.length) : 0
+    return this.deferred.hasCapacity ? Math.max(0, this.#policy.connectionsMax * 2 - waiting.length) : 0
   }
 
   /** Enqueues feed events, and records `cursor` as the position up to which the event feed has been read. */
@@ -132,7 +132,7 @@ export class DeliveryQueue {
   requeue(event: QueuedEvent): boolean {
     const { number, subject } = event
     if (this.#active.has(number) || number > this.#cursor) return true
-    if (!this.deferred.hasRoom || this.#active.size >= activeEventsMax / 2) return false
+    if (!this.deferred.hasCapacity || this.#active.size >= activeEventsMax / 2) return false
     const deferred = this.deferred.findAfter(number - 1)
     if (deferred?.number !== number) this.#add(event)
     else this.#makeDue(deferred.dueMs === null ? this.deferred.findOfSubject(subject) : deferred)
@@ -164,7 +164,7 @@ export class DeliveryQueue {
   /** Returns the next due event and marks it as in flight. Returns null if none is due. */
   next(nowMs: number): number | null {
     this.#windowStartMs ||= Math.floor(nowMs)
-    if (!this.deferred.hasRoom) return null
+    if (!this.deferred.hasCapacity) return null
     const event = this.#takeNew(nowMs) ?? this.#takeRetry(nowMs)
     if (event !== undefined) event.startedAtMs = nowMs
     return event?.number ?? null

@@ -68,6 +68,8 @@ function findVoterDivergence(all: readonly RunningHost[]): string | null {
   })
   const first = states[0]
   if (first === undefined) return 'there are no voters'
+  const [held] = all[0]!.incarnation.stores.shop.invoices.listHeld(1)
+  if (held !== undefined) return `the documents of order ${held} are still on hold`
   const other = states.find(({ index, orders }) => index !== first.index || orders !== first.orders)
   return other === undefined
     ? null

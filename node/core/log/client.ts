@@ -47,6 +47,8 @@ export class LogClient {
   readonly changed = new Emitter()
   readonly #wakeUps = new Set<() => void>()
   #proposalCount = 0
+  /** The last term that this node won, and the monotonic time by which the leases of earlier terms have expired. */
+  #won = { term: 0, exclusiveFromMs: Infinity }
 
   constructor(options: LogClientOptions) {
     this.#options = options
@@ -57,6 +59,14 @@ export class LogClient {
     options.primaryTracker.changed.on(() => {
       for (const wakeUp of this.#wakeUps) wakeUp()
       this.changed.emit()
+    })
+    options.raftDriver.changed.on(() => {
+      const { role, term } = options.raftDriver.raft
+      if (role !== 'primary' || term === this.#won.term) return
+      this.#won = {
+        term,
+        exclusiveFromMs: options.clock.monotonicMs() + options.nodeConfig.electionTimeoutMinMs,
+      }
     })
     options.raftDriver.applied.on((batch) => {
       for (const entry of batch) this.#entries.resolve(entry.index, entry)
@@ -83,8 +93,18 @@ export class LogClient {
   }
 
   /**
+   * Returns whether this node holds the lease and no other can. A fast failover does not wait for the old lease, and its evidence
+   * can be wrong. The log tolerates that, but an effect on the outside, such as an e-mail, must wait for this.
+   */
+  isExclusivePrimary(): boolean {
+    const { clock, raftDriver } = this.#options
+    const { term, exclusiveFromMs } = this.#won
+    return term === raftDriver.raft.term && clock.monotonicMs() >= exclusiveFromMs && this.isPrimary()
+  }
+
+  /**
    * Returns the term in which this node is the primary, with or without a lease, or null. What only the primary remembers lasts
-   * as long as this term. Only what it does to the outside needs `isPrimary`.
+   * as long as this term. Only what it does to the outside needs `isExclusivePrimary`.
    */
   primaryTerm(): Term | null {
     const { raft, halted } = this.#options.raftDriver

@@ -148,7 +148,7 @@ export class Reconciler {
     const existing = await this.#pullRefunds(state, payment)
     for (const refund of pending) {
       const isMade = refund.id !== null || existing.some(({ token }) => token === refund.token)
-      if (isMade || isInReview(state.order) || !log.isPrimary()) continue
+      if (isMade || isInReview(state.order) || !log.isExclusivePrimary()) continue
       const key = { order: state.order.id, payment, token: refund.token! }
       if (refund.isSent !== true && !(await log.submit(sendRefund, key))) continue
       await this.#recordRefunds(state, payment, [await this.#createRefund(state.order.id, refund)])

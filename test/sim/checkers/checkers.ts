@@ -56,6 +56,8 @@ export class InvariantChecker implements Observer {
   readonly #cluster: Cluster
   readonly #hostStates = new Map<Host, HostState>()
   readonly #primaries = new Map<number, string>()
+  /** The terms whose primary some member could only see as a closed port. */
+  readonly #firewalledTerms = new Set<number>()
   readonly #committed = new Map<number, CommittedEntry>()
   /** Maps `"index term"` to the first entry written there and the term of its predecessor. */
   readonly #written = new Map<string, { entry: LogEntry; previousTerm: number | null; where: string }>()
@@ -81,7 +83,7 @@ export class InvariantChecker implements Observer {
 
   /** Checks terms, leases and commits. Runs after every event. */
   afterEvent(): void {
-    let holder: Host | null = null
+    const holders: Host[] = []
     for (const host of this.#cluster.hosts) {
       if (host.incarnation === null) continue
       const { raftDriver } = host.incarnation.replica.parts
@@ -91,14 +93,30 @@ export class InvariantChecker implements Observer {
         // A primary must drop its lease before it sends TimeoutNow to its successor.
         if (raft.isTransferring && raftDriver.isPrimary())
           this.#cluster.violation(`P1: ${host.name} keeps its lease during a primary transfer`)
-        if (raftDriver.isPrimary()) {
-          if (holder !== null)
-            this.#cluster.violation(`P1: ${holder.name} and ${host.name} hold the lease at the same time`)
-          holder = host
-        }
+        if (raftDriver.isPrimary()) holders.push(host)
       }
       if (raft.commitIndex > this.#getState(host).comparedIndex) this.#checkCommits(host, raft)
     }
+    this.#checkLeases(holders)
+  }
+
+  /** Only one node may act on the outside. Leases overlap only if a one-way firewall made a live primary look dead. */
+  #checkLeases(holders: readonly Host[]): void {
+    const { hosts, network } = this.#cluster
+    const getParts = (host: Host) => host.incarnation!.replica.parts
+    const getTerm = (host: Host): number => getParts(host).raftDriver.raft.term
+    if (!network.isHealthy)
+      for (const holder of holders)
+        if (hosts.some(({ id }) => network.isRejected(id, holder.id) && !network.isRejected(holder.id, id)))
+          this.#firewalledTerms.add(getTerm(holder))
+    if (holders.length < 2) return
+    const names = holders.map(({ name }) => name).join(' and ')
+    const [newest, ...older] = holders.toSorted((one, other) => getTerm(other) - getTerm(one))
+    if (
+      getParts(newest!).log.isExclusivePrimary() ||
+      !older.every((host) => this.#firewalledTerms.has(getTerm(host)))
+    )
+      this.#cluster.violation(`P1: ${names} hold the lease at the same time`)
   }
 
   started(host: Host, incarnation: SimIncarnation): void {

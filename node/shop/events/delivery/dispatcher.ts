@@ -169,8 +169,8 @@ export class Dispatcher<Attempt> {
     }
     if (this.#term === null) return
     this.#syncSubscriptions(readers)
-    // Without the lease, another node may be sending already.
-    if (!log.isPrimary()) return
+    // Otherwise another node may be sending already, or still.
+    if (!log.isExclusivePrimary()) return
     for (const reader of readers) {
       const subscription = this.#subscriptions.get(reader.name)
       if (subscription === undefined) continue

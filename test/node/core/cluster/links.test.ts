@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
-import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { startCluster, stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 
 /** A stand-in for the list of API keys. */
@@ -128,4 +128,19 @@ test('a partitioned minority stays in service, but does not treat its settings a
   await cluster.runFor(11_000)
   expect(cluster.up.map(({ api }) => api.settings.isCurrent())).toEqual([true, true, false, true, false])
   expect(cluster.up.filter(({ api }) => !api.cluster.ready().ready)).toEqual([])
+})
+
+test('a successor does not act on the outside while a primary that only looks dead has its lease', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  await cluster.waitForVoters()
+  const [old, witness, third] = cluster.hosts as [Host, Host, Host]
+  await cluster.makePrimary(old)
+  cutLinks(cluster, 'n1-n3')
+  await cluster.waitFor('n3 loses the primary', () => third.parts.raftDriver.raft.primary === null)
+  cutLinks(cluster, 'n2>n1', 'reject')
+  await cluster.waitFor('a successor', () => [witness, third].some(({ parts }) => parts.log.isPrimary()))
+  const { log } = (witness.parts.log.isPrimary() ? witness : third).parts
+  expect(old.parts.log.isPrimary()).toBe(true)
+  await cluster.waitFor('it is exclusive', () => log.isExclusivePrimary())
+  expect(old.parts.log.isPrimary()).toBe(false)
 })

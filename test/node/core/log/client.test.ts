@@ -41,7 +41,7 @@ function client(errors: readonly SoukError[], hasPrimary = true, voters = ['othe
       changed: new Emitter(),
     },
     members: { list: () => [{ level: 1 }] },
-    raftDriver: { applied: new Emitter() },
+    raftDriver: { changed: new Emitter(), applied: new Emitter() },
     shop: { replaced: new Emitter() },
     failureDetector: { alive: () => true },
     random: { next: () => 0 },
@@ -138,7 +138,7 @@ test('a read abandons an unresponsive primary as soon as a new one is known', as
     selfId: 'me' as MemberId,
     clock,
     rpc: { request, handle: () => undefined },
-    raftDriver: { raft: { role: 'follower' }, halted: null, applied: new Emitter() },
+    raftDriver: { raft: { role: 'follower' }, halted: null, changed: new Emitter(), applied: new Emitter() },
     shop: { replaced: new Emitter() },
     primaryTracker: {
       primary: () => ({ id: primary, term: 1 }),
@@ -168,7 +168,15 @@ test('a command whose index is covered by a snapshot has an unknown outcome and 
   const raft = { role: 'primary', hasCommittedInTerm: false }
   let places = 4
   const propose = async () => await Promise.resolve({ index: (places += 1), term: 1 })
-  const raftDriver = { raft, halted: null, diskFull: null, appliedIndex: 3, applied: new Emitter(), propose }
+  const raftDriver = {
+    raft,
+    halted: null,
+    diskFull: null,
+    appliedIndex: 3,
+    changed: new Emitter(),
+    applied: new Emitter(),
+    propose,
+  }
   const log = new LogClient({
     clock,
     raftDriver,
@@ -196,7 +204,7 @@ test.for([
 ] as const)('whether the members %j support a command of level 11', ([members, expected]) => {
   const log = new LogClient({
     members: { list: () => members },
-    raftDriver: { applied: new Emitter() },
+    raftDriver: { changed: new Emitter(), applied: new Emitter() },
     rpc: { handle: () => undefined },
     shop: { replaced: new Emitter() },
     primaryTracker: { changed: new Emitter() },

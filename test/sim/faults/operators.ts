@@ -219,7 +219,8 @@ export class Operators {
           (known.starts === incarnation.starts
             ? known.age > incarnation.age
             : known.starts > incarnation.starts)
-        return isNewer && other.isUp && !other.isPaused && !other.isRolledBack
+        const staysUp = other.isUp && !other.running.disk.hasLostFiles
+        return isNewer && staysUp && !other.isPaused && !other.isRolledBack
       })
     )
   }

@@ -139,6 +139,11 @@ export class FaultyDisk {
     this.#options.clock.timer(1_000, () => this.#onLoss?.())
   }
 
+  /** Whether the files are deleted, so that the node is about to stop. */
+  get hasLostFiles(): boolean {
+    return this.#onLoss !== null
+  }
+
   /** Cancels the pending write fault and file deletion. */
   clearFaults(): void {
     this.#onLoss = null

@@ -5,6 +5,7 @@ import type { BookedDocument } from '../../sim/checkers/books.ts'
 import { drawTransition } from '../../sim/clients/transitions.ts'
 import type { Kind, OrderSeen } from '../history.ts'
 import type { OperationResult } from './client.ts'
+import { omitHoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { toBookedDocument, toMoney, type BodyKind, type InvoiceDocument } from './responses.ts'
 import type { StaffOptions } from './store-manager.ts'
@@ -29,7 +30,7 @@ export class Cashier {
     while (!isOver()) {
       await sleep(random.between(thinkMinMs, thinkMaxMs))
       const { attempt } = await this.#send('order.list', '/api/admin/orders?limit=20', {}, 'orders')
-      const placed = (attempt.output.orders ?? []).filter(({ number }) => number !== null)
+      const placed = omitHoarded(attempt.output.orders).filter(({ number }) => number !== null)
       if (placed.length === 0) continue
       const order = random.pick(placed)
       for (let left = 1 + random.below(4); left > 0 && !isOver(); left -= 1) await this.#change(order)

@@ -7,6 +7,13 @@ import type { ChaosShopper } from './shopper.ts'
 export const hoarded = { handle: 'poster', sku: 'POSTER', quantity: 200 }
 const thinkMs = 1_000
 
+/** Leaves out the hoarder's orders. If anybody paid or shipped them, it could rightly buy all stock. */
+export function omitHoarded<
+  Order extends { readonly lines: readonly { sku: string | null; quantity: number }[] },
+>(orders: readonly Order[] = []): Order[] {
+  return orders.filter(({ lines }) => !lines.some(({ sku, quantity }) => sku === hoarded.sku && quantity > 1))
+}
+
 /** Orders under ever new guest identities from one IP address. */
 export class Hoarder {
   readonly #createShopper: (name: string, ip: string) => ChaosShopper
@@ -29,7 +36,7 @@ export class Hoarder {
 
   /** Orders all stock, then half of it, and so on. Then a customer in another network orders one unit. */
   async #hoard(pauseMs: number, isOver: () => boolean): Promise<void> {
-    for (let quantity = hoarded.quantity; quantity > 0 && !isOver(); quantity >>= 1) {
+    for (let quantity = hoarded.quantity; quantity > 1 && !isOver(); quantity >>= 1) {
       await this.#self.buyAsNewGuest(hoarded.sku, quantity)
       await sleep(pauseMs)
     }

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../harness/cluster.ts'
 import type { Kind, RecordedRequest } from '../history.ts'
 import type { OperationResult } from './client.ts'
+import { omitHoarded } from './hoarder.ts'
 import type { Request } from './http.ts'
 import { toMoney, type OrderDocument } from './responses.ts'
 import type { StaffOptions } from './store-manager.ts'
@@ -63,7 +64,7 @@ export class Payer {
     const { random, cluster } = this.#options
     const staff = { token: cluster.adminToken }
     const list = await this.#send('order.list', '/api/admin/orders?status=placed&limit=10', staff)
-    const orders = (list.response.json as { items?: OrderDocument[] } | null)?.items ?? []
+    const orders = omitHoarded((list.response.json as { items?: OrderDocument[] } | null)?.items)
     if (orders.length === 0) return 'no order is unpaid'
     const { id } = random.pick(orders)
     const { response } = await this.#send('order.read', `/api/admin/orders/${id}`, staff)

@@ -13,7 +13,8 @@ const lagMsMax = 30_000
 function isRoutine(input: RaftInput, raft: Raft): boolean {
   if (input.kind !== 'message') return input.kind !== 'peer-gone' && input.kind !== 'snapshot-installed'
   const { kind, term } = input.message
-  return kind === 'pre-vote' || (term === raft.term && kind !== 'vote' && kind !== 'timeout-now')
+  if (kind === 'pre-vote') return input.from !== raft.primary
+  return term === raft.term && kind !== 'vote' && kind !== 'timeout-now'
 }
 
 /**

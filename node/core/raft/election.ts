@@ -81,10 +81,14 @@ function preCampaign(core: RaftState): void {
     campaign(core, false)
     return
   }
+  for (const to of otherVoters(core)) requestPreVote(core, to)
+}
+
+/** Sends a pre-vote request, if this member is a pre-candidate and `to` is a voter that has not replied. */
+export function requestPreVote(core: RaftState, to: MemberId): void {
+  if (core.role !== 'pre-candidate' || !core.isVoter(to) || core.votes.has(to)) return
   const { lastIndex, lastTerm } = core.log
-  for (const to of otherVoters(core)) {
-    core.send(to, { kind: 'pre-vote', term: core.term + 1, lastIndex, lastTerm })
-  }
+  core.send(to, { kind: 'pre-vote', term: core.term + 1, lastIndex, lastTerm })
 }
 
 /** Starts an election. With `transfer` (the primary asked for it), voters vote even though the primary is alive. */
@@ -143,6 +147,8 @@ export function peerGone(core: RaftState, member: MemberId): void {
 
 /** Grants a pre-vote if no primary was heard from recently and the candidate's log is up to date. */
 export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKind<'pre-vote'>): void {
+  // A primary does not campaign, so it has stepped down and has no lease, however late its last heartbeat arrived.
+  if (from === core.primary && message.term > core.term) peerGone(core, from)
   const granted =
     message.term > core.term && !isSticky(core) && core.log.isUpToDate(message.lastIndex, message.lastTerm)
   const term = granted ? message.term : core.term
@@ -235,6 +241,8 @@ export function checkQuorum(core: RaftState): void {
   // A voter that is being removed has no progress record, so assume that it is active.
   const mayBeActive = (voter: MemberId): boolean => isActive(voter) || !core.progress.has(voter)
   const canRevert = core.hasCommittedInTerm && isMajority(core.configs.committed.voters, mayBeActive)
-  if (canRevert) revertConfig(core)
-  else becomeFollower(core, core.term, null)
+  if (canRevert) return revertConfig(core)
+  becomeFollower(core, core.term, null)
+  // An election timeout has passed already, and this member's log may be the only one that can win.
+  core.fireElectionIn(1)
 }

@@ -1,6 +1,13 @@
 import { assert } from '../../util/errors.ts'
 import type { LogIndex, MemberId, Term } from '../../util/ids.ts'
-import { checkQuorum, peerGone, setCanLead, tickElection, ticksUntilElection } from './election.ts'
+import {
+  checkQuorum,
+  peerGone,
+  requestPreVote,
+  setCanLead,
+  tickElection,
+  ticksUntilElection,
+} from './election.ts'
 import { onMessage } from './messages.ts'
 import { changeConfig, propose } from './proposals.ts'
 import {
@@ -180,8 +187,10 @@ function handleInput(core: RaftState, input: RaftInput): void {
     case 'snapshot-installed':
       return onSnapshotInstalled(core, input.index, input.term, input.config)
     case 'peer-connected':
+      requestPreVote(core, input.member)
+      return restartProgress(core, input.member, true)
     case 'peer-disconnected':
-      return restartProgress(core, input.member, input.kind === 'peer-connected')
+      return restartProgress(core, input.member, false)
     default:
       return input satisfies never
   }

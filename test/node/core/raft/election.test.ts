@@ -65,6 +65,17 @@ describe('campaigning', () => {
     expect(other.to('n2')).toEqual([{ kind: 'pre-vote-reply', term: 9, granted: true }])
   })
 
+  test('a pre-candidate repeats its request to a voter that connects, unless that voter has replied', () => {
+    const solo = new Solo({ config: parseConfig('n1 n2 n3', 'n4') })
+    const connect = (name: string) => solo.step({ kind: 'peer-connected', member: memberId(name) }).messages
+    expect(connect('n2')).toEqual([])
+    solo.tick(10)
+    solo.receive('n3', { kind: 'pre-vote-reply', term: 0, granted: false })
+    expect(['n2', 'n3', 'n4'].flatMap(connect)).toEqual([
+      { to: 'n2', message: { kind: 'pre-vote', term: 1, lastIndex: 0, lastTerm: 0 } },
+    ])
+  })
+
   test('section 3.4: term and vote are persisted in the step that requests votes', () => {
     const solo = new Solo({ config: three })
     solo.tick(10)
@@ -177,6 +188,14 @@ describe('check quorum', () => {
     expect(solo.raft.primary).toBeNull()
   })
 
+  test('a primary that lost its quorum campaigns without waiting for a second timeout', () => {
+    const solo = new Solo({ config: three })
+    solo.becomePrimary('n2')
+    solo.tick(20)
+    solo.tick()
+    expect(solo.kinds()).toEqual(['pre-vote', 'pre-vote'])
+  })
+
   test('a primary stays while one of two followers replies', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
@@ -204,6 +223,18 @@ describe('fast failover', () => {
     solo.receive('n2', heartbeat(1))
     solo.step(gone('n2'))
     expect(solo.kinds()).toEqual(['pre-vote', 'pre-vote'])
+  })
+
+  test.each([
+    ['the primary, which has therefore stepped down', 'n2', 2, null],
+    ['the primary, delayed from before its election', 'n2', 1, 'n2'],
+    ['another member', 'n3', 2, 'n2'],
+  ])('a pre-vote right after a heartbeat, from %s', (_, from, term, primary) => {
+    const solo = new Solo({ config: three })
+    solo.receive('n2', heartbeat(1))
+    solo.receive(from, { kind: 'pre-vote', term, lastIndex: 1, lastTerm: 1 })
+    expect(solo.to(from).at(-1)).toMatchObject({ kind: 'pre-vote-reply', granted: primary === null })
+    expect(solo.raft.primary).toBe(primary)
   })
 
   test('a report about another member changes nothing', () => {

@@ -122,7 +122,7 @@ const projects: readonly Project[] = [
     name: 'clusters',
     globs: [
       '{processes,browser}/**',
-      'node/core/network/{dual-stack,probe,pending-connections,transport}.test.ts',
+      'node/core/network/{dual-stack,probe,pending-connections,stalled-connections,transport}.test.ts',
     ],
     isQuick: false,
     ...withDeadlines,

@@ -161,7 +161,9 @@ export class Link {
       case 'relay':
         return this.#host.relay(this, frame)
       case 'ping':
-        return void this.#pipe.send({ kind: 'pong' })
+        this.#pipe.send({ kind: 'pong' })
+        // If a busy node responded to a later probe first, the peer would drop this connection as stalled.
+        return this.flush()
       case 'pong':
         return
       case 'request':

@@ -4,40 +4,39 @@
  */
 
 import type { CancelTimer, Clock } from '../../util/clock.ts'
-import type { MemberId } from '../../util/ids.ts'
 import type { ProbeResult } from './port.ts'
-import type { Peer } from './reconnect.ts'
 
 /** The interval between probes. They overlap, because each may wait for a packet that was dropped. */
-const intervalMs = 250
-/** How many probes one outage gets, which is a minute's worth. After that, the reconnect backoff finds the member. */
-const probesMax = 240
-/** How long the old connections get after a response, because a member that resumes may respond to the probe first. */
+const tickMs = 250
+/** After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks` ticks. */
+const fastTicksMax = 240
+const slowTicks = 4
+/** How long an old connection gets after a response, because a member that resumes may respond to the probe first. */
 const graceMs = 100
 
-type PathMonitorOptions = {
+type PathMonitorOptions<Target> = {
   readonly clock: Pick<Clock, 'timer'>
-  /** Returns the members from which no direct connection has received anything for a while. */
-  readonly listSilent: () => readonly Peer[]
+  /** Returns what may be waiting for a retransmission, such as a connection, each with its member's p2p address. */
+  readonly listStalled: () => ReadonlyMap<Target, string>
   readonly probe: (p2p: string) => Promise<ProbeResult>
-  /** Called once per outage, when a member responds to a probe and stays silent otherwise. */
-  readonly onHealed: (peer: MemberId) => void
+  /** Called when the member responds to a probe and the target stays stalled. `wasUnreachable`: the probe before got no response. */
+  readonly onReachable: (target: Target, wasUnreachable: boolean) => void
 }
 
-type Outage = { probesLeft: number; isHealed: boolean }
+type Outage = { ticks: number; probes: number; lastSuccessfulProbe: number; isMemberPaused: boolean }
 
-/** Probes silent members until one probe connects. A paused member does not respond to it, and so keeps its connections. */
-export class PathMonitor {
-  readonly #options: PathMonitorOptions
-  #outages = new Map<MemberId, Outage>()
+/** Probes the member behind each stalled target. A paused member does not respond, and so keeps its connections. */
+export class PathMonitor<Target> {
+  readonly #options: PathMonitorOptions<Target>
+  #outages = new Map<Target, Outage>()
   #cancel: CancelTimer = () => undefined
 
-  constructor(options: PathMonitorOptions) {
+  constructor(options: PathMonitorOptions<Target>) {
     this.#options = options
   }
 
   start(): void {
-    this.#cancel = this.#options.clock.timer(intervalMs, () => {
+    this.#cancel = this.#options.clock.timer(tickMs, () => {
       this.start()
       this.#tick()
     })
@@ -51,24 +50,32 @@ export class PathMonitor {
   #tick(): void {
     const earlier = this.#outages
     this.#outages = new Map()
-    for (const peer of this.#options.listSilent()) {
-      const outage = earlier.get(peer.id) ?? { probesLeft: probesMax, isHealed: false }
-      this.#outages.set(peer.id, outage)
-      if (outage.probesLeft > 0) void this.#probe(peer, outage)
+    for (const [target, p2p] of this.#options.listStalled()) {
+      const outage = earlier.get(target) ?? {
+        ticks: 0,
+        probes: 0,
+        lastSuccessfulProbe: 0,
+        isMemberPaused: false,
+      }
+      this.#outages.set(target, outage)
+      outage.ticks += 1
+      const isDue = outage.ticks <= fastTicksMax || outage.ticks % slowTicks === 0
+      // Probes would fill the accept queue of a paused member. When it resumes, its own monitor takes over.
+      if (isDue && !outage.isMemberPaused) void this.#probe(target, p2p, outage)
     }
   }
 
-  async #probe({ id, p2p }: Peer, outage: Outage): Promise<void> {
-    const { clock, probe, listSilent, onHealed } = this.#options
-    outage.probesLeft -= 1
+  async #probe(target: Target, p2p: string, outage: Outage): Promise<void> {
+    const { clock, probe, listStalled, onReachable } = this.#options
+    const number = ++outage.probes
     const result = await probe(p2p)
-    if (result === 'refused' || result === 'unknown') return
-    outage.probesLeft = 0
-    if (result === 'unresponsive') return
+    outage.isMemberPaused = result === 'unresponsive'
+    if (result !== 'open') return
+    const wasUnreachable = number > outage.lastSuccessfulProbe + 1
+    outage.lastSuccessfulProbe = Math.max(number, outage.lastSuccessfulProbe)
     clock.timer(graceMs, () => {
-      if (this.#outages.get(id) !== outage || outage.isHealed) return
-      outage.isHealed = listSilent().some((peer) => peer.id === id)
-      if (outage.isHealed) onHealed(id)
+      if (this.#outages.get(target) === outage && listStalled().has(target))
+        onReachable(target, wasUnreachable)
     })
   }
 }

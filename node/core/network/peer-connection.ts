@@ -5,6 +5,9 @@ import type { Hello } from './handshake.ts'
 import type { Link } from './link.ts'
 import type { Lane, PeerInfo } from './port.ts'
 
+/** A connection is pinged after this many liveness checks without data. On one that is in use, a heartbeat arrives sooner. */
+export const pingAfterTicks = 3
+
 /** One inbound or outbound connection to a peer, direct or relayed. A peer may have several. */
 export class PeerConnection {
   readonly peer: MemberId
@@ -41,6 +44,11 @@ export class PeerConnection {
   /** Records that bytes arrived, even if they do not complete a frame. */
   markActive(): void {
     this.idleTicks = 0
+  }
+
+  /** Whether nothing has arrived although a ping was sent at least one liveness check ago. */
+  get isStalled(): boolean {
+    return this.idleTicks > pingAfterTicks
   }
 
   get ready(): boolean {

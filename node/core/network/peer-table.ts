@@ -323,15 +323,17 @@ export class PeerTable {
     return new SoukError('invalid-request', reason)
   }
 
-  /** Returns the given stream of the newest open connection, or null. Older connections may predate a restart of the peer. */
+  /** Returns the stream on which to send to a peer, or null: the direct one, unless it is stalled and a circuit has opened since. */
   openLink(to: MemberId, lane: Lane): Link | null {
+    const direct = this.directLink(to, lane)
+    if (direct !== null && !direct.connection.isStalled) return direct
     const connection = this.connections(to).findLast(({ open }) => open)
     return connection?.links.get(lane) ?? null
   }
 
-  /** Returns the given stream of the newest open direct connection to `to`, for sending relay frames. Null if there is none. */
-  relayLink(to: MemberId, lane: Lane): Link | null {
-    const connection = this.directConnections(to).findLast(({ open }) => open)
+  /** Returns the given stream of the newest open direct connection, or null. Older ones may predate a restart of the peer. */
+  directLink(to: MemberId, lane: Lane): Link | null {
+    const connection = this.connections(to).findLast(({ open, relay }) => open && relay === null)
     return connection?.links.get(lane) ?? null
   }
 

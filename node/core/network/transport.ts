@@ -44,13 +44,16 @@ import type {
 } from './port.ts'
 import { probe } from './probe.ts'
 import { Reconnector, type Peer } from './reconnect.ts'
-import { Router, isSilent } from './relay/router.ts'
+import { Router } from './relay/router.ts'
 import { notSentError } from './requests.ts'
 
 export { createIdentity } from './identity.ts'
 
 /** Interval for pinging idle connections and reopening lost gossip streams. */
 const maintenanceIntervalMs = 5_000
+
+/** What may wait for TCP's next retransmission: a connection, or the dial to a member that has none. */
+type Stalled = PeerConnection | MemberId
 
 type TransportOptions = {
   identity: { readonly memberId: MemberId; readonly privateKey: Uint8Array }
@@ -94,7 +97,7 @@ class Libp2pTransport implements Transport {
   readonly #dials = new Map<string, Promise<PeerConnection>>()
   /** Cancels the in-flight dial to each member. */
   readonly #memberDials = new Map<MemberId, AbortController>()
-  readonly #paths: PathMonitor
+  readonly #paths: PathMonitor<Stalled>
   #node: Libp2pNode | null = null
   #gossip: Gossip | null = null
   #cancelMaintenance: CancelTimer = () => undefined
@@ -137,9 +140,13 @@ class Libp2pTransport implements Transport {
     })
     this.#paths = new PathMonitor({
       clock,
-      listSilent: () => this.#listSilent(),
+      listStalled: () => this.#listStalled(),
       probe: (p2p) => this.probe(p2p),
-      onHealed: (peer) => this.#redial(peer),
+      onReachable: (stalled, wasUnreachable) => {
+        if (typeof stalled !== 'string') this.#drop(stalled)
+        // Otherwise the dial has lost no packet, and is about to succeed.
+        else if (wasUnreachable) this.#redial(stalled)
+      },
     })
   }
 
@@ -284,21 +291,28 @@ class Libp2pTransport implements Transport {
     return entry
   }
 
-  #listSilent(): Peer[] {
+  #listStalled(): Map<Stalled, string> {
     const { peers, disconnected } = this.#reconnector
-    return peers.filter(({ id }) => {
+    const stalled = new Map<Stalled, string>()
+    for (const { id, p2p } of peers) {
       const connections = this.#table.directConnections(id)
       // A member that is being dialed for the first time has no outage.
-      return connections.length === 0 ? disconnected.includes(id) : connections.every(isSilent)
-    })
+      if (connections.length === 0 && disconnected.includes(id)) stalled.set(id, p2p)
+      // Each connection backs off by itself, so one that works says nothing about another.
+      for (const connection of connections) if (connection.isStalled) stalled.set(connection, p2p)
+    }
+    return stalled
   }
 
-  /** Replaces the connections and the dial that wait for TCP's next retransmission. */
+  #drop(connection: PeerConnection): void {
+    const reason = 'a connection is stalled although its peer is reachable; it is dropped'
+    this.#table.throttled.log('info', { peer: connection.peer }, reason, connection.peer)
+    this.#connections.abort(connection, reason)
+  }
+
   #redial(peer: MemberId): void {
     this.#reconnector.onReachable(peer)
     this.#memberDials.get(peer)?.abort()
-    for (const connection of this.#table.directConnections(peer).filter(isSilent))
-      this.#connections.abort(connection, 'the path works again, but this connection is silent')
   }
 
   #joinGossip(): void {

@@ -68,7 +68,7 @@ export class Circuits {
   #forward(lane: Lane, frame: RelayFrame): boolean {
     const { table } = this.#options
     const { from, to } = frame
-    const result = table.relayLink(to, lane)?.send(frame)
+    const result = table.directLink(to, lane)?.send(frame)
     if (result === undefined || result === 'closed') return false
     if (result !== 'queued')
       table.throttled.log('warn', { from, to, result }, 'a relayed frame was dropped', to)
@@ -117,7 +117,7 @@ export class Circuits {
   #createPipe(circuit: Circuit, lane: Lane): Pipe {
     return {
       send: (frame) => this.#send(circuit, lane, frame),
-      flush: () => this.#options.table.relayLink(circuit.relay, lane)?.flush(),
+      flush: () => this.#options.table.directLink(circuit.relay, lane)?.flush(),
       // Does nothing: a relayed connection has no frame size limit of its own. The connection to the relay has one.
       trusted: () => undefined,
       close: () => this.#close(circuit.id),
@@ -126,7 +126,7 @@ export class Circuits {
 
   #send({ id, relay, connection }: Circuit, lane: Lane, payload: Frame | null): PipeResult {
     const { selfId, table } = this.#options
-    const link = this.#circuits.has(id) ? table.relayLink(relay, lane) : null
+    const link = this.#circuits.has(id) ? table.directLink(relay, lane) : null
     return link?.send({ kind: 'relay', from: selfId, to: connection.peer, circuit: id, payload }) ?? 'closed'
   }
 

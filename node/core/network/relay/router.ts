@@ -8,7 +8,7 @@ import type { MemberId } from '../../../util/ids.ts'
 import { alignedDelayMs } from '../../../util/timing.ts'
 import type { RelayFrame } from '../frames.ts'
 import type { Link } from '../link.ts'
-import type { PeerConnection } from '../peer-connection.ts'
+import { pingAfterTicks, type PeerConnection } from '../peer-connection.ts'
 import type { PeerTable } from '../peer-table.ts'
 import { Circuits, type Circuit } from './circuits.ts'
 
@@ -22,8 +22,6 @@ const tickMs = 500
  * interval grows too, so an unchanged check would mistake healthy links for idle ones and ping them.
  */
 const membersAtFullRate = 10
-/** A connection is pinged after this many checks without data. On a healthy one, a heartbeat arrives sooner. */
-const pingAfterTicks = 3
 /** A link counts as failed after this many checks without data, so a write can be relayed before it times out. */
 const failAfterTicks = 5
 /** How long a relayed connection stays open after the direct link recovers, so that in-flight requests can finish. */
@@ -124,7 +122,7 @@ export class Router {
   }
 
   #canRelay(member: MemberId): boolean {
-    return (this.#routes.get(member)?.upTicks ?? 0) > 0 && this.#table.relayLink(member, 'main') !== null
+    return (this.#routes.get(member)?.upTicks ?? 0) > 0 && this.#table.directLink(member, 'main') !== null
   }
 
   #openCircuit(peer: MemberId, route: Route): void {
@@ -139,17 +137,12 @@ export class Router {
   }
 }
 
-/** Returns whether a connection has received nothing for longer than a healthy one would. */
-export function isSilent({ idleTicks }: PeerConnection): boolean {
-  return idleTicks >= pingAfterTicks
-}
-
 /** Runs one liveness check: increments `idleTicks`, pings if due, and returns whether the connection is alive. */
 function pollLiveness(connection: PeerConnection): boolean {
   const link = connection.links.get('main')
   // A direct connection is not checked until the peer has proved the cluster secret. The handshake timeout covers that.
   if (connection.relay === null && link?.hasProof !== true) return true
   connection.idleTicks += 1
-  if (connection.open && isSilent(connection)) link?.send({ kind: 'ping' })
+  if (connection.open && connection.idleTicks >= pingAfterTicks) link?.send({ kind: 'ping' })
   return connection.idleTicks < failAfterTicks
 }

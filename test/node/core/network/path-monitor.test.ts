@@ -3,16 +3,19 @@
 import { expect, test } from 'vitest'
 import { PathMonitor } from '../../../../node/core/network/path-monitor.ts'
 import type { ProbeResult } from '../../../../node/core/network/port.ts'
-import { parseMemberId } from '../../../../node/util/ids.ts'
 import { pause } from '../../../../node/util/timing.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
 const probeTimeoutMs = 500
 
-/** Monitors one member, which is silent in the given interval. `respond` gets the time at which a probe is sent. */
+/**
+ * Monitors one target, which is stalled in the given interval. `respond` gets the time at which a probe is sent. As in the
+ * transport, a connection is dropped at the first report, and a dial is repeated if the member was unreachable.
+ */
 async function monitor(
   [silentFromMs, silentUntilMs]: readonly [number, number],
   respond: (sentMs: number) => readonly [ProbeResult, afterMs: number],
+  target: 'connection' | 'dial' = 'connection',
 ): Promise<{ probes: number; healedMs: number[] }> {
   const scheduler = new Scheduler()
   const clock = new SimClock(scheduler)
@@ -21,15 +24,21 @@ async function monitor(
   const seen = { probes: 0, healedMs: [] as number[] }
   new PathMonitor({
     clock,
-    listSilent: () =>
-      nowMs() >= silentFromMs && nowMs() < silentUntilMs ? [{ id: parseMemberId('aaa'), p2p: 'a:1' }] : [],
+    listStalled: () => {
+      const isDropped = target === 'connection' && seen.healedMs.length > 0
+      return new Map(
+        nowMs() >= silentFromMs && nowMs() < silentUntilMs && !isDropped ? [[target, 'a:1']] : [],
+      )
+    },
     probe: async () => {
       seen.probes += 1
       const [result, afterMs] = respond(nowMs())
       await pause(clock, afterMs)
       return result
     },
-    onHealed: () => void seen.healedMs.push(nowMs()),
+    onReachable: (_, wasUnreachable) => {
+      if (target === 'connection' || wasUnreachable) seen.healedMs.push(nowMs())
+    },
   }).start()
   await scheduler.runFor(Math.min(silentUntilMs + 1_000, 120_000))
   return seen
@@ -42,14 +51,13 @@ test.for([
   const cutsMs = [...Array.from({ length: 70 }, (_, index) => 300 + 50 * index), 7_000, 30_000, 60_000]
   const slow: string[] = []
   for (const cutMs of cutsMs)
-    for (const silentFromMs of [1_000, 1_500]) {
+    for (const silentFromMs of [1_500, 2_000]) {
       // Linux retransmits after 200 ms, and then doubles the interval.
       let retransmittedMs = 200
       while (retransmittedMs < cutMs) retransmittedMs = 2 * retransmittedMs + 200
       const { healedMs } = await monitor([silentFromMs, retransmittedMs], (sentMs) =>
         sentMs < cutMs ? [result, afterMs] : ['open', 1],
       )
-      expect(healedMs.length).toBeLessThanOrEqual(1)
       const [backMs = retransmittedMs] = healedMs
       if (backMs < cutMs || backMs > cutMs + 1_000) slow.push(`${cutMs} ms: back at ${backMs} ms`)
     }
@@ -66,6 +74,27 @@ test('a member that resumes keeps its connections, although it responds to a pro
   expect((await monitor([0, 450], (sentMs) => ['open', 400 - sentMs])).healedMs).toEqual([])
 })
 
-test('a member that is gone gets probes for a minute', async () => {
-  expect(await monitor([0, Infinity], () => ['refused', 1])).toEqual({ probes: 240, healedMs: [] })
+test('a member that is gone gets four probes a second for a minute, and then one', async () => {
+  expect(await monitor([0, Infinity], () => ['refused', 1])).toEqual({ probes: 240 + 60, healedMs: [] })
+})
+
+test.for([
+  ['never without a cut', [], []],
+  [
+    'once after each cut',
+    [
+      [0, 900],
+      [1_400, 2_900],
+    ],
+    [1_101, 3_101],
+  ],
+  ['after a cut of more than a minute', [[0, 90_500]], [91_101]],
+] as const)('a dial is repeated %s', async ([, cuts, expectedMs]) => {
+  const isCut = (atMs: number): boolean => cuts.some(([fromMs, untilMs]) => atMs >= fromMs && atMs < untilMs)
+  const { healedMs } = await monitor(
+    [0, Infinity],
+    (sentMs) => (isCut(sentMs) ? ['unknown', probeTimeoutMs] : ['open', 1]),
+    'dial',
+  )
+  expect(healedMs).toEqual(expectedMs)
 })

@@ -13,7 +13,7 @@ async function isAccepted(
   { sender, via, from, to }: { [role in 'sender' | 'via' | 'from' | 'to']: MemberId },
 ): Promise<boolean> {
   const payload = { kind: 'proof', proof: makeProof(new SimKeyring(['first']), from, to) }
-  const link = fixture.network.node(sender)?.table.relayLink(via, 'main')
+  const link = fixture.network.node(sender)?.table.directLink(via, 'main')
   expect(link?.send({ kind: 'relay', from, to, circuit: `${from} test`, payload })).toBe('queued')
   const { table } = fixture.network.node(to)!
   return await fixture.scheduler.runUntil(
@@ -61,4 +61,25 @@ test.each([3_100, 3_600, 4_100])('after a pause of %i ms, requests take the dire
   await runFor(5_000)
   response.resolve({})
   expect(await fixture.settle(outcome)).toEqual({})
+})
+
+test('a direct link that recovers is used at once, so the relay may fail', async () => {
+  const fixture = new SimulatedFixture(1)
+  const [one, relay, other] = (await mesh(fixture, 3)) as [TestNode, TestNode, TestNode]
+  const { network, scheduler } = fixture
+  const { table } = network.node(one.id)!
+  network.cutLink(one.id, other.id)
+  network.cutLink(other.id, one.id)
+  await fixture.until(
+    () => table.openLink(other.id, 'main')?.connection.relay === relay.id,
+    'a circuit is open',
+  )
+  network.heal()
+  network.pause(relay.id)
+  // This stands in for TCP's retransmission, which the simulated network lacks.
+  table.directLink(other.id, 'main')?.send({ kind: 'ping' })
+  await scheduler.runFor(50)
+  other.handlers.respond = async () => ({})
+  const response = one.transport.request(other.id, { kind: 'snapshot-request' }, { timeoutMs: 500 })
+  expect(await fixture.settle(response)).toEqual({})
 })

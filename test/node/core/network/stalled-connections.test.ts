@@ -1,0 +1,75 @@
+/** Two members that dial each other at once keep two connections, and TCP backs off separately in each direction of each. */
+
+import { once } from 'node:events'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import { expect, onTestFinished, test } from 'vitest'
+import { parseAddress } from '../../../../node/core/network/address.ts'
+import { systemClock } from '../../../../node/process/system.ts'
+import type { Clock } from '../../../../node/util/clock.ts'
+import { Libp2pFixture } from './libp2p-fixture.ts'
+import type { TestNode } from './transport-fixture.ts'
+
+type Proxied = { readonly dialer: Socket; readonly listener: Socket }
+
+/** Returns a clock on which no timer of 5 s or more fires, so that a timeout can't be what ends a connection. */
+function createClockWithoutTimeouts(): Clock {
+  const clock = systemClock()
+  return {
+    ...clock,
+    timer: (delayMs, run) => (delayMs < 5_000 ? clock.timer(delayMs, run) : () => undefined),
+  }
+}
+
+/** Connects two nodes through proxies that hold the first dial until the second arrives. Returns the proxied connections. */
+async function connectTwice(fixture: Libp2pFixture, one: TestNode, other: TestNode): Promise<Proxied[]> {
+  const connections: Proxied[] = []
+  const handshakes: Promise<unknown>[] = []
+  const bothDialed = Promise.withResolvers<void>()
+  for (const [from, to] of [
+    [one, other],
+    [other, one],
+  ] as const) {
+    const proxy = createServer({ noDelay: true }, (dialer) => {
+      const listener = connect({ ...parseAddress(to.p2p), noDelay: true })
+      for (const [source, target] of [
+        [dialer, listener],
+        [listener, dialer],
+      ] as const) {
+        source.on('error', () => target.destroy()).on('close', () => target.destroy())
+        void bothDialed.promise.then(() => source.pipe(target))
+      }
+      if (connections.push({ dialer, listener }) === 2) bothDialed.resolve()
+    }).listen(0, '127.0.0.1')
+    onTestFinished(() => void proxy.close())
+    await once(proxy, 'listening')
+    const p2p = `127.0.0.1:${(proxy.address() as AddressInfo).port}`
+    from.transport.setPeers([{ id: to.id, p2p }])
+    handshakes.push(from.transport.dial(p2p, 60_000))
+  }
+  await Promise.all(handshakes)
+  await fixture.until(
+    () => [one, other].every(({ transport }) => transport.connected().length === 1),
+    'connected',
+  )
+  return connections
+}
+
+test.for([
+  ['in both directions', ['dialer', 'listener']],
+  ['in one direction', ['dialer']],
+] as const)('a connection that stalls %s is dropped, although another one works', async ([, stalledEnds]) => {
+  const fixture = new Libp2pFixture()
+  onTestFinished(() => fixture.close())
+  const start = () => fixture.node({ clock: createClockWithoutTimeouts() })
+  const [one, other] = [await start(), await start()]
+  const [working, stalled] = (await connectTwice(fixture, one, other)) as [Proxied, Proxied]
+
+  for (const end of stalledEnds) stalled[end].unpipe().resume()
+  await fixture.until(() => stalled.dialer.destroyed, 'the stalled connection is dropped')
+  expect(working.dialer.destroyed).toBe(false)
+  other.handlers.respond = async () => ({ index: 1 })
+  await expect
+    .poll(() => one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 1_000 }))
+    .toEqual({ index: 1 })
+  expect([...one.handlers.disconnectedFrom, ...other.handlers.disconnectedFrom]).toEqual([])
+})

@@ -9,7 +9,7 @@ import type { MessageOfKind } from './types.ts'
 
 /** After the first report that the primary is down, a voter waits a random 0 to this many ticks, then campaigns. */
 const goneSpreadTicks = 1
-/** Reports that the primary is down count as repeats if they are less than this many election timeouts apart. */
+/** Reports that the primary is down, and losses of the quorum, count as repeats if less than this many election timeouts apart. */
 const goneMemoryTimeouts = 10
 /** The initial backoff between campaigns after the primary was reported down. It doubles with each attempt. */
 const retryTicks = 2
@@ -148,7 +148,10 @@ export function peerGone(core: RaftState, member: MemberId): void {
 /** Grants a pre-vote if no primary was heard from recently and the candidate's log is up to date. */
 export function onPreVote(core: RaftState, from: MemberId, message: MessageOfKind<'pre-vote'>): void {
   // A primary does not campaign, so it has stepped down and has no lease, however late its last heartbeat arrived.
-  if (from === core.primary && message.term > core.term) peerGone(core, from)
+  if (from === core.primary && message.term > core.term) {
+    core.primary = null
+    core.fastRetries = 0
+  }
   const granted =
     message.term > core.term && !isSticky(core) && core.log.isUpToDate(message.lastIndex, message.lastTerm)
   const term = granted ? message.term : core.term
@@ -243,6 +246,8 @@ export function checkQuorum(core: RaftState): void {
   const canRevert = core.hasCommittedInTerm && isMajority(core.configs.committed.voters, mayBeActive)
   if (canRevert) return revertConfig(core)
   becomeFollower(core, core.term, null)
-  // An election timeout has passed already, and this member's log may be the only one that can win.
-  core.fireElectionIn(1)
+  // An election timeout has passed already, and this member's log may be the only one that can win. After a repeated
+  // loss it waits like the others, because its own link may be flapping.
+  if (core.tick - core.lastQuorumLossTick >= goneMemoryTimeouts * electionTicksMax) core.fireElectionIn(1)
+  core.lastQuorumLossTick = core.tick
 }

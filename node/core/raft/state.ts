@@ -67,6 +67,8 @@ export class RaftState {
   /** How often a primary was recently reported down. Repeated reports delay this member's campaign, to damp a flapping link. */
   goneStreak = 0
   lastGoneTick = 0
+  /** When this member last stepped down for lack of a quorum. */
+  lastQuorumLossTick = -Infinity
   fastRetries: number | null = null
 
   /** Each other member's replication progress. Like the fields below, it is meaningful only on the primary. */

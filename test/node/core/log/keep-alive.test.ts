@@ -87,7 +87,13 @@ test('a follower does not answer a heartbeat that waits behind a vote request', 
     from: rival.id,
     message: { kind: 'vote', term: term + 1, lastIndex, lastTerm, transfer: false },
   }
+  const preVote = {
+    kind: 'message',
+    message: { kind: 'pre-vote', term: term + 1, lastIndex, lastTerm },
+  } as const
   expect(keepAliveMessages(raft, [heartbeat], 0)).toHaveLength(1)
+  expect(keepAliveMessages(raft, [{ ...preVote, from: rival.id }, heartbeat], 0)).toHaveLength(1)
+  expect(keepAliveMessages(raft, [{ ...preVote, from: primary.id }, heartbeat], 0)).toEqual([])
   expect(keepAliveMessages(raft, [vote, heartbeat], 0)).toEqual([])
 })
 

@@ -188,12 +188,17 @@ describe('check quorum', () => {
     expect(solo.raft.primary).toBeNull()
   })
 
-  test('a primary that lost its quorum campaigns without waiting for a second timeout', () => {
+  test('a primary that lost its quorum campaigns at once, but not twice in a row', () => {
     const solo = new Solo({ config: three })
     solo.becomePrimary('n2')
     solo.tick(20)
     solo.tick()
     expect(solo.kinds()).toEqual(['pre-vote', 'pre-vote'])
+    for (const kind of ['pre-vote-reply', 'vote-reply'] as const)
+      solo.receive('n2', { kind, term: 2, granted: true })
+    expect(solo.raft.role).toBe('primary')
+    solo.tick(20)
+    expect([solo.raft.role, solo.raft.ticksUntilDue]).toEqual(['follower', 10])
   })
 
   test('a primary stays while one of two followers replies', () => {
@@ -235,6 +240,16 @@ describe('fast failover', () => {
     solo.receive(from, { kind: 'pre-vote', term, lastIndex: 1, lastTerm: 1 })
     expect(solo.to(from).at(-1)).toMatchObject({ kind: 'pre-vote-reply', granted: primary === null })
     expect(solo.raft.primary).toBe(primary)
+  })
+
+  test('a primary that steps down gets a short head start, and does not count as a flapping link', () => {
+    const solo = new Solo({ config: three })
+    solo.receive('n2', heartbeat(1))
+    solo.receive('n2', { kind: 'pre-vote', term: 2, lastIndex: 1, lastTerm: 1 })
+    expect(solo.raft.ticksUntilDue).toBe(2)
+    solo.receive('n2', heartbeat(2))
+    solo.step(gone('n2'))
+    expect(solo.kinds()).toEqual(['pre-vote', 'pre-vote'])
   })
 
   test('a report about another member changes nothing', () => {

@@ -116,7 +116,7 @@ export class Link {
   }
 
   /** Sends a frame on a best-effort basis. Callers retry or time out. */
-  send(frame: Extract<Frame, { kind: 'raft' | 'gossip' | 'ping' | 'relay' }>): PipeResult {
+  send(frame: Extract<Frame, { kind: 'raft' | 'gossip' | 'ping' | 'pong' | 'relay' }>): PipeResult {
     return this.#pipe.send(frame)
   }
 
@@ -161,9 +161,7 @@ export class Link {
       case 'relay':
         return this.#host.relay(this, frame)
       case 'ping':
-        this.#pipe.send({ kind: 'pong' })
-        // If a busy node responded to a later probe first, the peer would drop this connection as stalled.
-        return this.flush()
+        return void this.#pipe.send({ kind: 'pong' })
       case 'pong':
         return
       case 'request':

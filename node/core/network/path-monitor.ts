@@ -11,6 +11,8 @@ const tickMs = 250
 /** After this many ticks, which is a minute, the member is probably gone, and is probed only every `slowTicks` ticks. */
 const fastTicksMax = 240
 const slowTicks = 4
+/** Probing ends after this many responses. The path is then not the problem, or so lossy that a new dial would not help. */
+const responsesMax = 4
 /** How long an old connection gets after a response, because a member that resumes may respond to the probe first. */
 const graceMs = 100
 
@@ -23,7 +25,13 @@ type PathMonitorOptions<Target> = {
   readonly onReachable: (target: Target, wasUnreachable: boolean) => void
 }
 
-type Outage = { ticks: number; probes: number; lastSuccessfulProbe: number; isMemberPaused: boolean }
+type Outage = {
+  ticks: number
+  probes: number
+  responses: number
+  lastSuccessfulProbe: number
+  isMemberPaused: boolean
+}
 
 /** Probes the member behind each stalled target. A paused member does not respond, and so keeps its connections. */
 export class PathMonitor<Target> {
@@ -54,6 +62,7 @@ export class PathMonitor<Target> {
       const outage = earlier.get(target) ?? {
         ticks: 0,
         probes: 0,
+        responses: 0,
         lastSuccessfulProbe: 0,
         isMemberPaused: false,
       }
@@ -61,7 +70,8 @@ export class PathMonitor<Target> {
       outage.ticks += 1
       const isDue = outage.ticks <= fastTicksMax || outage.ticks % slowTicks === 0
       // Probes would fill the accept queue of a paused member. When it resumes, its own monitor takes over.
-      if (isDue && !outage.isMemberPaused) void this.#probe(target, p2p, outage)
+      if (isDue && !outage.isMemberPaused && outage.responses < responsesMax)
+        void this.#probe(target, p2p, outage)
     }
   }
 
@@ -71,6 +81,7 @@ export class PathMonitor<Target> {
     const result = await probe(p2p)
     outage.isMemberPaused = result === 'unresponsive'
     if (result !== 'open') return
+    outage.responses += 1
     const wasUnreachable = number > outage.lastSuccessfulProbe + 1
     outage.lastSuccessfulProbe = Math.max(number, outage.lastSuccessfulProbe)
     clock.timer(graceMs, () => {

@@ -5,7 +5,7 @@ import type { Hello } from './handshake.ts'
 import type { Link } from './link.ts'
 import type { Lane, PeerInfo } from './port.ts'
 
-/** A connection is pinged after this many liveness checks without data. On one that is in use, a heartbeat arrives sooner. */
+/** A connection is pinged after this many liveness checks without data. On a healthy one, a heartbeat or keepalive arrives sooner. */
 export const pingAfterTicks = 3
 
 /** One inbound or outbound connection to a peer, direct or relayed. A peer may have several. */

@@ -22,6 +22,8 @@ const tickMs = 500
  * interval grows too, so an unchanged check would mistake healthy links for idle ones and ping them.
  */
 const membersAtFullRate = 10
+/** The number of checks between keepalives on a connection that this node does not send on. It matches the heartbeat interval. */
+const keepaliveTicks = 2
 /** A link counts as failed after this many checks without data, so a write can be relayed before it times out. */
 const failAfterTicks = 5
 /** How long a relayed connection stays open after the direct link recovers, so that in-flight requests can finish. */
@@ -107,6 +109,9 @@ export class Router {
     // A link that just went down counts as failed at once. A new link has `failAfterTicks` checks to connect.
     route.downTicks = isUp ? 0 : route.upTicks > 0 ? failAfterTicks : route.downTicks + 1
     route.upTicks = isUp ? route.upTicks + 1 : 0
+    // This node sends on the newest connection. The peer may send on another, where its ping would wait behind its data.
+    if (route.upTicks % keepaliveTicks === 0)
+      for (const { links } of direct.slice(0, -1)) links.get('main')?.send({ kind: 'pong' })
   }
 
   #checkCircuit({ connection, relay, isOutbound }: Circuit): void {

@@ -74,6 +74,15 @@ test('a member that resumes keeps its connections, although it responds to a pro
   expect((await monitor([0, 450], (sentMs) => ['open', 400 - sentMs])).healedMs).toEqual([])
 })
 
+test('a lossy link gets few new dials, so that one of them can finish', async () => {
+  const { probes, healedMs } = await monitor(
+    [0, Infinity],
+    (sentMs) => (sentMs % 500 === 0 ? ['open', 1] : ['unknown', probeTimeoutMs]),
+    'dial',
+  )
+  expect([probes, healedMs.length]).toEqual([8, 4])
+})
+
 test('a member that is gone gets four probes a second for a minute, and then one', async () => {
   expect(await monitor([0, Infinity], () => ['refused', 1])).toEqual({ probes: 240 + 60, healedMs: [] })
 })

@@ -2,10 +2,11 @@
 
 import { expect, test } from 'vitest'
 import { makeProof } from '../../../../node/core/network/handshake.ts'
+import { pingAfterTicks } from '../../../../node/core/network/peer-connection.ts'
 import type { MemberId } from '../../../../node/util/ids.ts'
 import { SimKeyring } from '../../../sim/machines/network.ts'
 import { SimulatedFixture } from './simulated-fixture.ts'
-import { mesh, type TestNode } from './transport-fixture.ts'
+import { introduce, mesh, type TestNode } from './transport-fixture.ts'
 
 /** Sends the first frame of a circuit to the neighbor `via`, and returns whether `to` accepts the circuit. */
 async function isAccepted(
@@ -82,4 +83,22 @@ test('a direct link that recovers is used at once, so the relay may fail', async
   other.handlers.respond = async () => ({})
   const response = one.transport.request(other.id, { kind: 'snapshot-request' }, { timeoutMs: 500 })
   expect(await fixture.settle(response)).toEqual({})
+})
+
+test('a member that sends on the other of two connections needs no ping, which would wait behind its data', async () => {
+  const fixture = new SimulatedFixture(1)
+  const [sender, receiver] = [await fixture.node(), await fixture.node()]
+  await fixture.settle(
+    Promise.all([sender.transport.dial(receiver.p2p, 1_000), receiver.transport.dial(sender.p2p, 1_000)]),
+  )
+  introduce([sender, receiver])
+  const connections = fixture.network.node(sender.id)!.table.directConnections(receiver.id)
+  expect(connections).toHaveLength(2)
+  const message = { kind: 'heartbeat', term: 1, commitIndex: 0, round: 1 } as const
+  const isPinged = (): boolean => connections.some(({ idleTicks }) => idleTicks >= pingAfterTicks)
+  for (let count = 0; count < 50; count += 1) {
+    for (const { links } of connections) links.get('main')?.send({ kind: 'raft', message })
+    receiver.transport.send(sender.id, message)
+    expect(await fixture.scheduler.runUntil(isPinged, 100)).toBe(false)
+  }
 })

@@ -1,12 +1,13 @@
-/** Two members that dial each other at once keep two connections, and TCP backs off separately in each direction of each. */
+/** The real transport gives up connections and dials that wait for TCP, which backs off separately in each direction of each. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { parseAddress } from '../../../../node/core/network/address.ts'
+import { createIdentity } from '../../../../node/core/network/identity.ts'
 import { systemClock } from '../../../../node/process/system.ts'
 import type { Clock } from '../../../../node/util/clock.ts'
-import { Libp2pFixture } from './libp2p-fixture.ts'
+import { Libp2pFixture, freePort } from './libp2p-fixture.ts'
 import type { TestNode } from './transport-fixture.ts'
 
 type Proxied = { readonly dialer: Socket; readonly listener: Socket }
@@ -72,4 +73,26 @@ test.for([
     .poll(() => one.transport.request(other.id, { kind: 'read-index' }, { timeoutMs: 1_000 }))
     .toEqual({ index: 1 })
   expect([...one.handlers.disconnectedFrom, ...other.handlers.disconnectedFrom]).toEqual([])
+})
+
+test('a dial that hangs is canceled when the member responds to probes again', async () => {
+  const fixture = new Libp2pFixture()
+  onTestFinished(() => fixture.close())
+  const { transport, log } = await fixture.node()
+  const port = await freePort()
+  const probe = vi.spyOn(transport, 'probe').mockResolvedValue('unknown')
+  transport.setPeers([{ id: createIdentity().memberId, p2p: `127.0.0.1:${port}` }])
+  await fixture.until(() => probe.mock.calls.length > 0, 'the member is probed')
+  const silent = createServer((socket) => socket.on('error', () => socket.destroy()).resume()).listen(
+    port,
+    '127.0.0.1',
+  )
+  onTestFinished(() => void silent.close())
+  await once(silent, 'connection')
+
+  log.length = 0
+  probe.mockResolvedValue('open')
+  const findFailure = () => log.find(({ message }) => message === 'a dial failed')
+  await fixture.until(() => findFailure() !== undefined, 'the dial ends')
+  expect(findFailure()?.data['reason']).toContain('AbortError')
 })

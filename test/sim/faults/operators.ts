@@ -178,11 +178,15 @@ export class Operators {
     if (host === undefined || !host.hasData) return false
     this.#scene.note(`copies the disk of ${host.name}`)
     const members = new Set(host.stores.shop.members.all().map(({ id }) => id))
+    const { log } = host.stores
+    const incarnation = { ...log.incarnation() }
+    // That is the durable age, but the copy also has the ages that still wait for their fsync.
+    while (log.hasIncarnation({ id: incarnation.id, age: incarnation.age + 1 })) incarnation.age += 1
     const copy = {
       host,
       id: host.id,
       images: host.image(),
-      incarnation: host.stores.log.incarnation(),
+      incarnation,
       members,
     }
     this.#rollBack(copy, rollbackAttemptsMax)

@@ -64,12 +64,22 @@ export type HttpOptions = {
 /** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
 export type Audience = 'everybody' | 'shoppers'
 
+/** What the `--https` port shows to anonymous clients. */
+export type PublicAccess = {
+  /** The origin of the public URL, which stands in for the URLs of the nodes. */
+  readonly origin: string
+  /** The value of `--public-paths`. */
+  readonly publicPaths: readonly string[]
+}
+
 /** The services that all ports of a node share. */
 export type Services = Readonly<ReturnType<typeof createServices>>
 
 /** What every handler receives. */
 export type AppContext = Services & {
   readonly audience: Audience
+  /** Null except at the `--https` port. */
+  readonly publicAccess: PublicAccess | null
   readonly app: OpenAPIHono
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n

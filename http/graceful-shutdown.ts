@@ -1,8 +1,7 @@
 import { ServerResponse, type IncomingMessage, type OutgoingHttpHeaders, type Server } from 'node:http'
-import { Server as Listener } from 'node:net'
+import { Server as Listener, type Socket } from 'node:net'
 import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promises'
 import { closeGraceMs } from './common/limits.ts'
-import type { ConnectionLimiter } from './security/connection-limiter.ts'
 
 /** At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is empty. */
 const idleIterationMs = 0.05
@@ -30,11 +29,13 @@ export async function closePort(listener: Listener): Promise<void> {
 
 /** Shuts down an HTTP server without failing requests that are in flight or in transit. */
 export class GracefulShutdown {
-  readonly #connections: ConnectionLimiter
+  readonly #connections = new Set<Socket>()
   #isLeaving = false
 
-  constructor(connections: ConnectionLimiter) {
-    this.#connections = connections
+  /** Registers a connection of the server, for which `close` waits. */
+  track(socket: Socket): void {
+    this.#connections.add(socket)
+    socket.once('close', () => this.#connections.delete(socket))
   }
 
   get isLeaving(): boolean {
@@ -53,7 +54,7 @@ export class GracefulShutdown {
     const beganMs = performance.now()
     while (this.#connections.size > 0) {
       const sinceMs = performance.now() - beganMs
-      if (sinceMs > closeGraceMs) this.#connections.closeAll()
+      if (sinceMs > closeGraceMs) this.#connections.forEach((socket) => socket.destroy())
       else if (sinceMs > idleAfterMs) server.closeIdleConnections()
       await sleep(pollIntervalMs)
     }

@@ -1,5 +1,12 @@
 import { once } from 'node:events'
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from 'node:http'
 import { createServer as createListener, type AddressInfo, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { RequestError, getRequestListener } from '@hono/node-server'
@@ -65,12 +72,34 @@ function handleAdapterError({ responses, logger }: AppContext, error: unknown): 
   return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
 
-function createHttpServer(shop: AppContext): { server: Server; shutdown: GracefulShutdown } {
-  const { loadShedder, timeouts, bodies, connections, cors } = shop
+function createRequestListener(shop: AppContext): RequestListener {
+  const { loadShedder, bodies, cors } = shop
   const serve = getRequestListener(createFetchHandler(shop), {
     errorHandler: (error: unknown) => handleAdapterError(shop, error),
   })
-  const shutdown = new GracefulShutdown(connections)
+  const cache = new ResponseCache(shop)
+  const respond = (request: IncomingMessage, response: ServerResponse): void => {
+    const isOverloaded = loadShedder.shouldShed(request.url ?? '')
+    if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
+    if (isOverloaded) loadShedder.reject(request, response)
+    else void serve(request, response)
+  }
+  return (request, response) => {
+    if (cors.handle(request, response)) return
+    if (hasBody(request)) bodies.receive(request, response, respond)
+    else respond(request, response)
+  }
+}
+
+type ServerParts = { readonly create?: (options: ServerOptions) => Server; readonly handle?: RequestListener }
+
+/** Creates a server with the node's limits and timeouts. By default it serves the app over plain HTTP. */
+export function createHttpServer(
+  shop: AppContext,
+  { create = createServer, handle = createRequestListener(shop) }: ServerParts = {},
+): { server: Server; shutdown: GracefulShutdown } {
+  const { timeouts, bodies, connections } = shop
+  const shutdown = new GracefulShutdown()
   const options = {
     ServerResponse: createResponseClass(shutdown),
     headersTimeout: timeouts.headersMs,
@@ -83,19 +112,11 @@ function createHttpServer(shop: AppContext): { server: Server; shutdown: Gracefu
     ...socketOptions,
     requireHostHeader: false,
   }
-  const cache = new ResponseCache(shop)
-  const respond = (request: IncomingMessage, response: ServerResponse): void => {
-    const isOverloaded = loadShedder.shouldShed(request.url ?? '')
-    if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
-    if (isOverloaded) loadShedder.reject(request, response)
-    else void serve(request, response)
-  }
-  const server = createServer(options, (request, response) => {
-    if (cors.handle(request, response)) return
-    if (hasBody(request)) bodies.receive(request, response, respond)
-    else respond(request, response)
+  const server = create(options).on('request', handle)
+  server.on('connection', (socket: Socket) => {
+    if (!socket.destroyed) connections.add(socket)
+    shutdown.track(socket)
   })
-  server.on('connection', (socket: Socket) => connections.add(socket))
   const sweepTimer = setInterval(() => {
     bodies.sweep()
     connections.sweep()
@@ -150,7 +171,11 @@ function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boole
 }
 
 /** Makes the server reject every request after a storage failure. It bypasses the app, which would read the databases. */
-function rejectAll({ node, connections }: AppContext, server: Server, { error, isSafeToKill }: Fence): void {
+export function rejectAll(
+  { node, connections }: AppContext,
+  server: Server,
+  { error, isSafeToKill }: Fence,
+): void {
   const problem = toProblem(error)
   const common = {
     'Souk-Node': node.self.node,

@@ -26,6 +26,7 @@ import { UsageError } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
+import { createHttpsPorts, readOwnCertificate } from './process/https.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, getImageDirectory } from './process/image-directory.ts'
 import { Keyring } from './process/keyring.ts'
@@ -42,6 +43,7 @@ import {
   systemPasswordHasher,
   systemRandom,
 } from './process/system.ts'
+import type { Certificate } from './shop/certificates/port.ts'
 import type { SendMail } from './shop/mail/port.ts'
 import { application, type ShopStores } from './shop/modules.ts'
 import type { Clock } from './util/clock.ts'
@@ -121,6 +123,7 @@ function readReloadableConfig(flags: NodeFlags) {
     adminToken: readAdminToken(flags.adminTokenFile),
     stripe: readStripeSecrets(flags),
     logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
+    certificate: readOwnCertificate(flags.https, readFile),
     smtp: loadSmtpClient(flags),
     theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
   }
@@ -168,12 +171,15 @@ class NodeProcess {
   readonly #stripe: SdkGateway | null
   readonly #node: SoukNode
   readonly #httpApp: HttpApp
+  readonly #dns = new DnsResolver(systemClock())
   readonly #skipStopDelay = Promise.withResolvers<void>()
   #smtp: SendMail | null
+  #certificate: Certificate | null
   #stopping = false
 
   constructor(flags: NodeFlags) {
-    const { keyring, adminToken, logLevel, theme, smtp, stripe } = readReloadableConfig(flags)
+    const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(flags)
+    this.#certificate = certificate
     this.#stripe = stripe && new SdkGateway(stripe, toServerConfig(flags.stripeApiUrl))
     this.#flags = flags
     this.#keyring = keyring
@@ -222,6 +228,7 @@ class NodeProcess {
         serializeEvent(event, this.#node.api.catalog.currency(), mayHaveLinks ? this.#passwordLinks : null),
       smtp: () => this.#smtp,
       composeMail: (event, audience) => this.#httpApp.composeMail(event, audience),
+      https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
       isSignedBy,
       currentTrace,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
@@ -258,7 +265,7 @@ class NodeProcess {
   }
 
   async run(): Promise<void> {
-    const { http, adminHttp, shop, publicUrl, shopUrl, nodeConfig } = this.#flags
+    const { http, https, adminHttp, shop, publicUrl, shopUrl, nodeConfig } = this.#flags
     process.on('SIGTERM', () => void this.stop('SIGTERM'))
     process.on('SIGINT', () => void this.stop('SIGINT'))
     const hadTerminal = hasTerminal()
@@ -269,9 +276,12 @@ class NodeProcess {
     process.on('uncaughtException', (error) => this.#onUnexpectedError(error, 'an unexpected error'))
     process.on('unhandledRejection', (error) => this.#onUnexpectedError(error, 'an unexpected rejection'))
     await this.#stripe?.load()
-    const servers = await this.#listen(http, adminHttp === null ? 'everybody' : 'shoppers')
+    const audience = adminHttp === null ? 'everybody' : 'shoppers'
+    const servers = await this.#listen(http, audience)
     if (adminHttp !== null) await this.#listen(adminHttp, 'everybody')
     if (shop !== null) servers[0]?.share(shop)
+    if (https !== null)
+      await this.#httpApp.listenPublic(https, audience, (host) => findListenHosts(host, this.#dns))
     await this.#node.start()
     this.#storage.watch({
       stores: this.#stores,
@@ -299,7 +309,7 @@ class NodeProcess {
   }
 
   async #listen({ host, port }: Address, audience: 'everybody' | 'shoppers'): Promise<HttpServer[]> {
-    const hosts = await findListenHosts(host, new DnsResolver(systemClock()))
+    const hosts = await findListenHosts(host, this.#dns)
     const servers = await Promise.all(hosts.map((one) => this.#httpApp.listen(one, port, audience)))
     const bound = servers.map((server) => formatAddress(server.host, server.port))
     this.#logger.info({ bound, audience }, 'accepting HTTP requests')
@@ -308,7 +318,11 @@ class NodeProcess {
 
   #reload(): void {
     try {
-      const { keyring, adminToken, logLevel, theme, smtp, stripe } = readReloadableConfig(this.#flags)
+      const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(
+        this.#flags,
+      )
+      this.#certificate = certificate
+      this.#node.api.certificates.retry()
       if (stripe !== null) this.#stripe?.replaceSecrets(stripe)
       this.#keyring.replaceKeys(keyring)
       this.#smtp = smtp
@@ -317,7 +331,7 @@ class NodeProcess {
       this.#logger.level = logLevel
       this.#logger.info(
         { keys: keyring.ids, logLevel },
-        'SIGHUP: reloaded the secret, the administrator token, the SMTP URL, the log level and the theme',
+        'SIGHUP: reloaded the secret, the administrator token, the SMTP URL, the certificate, the log level and the theme',
       )
     } catch (error) {
       if (!(error instanceof UsageError) && !isSoukError(error)) throw error

@@ -3,9 +3,11 @@
 import type { Context } from 'hono'
 import { getCookie } from 'hono/cookie'
 import { html } from 'hono/html'
+import { isSoukError } from '../../node/util/errors.ts'
 import { reportError } from '../common/error-responses.ts'
 import { waitForVersion } from '../common/versions.ts'
 import type { AppContext } from '../context.ts'
+import { adminCookie } from '../security/auth.ts'
 import {
   parseStaffName,
   hasPermission,
@@ -25,11 +27,11 @@ import {
   visitors,
   wantsPage,
   movedPage,
+  type Page,
   type PageResult,
 } from '../ui/pages.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
 
-const tokenCookie = 'souk_admin'
 const nameCookie = 'souk_admin_name'
 /** The cookie that holds the catalog version that the browser last saw, for read-your-writes across nodes. */
 const versionCookie = 'souk_admin_version'
@@ -47,7 +49,7 @@ export function adminPage(permission: Permission) {
   return createPageBuilder<AdminVisit>(async (shop, context, handler) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)
-    const token = getCookie(context, tokenCookie)
+    const token = getCookie(context, adminCookie)
     const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
     if (staff === null) return redirectToLogin(shop, context, token !== undefined)
     // Redirect roles that may not open the dashboard to their first menu item.
@@ -67,6 +69,21 @@ export function adminPage(permission: Permission) {
     )
     return response
   }, permission)
+}
+
+/** Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has one. */
+export function restrictPage(page: Page): Page {
+  const respond: Page['respond'] = async (shop, context) => {
+    try {
+      shop.auth.requireViewer(context)
+    } catch (error) {
+      const mayLogIn = shop.audience === 'everybody' && wantsPage(context)
+      if (!mayLogIn || !isSoukError(error) || error.code !== 'unauthorized') throw error
+      return seeOther(shop, `/admin/login${toQueryString({ next: page.path })}`)
+    }
+    return await page.respond(shop, context)
+  }
+  return { ...page, respond }
 }
 
 function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {
@@ -107,9 +124,9 @@ function redirectToLogin(shop: AppContext, context: Context, hadKey: boolean): R
   return seeOther(shop, `/admin/login${toQueryString({ ...next, ...over })}`, ...logoutCookies(shop, context))
 }
 
-/** Returns `next` if it is an admin path, and otherwise `/admin`, to prevent an open redirect. */
+/** Returns `next` if it is a page for staff, and otherwise `/admin`, to prevent an open redirect. */
 function safeRedirectPath(next: string | undefined): string {
-  return next !== undefined && /^\/admin(\/\w[\w.-]*)*$/.test(next) ? next : '/admin'
+  return next !== undefined && /^\/(cluster|docs|admin(\/\w[\w.-]*)*)$/.test(next) ? next : '/admin'
 }
 
 /** Returns the request's non-empty query parameters. */
@@ -154,9 +171,12 @@ export const loginPages = [
         ...loginView('Invalid API key. Check that it is complete and has not expired.', typed),
         status: 401,
       }
+    const staffName = parseStaffName(name)
     const cookies = [
-      shop.auth.createAdminCookie(context, tokenCookie, token.trim()),
-      shop.auth.createAdminCookie(context, nameCookie, parseStaffName(name)),
+      shop.auth.createAdminCookie(context, adminCookie, token.trim()),
+      ...(staffName === null
+        ? shop.auth.deleteAdminCookie(context, nameCookie)
+        : [shop.auth.createAdminCookie(context, nameCookie, staffName)]),
     ]
     return seeOther(shop, safeRedirectPath(next), ...cookies)
   }),
@@ -167,5 +187,5 @@ export const loginPages = [
 ]
 
 function logoutCookies({ auth }: AppContext, context: Context): string[] {
-  return [tokenCookie, nameCookie].map((name) => auth.createAdminCookie(context, name, null))
+  return [adminCookie, nameCookie].flatMap((name) => auth.deleteAdminCookie(context, name))
 }

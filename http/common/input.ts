@@ -333,7 +333,7 @@ export function readHeader(context: Context, name: string): string | undefined {
 /** The parts of Node's request that identify the client. */
 export type Incoming = {
   readonly headers: IncomingHttpHeaders
-  readonly socket: { readonly remoteAddress?: string | undefined }
+  readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean }
 }
 
 /** Returns the Node request behind a Hono context, or undefined for an in-process request. */

@@ -9,6 +9,7 @@ import { allocateTaxes, type Credit, type TaxLine } from '../../node/shop/quotes
 import type { Currency } from '../../node/util/currencies.ts'
 import type { VariantId } from '../../node/util/ids.ts'
 import type { AppContext } from '../context.ts'
+import { toVisibleAddress } from './audience.ts'
 import { trackingUrl } from './carriers.ts'
 import { orderResponse, type cartResponse, type moneyResponse } from './response-schemas.ts'
 import type { HeaderList } from './responses.ts'
@@ -174,7 +175,8 @@ export function serializeCart(shop: AppContext, cart: CartView): z.output<typeof
       ? line
       : { ...line, previousPrice: serializeMoney(previousPrice, currency) }
   })
-  const { user, complete, ordering, merged, home, catalogVersion } = cart
+  const { user, complete, ordering, merged, catalogVersion } = cart
+  const home = toVisibleAddress(shop, cart.home)
   const estimate = serializeCartQuote(shop.node.quotes.estimate(cart), currency)
   return { user, items, ...estimate, complete, ordering, merged, home, catalogVersion }
 }

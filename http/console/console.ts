@@ -3,6 +3,7 @@ import type { ClusterEvent } from '../../node/shop/monitoring/event.ts'
 import { neverSeenMs, type ClusterView, type MemberStatus } from '../../node/shop/monitoring/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { formatDuration } from '../../node/util/format-duration.ts'
+import { toVisibleAddress } from '../common/audience.ts'
 import type { AppContext } from '../context.ts'
 import { descriptionList } from '../ui/components.ts'
 import type { Html, View } from '../ui/layout.ts'
@@ -123,8 +124,8 @@ function renderActions(member: MemberStatus): Html[] {
     .map(([, action, label]) => html`<a href="/admin/cluster/${node}/${action}">${label}…</a> `)
 }
 
-function memberCard(snapshot: ConsoleState, member: MemberStatus): Html {
-  const { node, url, alive, users, carts, troubles } = member
+function memberCard(snapshot: ConsoleState, member: MemberStatus, url: string): Html {
+  const { node, alive, users, carts, troubles } = member
   return html`<article
     id="member-${node}"
     class="member ${alive ? '' : 'down'} ${troubles.length > 0 ? 'troubled' : ''}"
@@ -157,7 +158,7 @@ function eventHtml(nowMs: number, { at, kind, sentence }: ClusterEvent): Html {
 }
 
 function detailsHtml(view: ClusterView): Html {
-  const { primary, catalog, orders } = view
+  const { primary, catalog, orders, certificate } = view
   return descriptionList({
     Primary: primary?.node ?? 'none',
     Orders: orders === null ? 'not a voter' : orders.count.toLocaleString('en'),
@@ -165,11 +166,13 @@ function detailsHtml(view: ClusterView): Html {
     'Log applied': `${view.appliedIndex} of ${view.commitIndex}`,
     Term: view.term,
     'Fully replicated': view.settled ? 'yes' : 'not yet',
+    ...(certificate && { 'Certificate expires': certificate.expiresAt?.slice(0, 10) ?? 'none yet' }),
   })
 }
 
 /** Renders the operations console: cluster health, members, charts and recent events. */
-export function consoleView({ node, now }: AppContext): View {
+export function consoleView(shop: AppContext): View {
+  const { node, now } = shop
   const view = node.cluster.view()
   const events = node.clusterEvents.after()
   const snapshot = { view, events, nowMs: now() }
@@ -183,7 +186,9 @@ export function consoleView({ node, now }: AppContext): View {
   >
     ${healthHtml(view)}
     <h2>Nodes <small>${aliveCount} of ${view.members.length} up, as seen by ${view.node}</small></h2>
-    <div class="nodes">${view.members.map((member) => memberCard(snapshot, member))}</div>
+    <div class="nodes">
+      ${view.members.map((member) => memberCard(snapshot, member, toVisibleAddress(shop, member).url))}
+    </div>
     <h2>Last hour</h2>
     ${chartsHtml(node.statsHistory.read())}
     <h2>Events <small>times in UTC</small></h2>

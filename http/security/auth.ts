@@ -10,12 +10,18 @@ import { getIncoming } from '../common/input.ts'
 import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../common/limits.ts'
 import type { ApiKeys } from './api-keys.ts'
 import type { ClientIpResolver } from './client-ip.ts'
-import { parseStaffName, defaultAdminName, type Role, type Staff } from './roles.ts'
+import { parseStaffName, defaultAdminName, roles, type Role, type Staff } from './roles.ts'
 import { isSessionToken, type SessionClaims, type SessionTokens } from './tokens.ts'
 import { WindowCounter } from './window-counter.ts'
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'
+/** The name of the cookie that holds the API key of a staff member who has logged in. */
+export const adminCookie = 'souk_admin'
+
+function isTls(context: Context): boolean {
+  return getIncoming(context)?.socket.encrypted === true
+}
 
 /** Decodes a staff name from a header. It is percent-encoded, because header values are Latin-1 (RFC 9110, section 5.5). */
 function decodeName(raw: string): string | undefined {
@@ -125,7 +131,7 @@ export class Authenticator {
 
   /** Returns a function that checks whether the request's key is still valid with the same role, for long-lived streams. */
   createKeyCheck(context: Context): () => boolean {
-    const token = readBearerToken(context) ?? ''
+    const token = readBearerToken(context) ?? getCookie(context, adminCookie) ?? ''
     const role = this.#deps.apiKeys.find(token)?.role
     return () =>
       this.#isAdminToken(token) ||
@@ -193,7 +199,7 @@ export class Authenticator {
 
   #isOwnOrigin(context: Context, origin: string): boolean {
     const host = URL.parse(origin)?.host
-    if (host === undefined) return false
+    if (host === undefined || (isTls(context) && !origin.startsWith('https:'))) return false
     // A proxy may have rewritten Host, while Origin still has the public host.
     return host === new URL(context.req.url).host || host === this.#publicHost
   }
@@ -222,6 +228,18 @@ export class Authenticator {
     throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
   }
 
+  /**
+   * Requires staff of any role, by bearer token or by the admin's cookie. It does not check for CSRF, so use it only for reads.
+   *
+   * @throws `unauthorized` without a valid key, `forbidden` for a shopper's bearer token.
+   */
+  requireViewer(context: Context): void {
+    if (readBearerToken(context) !== undefined) return void this.requireStaff(context, roles)
+    const token = getCookie(context, adminCookie)
+    if (token === undefined || this.authenticateStaff(context, token, () => null) === null)
+      throw new SoukError('unauthorized', 'this requires an API key or the admin token')
+  }
+
   /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */
   #readAdminName(context: Context): string | null {
     const raw = context.req.header('souk-admin')
@@ -240,12 +258,19 @@ export class Authenticator {
   }
 
   /**
-   * Returns a Set-Cookie value scoped to /admin. A null `value` deletes the cookie. Without `maxAge` (seconds), it lasts
-   * until the browser closes.
+   * Returns a Set-Cookie value scoped to /admin, or to the whole site at the `--https` port, where the console needs it too.
+   * Without `maxAge` (seconds), it lasts until the browser closes.
    */
-  createAdminCookie(context: Context, name: string, value: string | null, maxAge?: number): string {
-    const age = value === null ? { maxAge: 0 } : maxAge === undefined ? {} : { maxAge }
-    return this.#setCookie(context, name, value ?? '', { sameSite: 'Strict', path: '/admin', ...age })
+  createAdminCookie(context: Context, name: string, value: string, maxAge?: number): string {
+    const age = maxAge === undefined ? {} : { maxAge }
+    const path = isTls(context) ? '/' : '/admin'
+    return this.#setCookie(context, name, value, { sameSite: 'Strict', path, ...age })
+  }
+
+  /** Returns the Set-Cookie values that delete an admin cookie, also one that was set while the shop was behind a proxy. */
+  deleteAdminCookie(context: Context, name: string): string[] {
+    const paths = isTls(context) ? ['/', '/admin'] : ['/admin']
+    return paths.map((path) => this.#setCookie(context, name, '', { sameSite: 'Strict', path, maxAge: 0 }))
   }
 
   #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {

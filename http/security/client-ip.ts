@@ -85,8 +85,9 @@ export class ClientIpResolver {
     return known !== null && includes(this.#options.trustedProxies, known)
   }
 
-  /** Returns whether the client uses HTTPS, according to a trusted proxy or else the public URL. */
+  /** Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL. */
   isSecure(incoming: Incoming | undefined): boolean {
+    if (incoming?.socket.encrypted === true) return true
     if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
       // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the forger's cookie.
       const [scheme = ''] = String(incoming.headers['x-forwarded-proto'] ?? '').split(',', 1)

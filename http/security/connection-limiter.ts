@@ -22,7 +22,8 @@ export class ConnectionLimiter {
   readonly #clientIps: ClientIpResolver
   readonly #slots: ConcurrencyLimiter
   readonly #timeouts: Timeouts
-  readonly #open = new Map<Socket, SendProgress>()
+  readonly #open = new Set<Socket>()
+  readonly #output = new Map<Socket, SendProgress>()
   #closedTraffic: Traffic = { receivedBytes: 0, sentBytes: 0 }
   readonly #log: ThrottledLog
 
@@ -43,7 +44,7 @@ export class ConnectionLimiter {
 
   /** The bytes received and sent since the node started. */
   get traffic(): Traffic {
-    return [...this.#open.keys()].reduce(addTraffic, this.#closedTraffic)
+    return [...this.#open].reduce(addTraffic, this.#closedTraffic)
   }
 
   /** Tracks a new connection, or destroys it at the per-node or per-IP limit. Trusted proxies have no per-IP limit. */
@@ -60,7 +61,8 @@ export class ConnectionLimiter {
       socket.destroy()
       return
     }
-    this.#open.set(socket, { sentBytes: 0, sinceMs: performance.now() })
+    this.#open.add(socket)
+    this.watchOutput(socket)
     socket.once('close', () => {
       this.#open.delete(socket)
       this.#closedTraffic = addTraffic(this.#closedTraffic, socket)
@@ -68,10 +70,16 @@ export class ConnectionLimiter {
     })
   }
 
+  /** Includes a socket in `sweep`. A TLS socket needs this call, because its output does not show in the connection below it. */
+  watchOutput(socket: Socket): void {
+    this.#output.set(socket, { sentBytes: 0, sinceMs: performance.now() })
+    socket.once('close', () => this.#output.delete(socket))
+  }
+
   /** Closes connections whose pending output has made no progress for too long. Call it periodically. */
   sweep(): void {
     const nowMs = performance.now()
-    for (const [socket, sending] of this.#open) {
+    for (const [socket, sending] of this.#output) {
       const { writableLength } = socket
       const sentBytes = countSentBytes(socket)
       if (writableLength === 0 || sentBytes !== sending.sentBytes) {
@@ -86,7 +94,7 @@ export class ConnectionLimiter {
   }
 
   closeAll(): void {
-    for (const socket of this.#open.keys()) socket.destroy()
+    for (const socket of this.#open) socket.destroy()
   }
 
   #allowedMs(sizeBytes: number): number {

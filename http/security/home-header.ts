@@ -1,11 +1,12 @@
 import type { UserId } from '../../node/util/ids.ts'
+import { toVisibleAddress } from '../common/audience.ts'
 import type { HeaderList } from '../common/responses.ts'
 import type { AppContext } from '../context.ts'
 
 /** Returns Souk-Home, which names the shopper's home server, so that clients can call it directly and save a hop. */
 export function homeHeader(shop: AppContext, user: UserId): HeaderList {
   const home = shop.node.getHomeAddress(user)
-  return home === null ? {} : { 'Souk-Home': `${home.node} ${home.url}` }
+  return home === null ? {} : { 'Souk-Home': `${home.node} ${toVisibleAddress(shop, home).url}` }
 }
 
 /** Adds `homeHeader` to a finished response. */

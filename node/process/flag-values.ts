@@ -2,6 +2,7 @@
 
 import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
+import type { Address } from '../core/network/address.ts'
 import { isReachable } from './reachable.ts'
 
 /** Schema of `HOST:PORT`. An IPv6 address goes in brackets. */
@@ -9,6 +10,12 @@ export const hostPort = z
   .string()
   .regex(/^(\[[0-9a-fA-F:]+\]|[^\s:/]+):\d{1,5}$/, 'HOST:PORT')
   .refine((text) => Number(text.slice(text.lastIndexOf(':') + 1)) <= 65_535, 'a port up to 65535')
+
+/** Splits a value that `hostPort` has accepted. */
+export function splitHostPort(text: string): Address {
+  const colon = text.lastIndexOf(':')
+  return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }
+}
 
 const unitsMs: { readonly [unit: string]: number } = {
   ms: 1,

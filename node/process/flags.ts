@@ -8,7 +8,17 @@ import { parseNodeName } from '../util/ids.ts'
 import { currencySchema } from '../util/money.ts'
 import type { NodeConfig } from '../util/node-config.ts'
 import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
-import { duration, hostPort, origins, pageUrl, trustedProxies, url, wholeNumber } from './flag-values.ts'
+import {
+  duration,
+  hostPort,
+  origins,
+  pageUrl,
+  splitHostPort,
+  trustedProxies,
+  url,
+  wholeNumber,
+} from './flag-values.ts'
+import { checkHttpsFlags, httpsFlags } from './https-flags.ts'
 import { isReachable, deriveNodeUrl, derivePublicAddress } from './reachable.ts'
 
 /** A node's validated flags: its `NodeConfig` plus the options that only the process entry point needs. */
@@ -58,6 +68,7 @@ export const nodeFlags = {
     schema: url,
     optional: true,
   },
+  ...httpsFlags,
   'payment-url': {
     value: 'URL',
     help: 'payment page to which checkout redirects; requires --public-url for the return link',
@@ -276,6 +287,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     dataDirectory: given.data,
     http: splitHostPort(given.http),
     adminHttp: given.adminHttp === null ? null : splitHostPort(given.adminHttp),
+    https: checkHttpsFlags(given),
     shop: sharedAddress(given.shop, given.http),
     /** The base URL for links in e-mails. */
     shopUrl: given.publicUrl ?? deriveNodeUrl(given.shop ?? given.http, nodeConfig.p2p),
@@ -378,9 +390,4 @@ function sharedAddress(shop: string | null, http: string): Address | null {
   const address = splitHostPort(shop)
   if (address.port === 0) throw new UsageError('--shop: nodes can’t share port 0; give a fixed port')
   return address
-}
-
-function splitHostPort(text: string): Address {
-  const colon = text.lastIndexOf(':')
-  return { host: text.slice(0, colon).replace(/^\[|\]$/g, ''), port: Number(text.slice(colon + 1)) }
 }

@@ -184,7 +184,7 @@ async function sendRequest(begin: () => ClientRequest, body: string): Promise<In
 }
 
 /** Reads up to `responseSizeBytesMax` of the body. A longer body closes the connection. */
-async function readBodyPrefix(response: IncomingMessage): Promise<string> {
+export async function readBodyPrefix(response: IncomingMessage): Promise<string> {
   const chunks: Buffer[] = []
   let sizeBytes = 0
   for await (const chunk of response as AsyncIterable<Buffer>) {

@@ -4,6 +4,7 @@ import { accountsModule } from './accounts/module.ts'
 import { backupModule } from './backup/module.ts'
 import { cartsModule } from './carts/module.ts'
 import { catalogModule } from './catalog/module.ts'
+import { certificatesModule } from './certificates/module.ts'
 import { currencyModule } from './currency/module.ts'
 import { discountsModule } from './discounts/module.ts'
 import { erasureModule } from './erasure/module.ts'
@@ -27,6 +28,7 @@ export const application = defineApplication({
   modules: [
     currencyModule,
     settingsModule,
+    certificatesModule,
     eventsModule,
     catalogModule,
     imagesModule,

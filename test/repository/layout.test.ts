@@ -33,12 +33,15 @@ describe('the repository', () => {
     expect(findCycles(new Map(imports))).toEqual([])
   })
 
-  test('loads stripe and nodemailer only inside the functions that need them', () => {
+  test('loads acme-client, stripe and nodemailer only inside the functions that need them', () => {
     const lines = files
       .filter((path) => isSource(path) && /^(cli|node|http|crdt|scripts)\//.test(path))
-      .flatMap((path) => read(path).match(/^.*(from |import[ (])'(stripe|nodemailer)['/].*$/gm) ?? [])
+      .flatMap(
+        (path) => read(path).match(/^.*(from |import[ (])'(acme-client|stripe|nodemailer)['/].*$/gm) ?? [],
+      )
     // `import { type A }` loads its package too.
     expect(lines.filter((line) => !line.startsWith('import type '))).toEqual([
+      expect.stringMatching(/^ +const .* = await import\('acme-client'\)$/),
       expect.stringMatching(/^ +const .* = await import\('nodemailer'\)$/),
       expect.stringMatching(/^ +const .* = await import\('stripe'\)$/),
     ])

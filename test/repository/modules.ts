@@ -41,7 +41,7 @@ const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
   { path: 'node/main.ts', packages: /./, usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
-  { path: 'node/process/', packages: /^(nodemailer|pino|stripe|ipaddr\.js)$/, usesNode: true },
+  { path: 'node/process/', packages: /^(acme-client|nodemailer|pino|stripe|ipaddr\.js)$/, usesNode: true },
   { path: 'node/' },
   { path: 'node/shop/' },
   ...application.modules
@@ -162,6 +162,7 @@ export const pureFiles = [
   'shop/catalog/unit-price',
   'shop/catalog/validation',
   'shop/catalog/variant-matching',
+  'shop/certificates/schedule',
   'shop/events/delivery/deferred',
   'shop/events/delivery/queue',
   'shop/mail/classify',

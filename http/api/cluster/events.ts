@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { ClusterEvent } from '../../../node/shop/monitoring/event.ts'
+import { isRestricted } from '../../common/audience.ts'
 import type { ServerSentEvent } from '../../common/event-streams.ts'
 import { timestampSchema, pageQuery } from '../../common/request-schemas.ts'
 import { anybody, type Endpoint } from '../endpoint.ts'
@@ -32,7 +33,8 @@ export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
     // Without a cursor, return the newest events.
     const items = since === undefined ? known.slice(-limit) : known.slice(0, limit)
     if (!isStream) return shop.responses.json({ items })
-    const client = { kind: 'visitor', subject: 'cluster', isAuthorized: () => true } as const
+    const kind = isRestricted(shop, '/cluster') ? 'administrator' : 'visitor'
+    const client = { kind, subject: 'cluster', isAuthorized: () => true } as const
     const first = (since === undefined ? items : known).map(toServerSentEvent)
     return openStream(shop, context, client, first, (stream) =>
       events.follow((event) => stream.send(toServerSentEvent(event))),

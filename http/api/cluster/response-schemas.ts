@@ -50,6 +50,17 @@ export const memberResponse = z
   })
   .openapi('Member')
 
+const certificateSchema = z.object({
+  names: z.array(z.string()),
+  source: z.enum(['acme', 'files']),
+  state: z.enum(['missing', 'valid', 'expired']),
+  expiresAt: timeField.nullable().describe('Null while there is none'),
+  renewsAt: timeField
+    .nullable()
+    .describe('When it is due for renewal. Null while the configured CA has issued none'),
+  error: z.string().nullable().describe('Why it is not renewed, and when the next attempt is'),
+})
+
 const healthSchema = z
   .object({
     state: z
@@ -103,6 +114,7 @@ export const clusterResponse = z
     primary: nodeResponse.nullable(),
     leaseRemainingMs: z.number(),
     condition: healthSchema,
+    certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
     commitIndex: z.int(),
     appliedIndex: z.int(),
     catalog: z.object({ version: z.int(), digest: z.string() }),

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { Collector } from '../../../node/util/metrics.ts'
+import { isRestricted } from '../../common/audience.ts'
 import { logLevelBody } from '../../common/request-schemas.ts'
 import type { AppContext } from '../../context.ts'
 import { administrator, anybody } from '../endpoint.ts'
@@ -38,10 +39,11 @@ export const systemRoutes = [
     problems: ['no-primary'],
     handler: ({ shop, query }) => {
       const { ready, reason } = shop.node.cluster.ready()
-      if (!ready) throw new SoukError('behind', `not ready: ${reason}`)
+      const isBrief = isRestricted(shop, '/cluster')
+      if (!ready) throw new SoukError('behind', isBrief ? 'not ready' : `not ready: ${reason}`)
       if (query.orders !== undefined) {
         const { state, sentence } = shop.node.cluster.view().condition
-        if (state === 'waiting') throw new SoukError('no-primary', sentence)
+        if (state === 'waiting') throw new SoukError('no-primary', isBrief ? 'Orders are waiting.' : sentence)
       }
       return shop.responses.json({ status: 'ready' })
     },

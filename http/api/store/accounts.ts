@@ -6,6 +6,7 @@ import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { SoukError, rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type UserId } from '../../../node/util/ids.ts'
+import { toVisibleAddress } from '../../common/audience.ts'
 import { computeCommandId, idempotencyKey } from '../../common/input.ts'
 import {
   accountBody,
@@ -27,8 +28,14 @@ import { anybody, shopper } from '../endpoint.ts'
 import { addressRoutes } from './addresses.ts'
 
 /** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
-function serializeSession(token: string | null, session: Omit<AuthenticatedUser, 'sessionsSince'>): object {
-  const { home, epoch, serverSet } = session.assignment
+function serializeSession(
+  shop: AppContext,
+  token: string | null,
+  session: Omit<AuthenticatedUser, 'sessionsSince'>,
+): object {
+  const { epoch } = session.assignment
+  const home = toVisibleAddress(shop, session.assignment.home)
+  const serverSet = session.assignment.serverSet.map((member) => toVisibleAddress(shop, member))
   return { ...(token === null ? {} : { token }), user: session.user, home, epoch, serverSet }
 }
 
@@ -219,7 +226,7 @@ function respondWithSession(
   const { user, sessionsSince } = authenticated
   const issued = shop.tokens.issue(user.id, sessionsSince)
   const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, issued) }
-  const response = shop.responses.json(serializeSession(issued.token, authenticated), status, headers)
+  const response = shop.responses.json(serializeSession(shop, issued.token, authenticated), status, headers)
   return withHomeHeader(shop, user.id, response)
 }
 
@@ -234,7 +241,7 @@ async function respondWithRenewedSession(
     .describe(fresh.claims.user)
     .catch((error: unknown) => rethrowAfterSideEffect(change, error))
   const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, fresh) }
-  return shop.responses.json(serializeSession(byCookie ? null : fresh.token, described), 200, headers)
+  return shop.responses.json(serializeSession(shop, byCookie ? null : fresh.token, described), 200, headers)
 }
 
 function loggedOutResponse(shop: AppContext, context: Context): Response {
@@ -293,7 +300,7 @@ export const accountRoutes = [
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
       const described = await shop.node.users.describe(claims.user)
-      return shop.responses.json(serializeSession(byCookie ? null : token, described))
+      return shop.responses.json(serializeSession(shop, byCookie ? null : token, described))
     },
   }),
   shopper.delete('/api/session', {

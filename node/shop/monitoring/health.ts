@@ -2,6 +2,7 @@ import type { BacklogReport } from '../../core/cluster/backlog.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
+import type { CertificateStatus } from '../certificates/certificates.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
 /** Issues that block orders. */
@@ -32,6 +33,7 @@ export type HealthIssue = {
     | 'unavailable'
     | 'replicating'
     | 'cut-link'
+    | 'certificate'
   /** The affected nodes, or the nodes that must be started. */
   readonly nodes: readonly string[]
   readonly sentence: string
@@ -92,6 +94,8 @@ export type HealthInput = {
   readonly doubtedDates?: { readonly calendar: string; readonly clock: string } | undefined
   /** The members whose backups fail while one is overdue. */
   readonly failingBackups?: readonly string[]
+  /** This node's TLS certificate, if it serves HTTPS. */
+  readonly certificate?: CertificateStatus | null
   /** Pairs of live members that can't reach each other directly. */
   readonly cutLinks: readonly (readonly [string, string])[]
 }
@@ -118,6 +122,7 @@ export function computeHealth(input: HealthInput): Health {
     findVoterShortage(input),
     findOverdueBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
+    findCertificateIssue(input),
   ].filter((trouble) => trouble !== null)
   const [worst] = troubles
   const state = blocking !== null ? 'waiting' : worst === undefined ? 'well' : 'troubled'
@@ -275,6 +280,23 @@ function findOverdueBackup({ failingBackups: nodes = [] }: HealthInput): HealthI
     remedy:
       'Check that --backup-to responds and has space. The log says more, and each node retries every ten minutes.',
   }
+}
+
+function findCertificateIssue({ certificate = null, self }: HealthInput): HealthIssue | null {
+  if (certificate === null || (certificate.state === 'valid' && certificate.error === null)) return null
+  const { names, source, state, expiresAt, error } = certificate
+  const isOwn = source === 'files'
+  const subject = `certificate for ${formatList(names, 'and')}${isOwn ? ` at ${self}` : ''}`
+  const day = expiresAt?.slice(0, 10)
+  const sentence = {
+    missing: `There is no ${subject} yet, so HTTPS is closed.`,
+    valid: `The ${subject} expires on ${day}${isOwn ? '' : ', and its renewal is failing'}.`,
+    expired: `The ${subject} expired on ${day}.`,
+  }[state]
+  const remedy = isOwn
+    ? 'Replace --tls-cert-file and --tls-key-file on every host, and reload.'
+    : error && `${error} See docs/operating.md, “No certificate”.`
+  return { kind: 'certificate', nodes: isOwn ? [self] : [], sentence, remedy }
 }
 
 function findSplitBrain({ siblings }: HealthInput): HealthIssue | null {

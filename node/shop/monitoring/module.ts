@@ -1,6 +1,7 @@
 import type { ClusterControlService } from '../../core/cluster/control.ts'
 import { defineModule } from '../../core/module.ts'
 import { backupModule } from '../backup/module.ts'
+import { certificatesModule } from '../certificates/module.ts'
 import { ordersModule } from '../orders/module.ts'
 import { EventMonitor } from './event-monitor.ts'
 import { ClusterEvents } from './events.ts'
@@ -32,14 +33,14 @@ function createClusterApi(status: StatusReporter, control: ClusterControlService
 /** What operators see of the cluster: its status and health, recent events, and the last hour of stats. */
 export const monitoringModule = defineModule({
   name: 'monitoring',
-  needs: [ordersModule, backupModule],
+  needs: [ordersModule, backupModule, certificatesModule],
   fields: [reportHeartbeat, statsHeartbeat],
   rpcs: [clusterEventsRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupScheduler }) => {
+  create: (core, { backupScheduler, certificates }) => {
     provideSelfReport(core)
-    const status = new StatusReporter({ ...core, backupScheduler })
+    const status = new StatusReporter({ ...core, backupScheduler, certificates })
     core.metrics.collect(statusCollector(status))
     const clusterEvents = new ClusterEvents(core)
     const statsHistory = new StatsHistory(core)

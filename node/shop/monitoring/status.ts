@@ -8,6 +8,7 @@ import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
 import type { BackupScheduler } from '../backup/schedule.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
+import type { CertificateService } from '../certificates/certificates.ts'
 import type { OrderTable } from '../orders/orders-table.ts'
 import {
   collectReports,
@@ -29,6 +30,7 @@ export type ClusterView = ReturnType<StatusReporter['view']>
 
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
   readonly backupScheduler: Pick<BackupScheduler, 'listFailing'>
+  readonly certificates: CertificateService
 }
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
@@ -51,6 +53,7 @@ export class StatusReporter {
       primary: this.#primaryAddress(),
       leaseRemainingMs: Math.round(raftDriver.leaseRemainingMs()),
       condition: this.health(),
+      certificate: this.#options.certificates.status(),
       commitIndex: raftDriver.raft.commitIndex,
       appliedIndex: raftDriver.appliedIndex,
       catalog: shop.versions.current(),
@@ -128,6 +131,7 @@ export class StatusReporter {
       voters: primaryTracker.voters().map(toVoter),
       eligible: members.list().flatMap(({ id, eligible }) => (eligible ? [toVoter(id)] : [])),
       fault: raftDriver.unfitReason,
+      certificate: this.#options.certificates.status(),
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),

@@ -1,0 +1,56 @@
+import type { Cipher, Ciphertexts } from './port.ts'
+import type { AcmeState } from './state.ts'
+
+/** Enough for the account and all retained certificates. */
+const decryptedMax = 16
+/** Twice the most keys that a cluster secret can have. */
+const ciphertextsMax = 32
+
+/** Decrypts the private keys of the ACME state, and keeps them readable while the cluster secret is rotated. */
+export class PrivateKeys {
+  readonly #cipher: Cipher
+  /** By thumbprint or chain. It lets this node encrypt a key again even if the old secret is already gone. */
+  readonly #decrypted = new Map<string, string>()
+
+  constructor(cipher: Cipher) {
+    this.#cipher = cipher
+  }
+
+  /** Returns the private key that belongs to `publicPart`, or null if it was encrypted with another secret. */
+  read(publicPart: string, ciphertexts: Ciphertexts): string | null {
+    const key = this.#decrypted.get(publicPart) ?? this.#cipher.decrypt(ciphertexts)
+    if (this.#decrypted.size > decryptedMax) this.#decrypted.clear()
+    if (key !== null) this.#decrypted.set(publicPart, key)
+    return key
+  }
+
+  /** Returns whether a key that is not in this node's secret can decrypt `ciphertexts`. */
+  hasRetiredKey(ciphertexts: Ciphertexts): boolean {
+    const own = this.#cipher.fingerprints()
+    return Object.keys(ciphertexts).some((fingerprint) => !own.includes(fingerprint))
+  }
+
+  /**
+   * Returns `state` with its private keys also encrypted for the new keys of this node's secret, or null if there are none. It only
+   * adds ciphertexts, so nodes at different steps of a rotation don't undo each other's writes.
+   */
+  reencrypt({ account, entries }: AcmeState): AcmeState | null {
+    const own = this.#cipher.fingerprints()
+    let isChanged = false
+    const extend = <Owner extends { key: Ciphertexts }>(owner: Owner, publicPart: string): Owner => {
+      const key = this.read(publicPart, owner.key)
+      if (key === null || own.every((fingerprint) => fingerprint in owner.key)) return owner
+      isChanged = true
+      const all = Object.entries({ ...owner.key, ...this.#cipher.encrypt(key) })
+      return { ...owner, key: Object.fromEntries(all.slice(-ciphertextsMax)) }
+    }
+    const next = {
+      account: account && extend(account, account.thumbprint),
+      entries: entries.map(({ certificate, ...entry }) => ({
+        ...entry,
+        certificate: certificate && extend(certificate, certificate.chain),
+      })),
+    }
+    return isChanged ? next : null
+  }
+}

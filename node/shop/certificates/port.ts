@@ -1,0 +1,55 @@
+/** A certificate chain and its private key, both as PEM, with the leaf's validity in Unix milliseconds. */
+export type Certificate = {
+  readonly chain: string
+  readonly key: string
+  readonly notBeforeMs: number
+  readonly notAfterMs: number
+}
+
+/** A text that is encrypted once for each key of the cluster secret, by the key's fingerprint. */
+export type Ciphertexts = { readonly [fingerprint: string]: string }
+
+/** Authenticated encryption with this node's current cluster secret. */
+export type Cipher = {
+  fingerprints(): readonly string[]
+  encrypt(text: string): Ciphertexts
+  /** Returns null if this node has none of the keys. */
+  decrypt(ciphertexts: Ciphertexts): string | null
+}
+
+/** Why the certificate authority (CA) issued no certificate. */
+export type OrderFailure = {
+  readonly error: string
+  /** `validation` counts against the CA's limit on failed validations. `account` means that the CA has disabled the account. */
+  readonly kind: 'validation' | 'account' | 'other'
+  /** The CA's Retry-After, or 0. */
+  readonly retryAfterMs: number
+}
+
+/** The time limit of one order. */
+export const orderTimeoutMs = 90_000
+
+/** A client of one ACME server (RFC 8555) for the shop's domain. */
+export type AcmeClient = {
+  readonly directoryUrl: string
+  /** Generates an account key. Returns it as PEM, with its JWK thumbprint (RFC 7638). */
+  createAccountKey(): { readonly key: string; readonly thumbprint: string }
+  /** Orders a certificate with a new key by HTTP-01. Resolves within `orderTimeoutMs`, and never rejects. */
+  order(accountKey: string): Promise<Certificate | OrderFailure>
+}
+
+/** What the process provides to a node with `--https`. The network calls end within seconds, and never reject. */
+export type HttpsPorts = {
+  /** The shop's domain, in ASCII. */
+  readonly name: string
+  /** Where the certificate comes from: a CA, or the operator's files. */
+  readonly source:
+    | { readonly acme: AcmeClient; readonly cipher: Cipher }
+    | { readonly own: () => Certificate }
+  /** Returns the domain's IP addresses, or none if it does not resolve. */
+  resolve(): Promise<readonly string[]>
+  /** Requests an HTTP-01 challenge from one address. Returns the body, or null on failure. */
+  fetchChallenge(address: string, token: string): Promise<string | null>
+  /** Returns the name of the node that passes `/readyz` over HTTPS at `host`, or null. `orders` is that of `/readyz?orders`. */
+  findReadyNode(host: string, options: { readonly orders: boolean }): Promise<string | null>
+}

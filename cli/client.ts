@@ -50,7 +50,7 @@ export type RequestOptions = Omit<RequestInit, 'headers'> & {
   readonly isStream?: boolean
 }
 
-/** Sends an HTTP request. Returns null on a network error or timeout, and rethrows any other error. */
+/** Sends an HTTP request. Returns null on a network error or timeout, and throws any other error, such as an untrusted certificate. */
 export async function tryFetch(
   url: string,
   { timeoutMs = readTimeoutMs, isStream = false, ...init }: RequestOptions = {},
@@ -62,8 +62,10 @@ export async function tryFetch(
       ? response
       : new Response(await response.arrayBuffer(), response)
   } catch (error) {
-    if (isNetworkError(error)) return null
-    throw error
+    if (!isNetworkError(error)) throw error
+    const { code = '', message = '' } = ((error as Error).cause ?? {}) as { code?: string; message?: string }
+    if (!/CERT|UNABLE_TO_VERIFY/.test(code)) return null
+    throw new CliError(`the certificate of ${new URL(url).host} is not trusted: ${message}`, { cause: error })
   }
 }
 
@@ -72,7 +74,10 @@ export async function fetchClusterStatus(
   url: string,
   timeoutMs = readTimeoutMs,
 ): Promise<ClusterView | null> {
-  const response = await tryFetch(`${url}/api/cluster`, { timeoutMs })
+  return await readStatus(await tryFetch(`${url}/api/cluster`, { timeoutMs }))
+}
+
+async function readStatus(response: Response | null): Promise<ClusterView | null> {
   const isNode = response?.ok === true && response.headers.has('souk-node')
   return isNode ? ((await response.json()) as ClusterView) : null
 }
@@ -129,6 +134,8 @@ export class ClusterClient {
   /** The base URLs of the known nodes. Requests go to the first URL, and a failover moves it to the end. */
   #urls: readonly string[]
   readonly #tokenFile: string | null
+  /** Whether the URL is a shop's `--https` port, where reads need the token too. */
+  #isRestricted = false
 
   constructor(address: string, tokenFile: string | null = null) {
     this.#urls = [address]
@@ -159,8 +166,28 @@ export class ClusterClient {
   async fetchStatus(): Promise<ClusterView> {
     const status = await this.getJson<ClusterView>('/api/cluster')
     const others = status.members.filter(({ node }) => node !== status.node).map((member) => member.url)
-    this.#urls = [this.url, ...others]
+    // A shop's domain fails over by itself, and from outside, the members' own URLs may lead to other servers.
+    const isDomain = status.certificate?.names.includes(new URL(this.url).hostname) === true
+    this.#urls = isDomain ? [this.url] : [this.url, ...others]
     return status
+  }
+
+  /** Returns the cluster status, or null if the current node does not provide it. @throws CliError if it rejects the token. */
+  async tryFetchStatus(): Promise<ClusterView | null> {
+    const response = await this.#get('/api/cluster', {})
+    if (response?.status === 401) throw toCliError(response.status, await parseProblem(response))
+    return await readStatus(response)
+  }
+
+  /** Sends a read to the current node. It adds the token only after a Souk node has asked for one. */
+  async #get(path: string, options: RequestOptions): Promise<Response | null> {
+    const headers = { ...options.headers, ...(this.#isRestricted && this.adminHeaders()) }
+    const response = await tryFetch(`${this.url}${path}`, { ...options, headers })
+    if ('authorization' in headers || response?.status !== 401 || !response.headers.has('souk-node'))
+      return response
+    await response.body?.cancel()
+    this.#isRestricted = true
+    return await this.#get(path, options)
   }
 
   /** Sends a GET request and parses the JSON response. @throws CliError */
@@ -191,7 +218,7 @@ export class ClusterClient {
 
   async #request(path: string, options: RequestOptions): Promise<Response> {
     for (const _ of this.#urls) {
-      const response = await tryFetch(`${this.url}${path}`, options)
+      const response = await this.#get(path, options)
       if (response?.headers.has('souk-node') === true) {
         if (response.ok) return response
         throw toCliError(response.status, await parseProblem(response))
@@ -240,7 +267,7 @@ export class ClusterClient {
 
   /** Throws an error with recovery advice if the cluster has lost its quorum, in which case retries are useless. */
   async #checkQuorum(): Promise<void> {
-    const view = await fetchClusterStatus(this.url)
+    const view = await this.tryFetchStatus()
     if (view === null) return
     const { sentence, remedy, troubles } = view.condition
     if (troubles[0]?.kind === 'no-majority') throw new CliError(`${sentence} ${remedy}`)

@@ -1,5 +1,5 @@
 import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
-import { timeFlag, tryFetch, ClusterClient, clusterFlags, fetchClusterStatus } from '../client.ts'
+import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { formatTable } from '../terminal.ts'
@@ -30,18 +30,27 @@ function formatStatus({ node, condition, members }: ClusterView): string {
   )
 }
 
+function formatCertificate({ certificate }: ClusterView): string {
+  if (certificate?.state !== 'valid') return ''
+  const { names, expiresAt, renewsAt, source } = certificate
+  const renewal =
+    source === 'acme' && renewsAt !== null ? `, and is renewed from ${renewsAt.slice(0, 10)}` : ''
+  return `\nThe certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
+}
+
 function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boolean {
   return troubles.length === 1 && troubles[0]?.kind === 'unavailable'
 }
 
 /**
- * Waits until the node at `url` is ready and the cluster is healthy, and returns the status.
+ * Waits until the client's node is ready and the cluster is healthy, and returns the status.
  * @throws CliError on timeout.
  */
-async function waitUntilHealthy(url: string, timeoutMs: number): Promise<ClusterView> {
+async function waitUntilHealthy(client: ClusterClient, timeoutMs: number): Promise<ClusterView> {
+  const { url } = client
   let view = null as ClusterView | null
   const blocker = await waitWithProgress(async () => {
-    const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
+    const [ready, found] = await Promise.all([tryFetch(`${url}/readyz`), client.tryFetchStatus()])
     view = found ?? view
     const isHealthy = ready?.ok === true && found?.condition.state === 'well'
     // Also stop waiting if the only problem is data that no member has, because waiting can't bring that data back.
@@ -66,10 +75,8 @@ export const command = defineCommand({
     ),
   },
   async run({ flags }) {
-    const view =
-      flags.wait === null
-        ? await ClusterClient.fromFlags(flags).fetchStatus()
-        : await waitUntilHealthy(flags.url, flags.wait)
-    return { json: view, text: formatStatus(view) }
+    const client = ClusterClient.fromFlags(flags)
+    const view = flags.wait === null ? await client.fetchStatus() : await waitUntilHealthy(client, flags.wait)
+    return { json: view, text: formatStatus(view) + formatCertificate(view) }
   },
 })

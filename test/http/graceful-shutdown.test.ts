@@ -28,11 +28,12 @@ async function setUp(handler: (response: ServerResponse) => void): Promise<Setup
     logger,
   )
   const connections = new ConnectionLimiter({ clientIps, logger }, 100, defaultTimeouts)
-  const closing = new GracefulShutdown(connections)
+  const closing = new GracefulShutdown()
   const server = createServer({ ServerResponse: createResponseClass(closing) }, (_request, response) =>
     handler(response),
   )
   server.on('connection', (socket) => connections.add(socket))
+  server.on('connection', (socket) => closing.track(socket))
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo

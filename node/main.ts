@@ -21,7 +21,7 @@ import { createIdentity, createTransport } from './core/network/transport.ts'
 import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
-import { BackupDirectory } from './process/backup-directory.ts'
+import { openBackupTarget, type BackupTarget } from './process/backup-target.ts'
 import { UsageError } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
 import type { NodeFlags } from './process/flags.ts'
@@ -31,7 +31,6 @@ import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, getImageDirectory } from './process/image-directory.ts'
 import { Keyring } from './process/keyring.ts'
 import { runRecovery } from './process/recover.ts'
-import { runRestore } from './process/restore.ts'
 import { createSmtpClient } from './process/smtp-client.ts'
 import { parseSmtpUrl } from './process/smtp-url.ts'
 import { StorageGuard } from './process/storage-guard.ts'
@@ -169,6 +168,7 @@ class NodeProcess {
   readonly #storage: StorageGuard
   readonly #stores: OpenedStores & ShopStores
   readonly #stripe: SdkGateway | null
+  readonly #backupTarget: BackupTarget
   readonly #node: SoukNode
   readonly #httpApp: HttpApp
   readonly #dns = new DnsResolver(systemClock())
@@ -181,11 +181,12 @@ class NodeProcess {
     const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(flags)
     this.#certificate = certificate
     this.#stripe = stripe && new SdkGateway(stripe, toServerConfig(flags.stripeApiUrl))
+    this.#backupTarget = openBackupTarget(flags)
     this.#flags = flags
     this.#keyring = keyring
     this.#smtp = smtp
     this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#readCalendarMs())
-    const { nodeConfig, backups, webhooksToPrivateAddresses: toPrivate } = flags
+    const { nodeConfig, webhooksToPrivateAddresses: toPrivate } = flags
     this.#logger = systemLogger({ level: logLevel, base: { node: nodeConfig.node } })
     const clock = systemClock()
     const random = systemRandom()
@@ -232,7 +233,7 @@ class NodeProcess {
       isSignedBy,
       currentTrace,
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
-      schedule: backups && { ...backups, storage: new BackupDirectory(backups.directory, nodeConfig.node) },
+      ...this.#backupTarget.ports,
     })
     this.#httpApp = this.#createHttpApp(keyring, adminToken)
     if (theme !== null) this.#httpApp.setTheme(theme)
@@ -321,6 +322,7 @@ class NodeProcess {
       const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(
         this.#flags,
       )
+      this.#backupTarget.reload?.()
       this.#certificate = certificate
       this.#node.api.certificates.retry()
       if (stripe !== null) this.#stripe?.replaceSecrets(stripe)
@@ -385,11 +387,10 @@ export function recoverNode(dataDirectory: string, confirm: string | null): stri
   return runRecovery(stores, confirm, { random: systemRandom(), logger, sign: signAs })
 }
 
-/**
- * Verifies a backup and restores it into `directory` as a new cluster, or only verifies it if `directory` is null. Returns
- * the lines of a report for the operator.
- */
-export function restoreBackup(file: string, directory: string | null): string[] {
-  const ports = { random: systemRandom(), nowMs: Date.now(), identity: createIdentity() }
-  return runRestore(file, directory, ports)
+/** Returns what a restore needs of this process. */
+export function createRestorePorts() {
+  return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity() }
 }
+
+export { checkBucket } from './process/backup-target.ts'
+export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

@@ -1,19 +1,28 @@
+import { restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
 import { defineCommand } from '../command.ts'
 
 /** `souk restore`: inspects a backup, or restores it as the first node of a new cluster. */
 export const command = defineCommand({
   summary: 'inspect a backup, or restore it as a new cluster',
   details:
-    'With --data, it creates the first node of the new cluster. Start that node as usual, and all others with empty data directories.',
-  examples: ['souk restore shop.backup', 'souk restore shop.backup --data /var/lib/souk'],
-  operands: ['FILE'],
+    'With --data, it creates the first node of the new cluster. Start that node as usual, and all others with empty data directories.\n' +
+    'With --to, it lists the orders that would be lost, and changes nothing without --yes.',
+  examples: [
+    'souk restore shop.backup',
+    'souk restore shop.backup --data /var/lib/souk',
+    'souk restore s3://bucket/shop --to 2027-01-31T14:05:00Z --data /var/lib/souk',
+  ],
+  operands: ['FILE_OR_URL'],
   flags: {
     data: { value: 'DIR', help: 'empty data directory for the first node', optional: true, typed: true },
+    ...restoreFlags,
+    yes: { help: 'give up what came after --to', typed: true },
+    ...s3Flags,
     json: { help: 'print JSON' },
   },
-  async run({ flags, operands: [path = ''] }) {
-    const { restoreBackup } = await import('../../node/main.ts')
-    const facts = restoreBackup(path, flags.data)
-    return { json: { file: path, facts }, text: facts.join('\n') }
+  async run({ flags, operands: [source = ''] }) {
+    const { createRestorePorts, restoreFrom } = await import('../../node/main.ts')
+    const facts = await restoreFrom(source, flags, createRestorePorts())
+    return { json: { file: source, facts }, text: facts.join('\n') }
   },
 })

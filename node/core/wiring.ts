@@ -59,13 +59,20 @@ function wireLog(options: Options) {
   const base = { ...options, incarnationId: log.incarnation().id, shop, clusterTime }
   const snapshotStore = new SnapshotStore(base)
   const applier = new Applier({ ...base, log })
-  const raftDriver = new RaftDriver({ ...base, applier, oldestRead: () => snapshotStore.pinnedIndex() })
+  /** Each returns the index after which it still needs the log, or null. Compaction waits for them, within its limits. */
+  const logReaders = new Set([() => snapshotStore.pinnedIndex()])
+  const oldestRead = () => {
+    let oldest = Infinity
+    for (const read of logReaders) oldest = Math.min(oldest, read() ?? Infinity)
+    return oldest === Infinity ? null : oldest
+  }
+  const raftDriver = new RaftDriver({ ...base, applier, oldestRead })
   raftDriver.applied.on(() => clusterTime.onApplied())
   shop.replaced.on(() => clusterTime.onApplied())
   const readiness = new Readiness()
   readiness.add(() => raftDriver.halted)
   readiness.add(() => (raftDriver.keepAlive.isHung ? 'an fsync of log.db does not end' : null))
-  return { ...base, snapshotStore, raftDriver, readiness, catalogHooks: new CatalogHooks() }
+  return { ...base, snapshotStore, logReaders, raftDriver, readiness, catalogHooks: new CatalogHooks() }
 }
 
 function wireMembership(base: ReturnType<typeof wireLog>) {

@@ -4,6 +4,7 @@ import { ownerOnly } from '../core/sqlite/open.ts'
 import { createFlushCounter } from '../core/state/large-files.ts'
 import { ownerOnlyDirectory } from '../core/state/storage.ts'
 import { beaconSchema, type Beacon } from '../shop/backup/beacons.ts'
+import { joinPieces } from '../shop/backup/file.ts'
 import type { BackupStorage } from '../shop/backup/schedule.ts'
 import { orderIdSchema, userIdSchema } from '../util/id-schemas.ts'
 import type { NodeName, OrderId, UserId } from '../util/ids.ts'
@@ -34,18 +35,16 @@ function parseFileName(name: string): BackupFile | null {
   return { name, sequence, atMs: Date.UTC(year, month - 1, ...rest) }
 }
 
-/** Yields the pieces joined into blocks of at least `writeSizeBytesMin`, and the rest. */
-async function* joinPieces(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const block: Uint8Array[] = []
-  let sizeBytes = 0
-  for await (const piece of pieces) {
-    block.push(piece)
-    sizeBytes += piece.byteLength
-    if (sizeBytes < writeSizeBytesMin) continue
-    yield Buffer.concat(block.splice(0))
-    sizeBytes = 0
-  }
-  yield Buffer.concat(block)
+/** Returns the backups among file names, the one that was written last first. */
+function sortBackups(names: readonly string[]): BackupFile[] {
+  const found = names.flatMap((name) => parseFileName(name) ?? [])
+  return found.sort((one, other) => other.sequence - one.sequence || other.atMs - one.atMs)
+}
+
+/** Returns the path of the backup that was written to a directory last, or null. */
+export function findNewestBackup(directory: string): string | null {
+  const [newest] = sortBackups(readdirSync(directory))
+  return newest === undefined ? null : join(directory, newest.name)
 }
 
 /**
@@ -78,7 +77,7 @@ export class BackupDirectory implements BackupStorage {
     try {
       const isFlushDue = createFlushCounter()
       let sizeBytes = 0
-      for await (const block of joinPieces(pieces)) {
+      for await (const block of joinPieces(pieces, writeSizeBytesMin)) {
         const flush = isFlushDue(block.byteLength)
         await files.run('writeFile', part, block, {
           flag: sizeBytes === 0 ? 'wx' : 'a',
@@ -138,10 +137,8 @@ export class BackupDirectory implements BackupStorage {
     this.#files.close()
   }
 
-  /** Returns the backups, the one that was written last first. */
   async #list(): Promise<BackupFile[]> {
-    const found = (await this.#files.run('readdir', this.#path)).flatMap((name) => parseFileName(name) ?? [])
-    return found.sort((one, other) => other.sequence - one.sequence || other.atMs - one.atMs)
+    return sortBackups(await this.#files.run('readdir', this.#path))
   }
 
   async #create(): Promise<void> {

@@ -7,6 +7,7 @@ import { zoneSchema } from '../util/id-schemas.ts'
 import { parseNodeName } from '../util/ids.ts'
 import { currencySchema } from '../util/money.ts'
 import type { NodeConfig } from '../util/node-config.ts'
+import { backupFlags, checkBackupFlags } from './backup-flags.ts'
 import { parseCommandLine, UsageError, type FlagTable, type FlagValues } from './command-line.ts'
 import {
   duration,
@@ -26,7 +27,6 @@ export type NodeFlags = ReturnType<typeof checkFlags>
 
 /** Upper bound of the default Raft heartbeat interval. A lower one would wake idle voters more often. */
 const heartbeatMsMax = 200
-const backupKeepDefault = 24
 
 /** The command-line flags of a node. */
 export const nodeFlags = {
@@ -232,23 +232,7 @@ export const nodeFlags = {
     schema: duration,
     fallback: '10m',
   },
-  'backup-every': {
-    value: 'TIME',
-    help: 'backup interval; one of the nodes with this flag backs up the whole shop into its --backup-to',
-    schema: duration,
-    optional: true,
-  },
-  'backup-to': {
-    value: 'DIR',
-    help: 'directory for scheduled backups, preferably on another disk',
-    optional: true,
-  },
-  'backup-keep': {
-    value: 'N',
-    help: `backups to retain; older ones are deleted once a new one is complete (default ${backupKeepDefault})`,
-    schema: wholeNumber(1, 100_000),
-    optional: true,
-  },
+  ...backupFlags,
   'not-eligible': { help: 'never become a voter' },
   'log-level': { value: 'debug|info|warn|error', help: 'log level', fallback: 'info' },
   'log-level-file': {
@@ -296,7 +280,7 @@ export function checkFlags(given: ParsedFlags, hostName = hostname()) {
     p2pListen: given.p2p,
     corsOrigins: given.corsOrigin ?? [],
     themeDirectory: given.theme,
-    backups: scheduledBackups(given),
+    backups: checkBackupFlags(given),
   }
 }
 
@@ -314,16 +298,6 @@ function checkStripeFlags({
     throw new UsageError(
       '--stripe-webhook-secret-file and --stripe-api-url have no effect without --stripe-key-file',
     )
-}
-
-/** Returns the backup schedule, or null if this node takes no scheduled backups. */
-function scheduledBackups({ backupEvery, backupTo, backupKeep }: ParsedFlags) {
-  if (backupKeep !== null && backupEvery === null)
-    throw new UsageError('--backup-keep has no effect without --backup-every')
-  if (backupEvery === null && backupTo === null) return null
-  if (backupEvery === null || backupTo === null)
-    throw new UsageError('--backup-every and --backup-to: give both, or none')
-  return { everyMs: backupEvery, directory: backupTo, keep: backupKeep ?? backupKeepDefault }
 }
 
 /**

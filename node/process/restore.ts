@@ -1,16 +1,30 @@
 /** `souk restore`: inspects a backup and starts a new cluster from it. */
 
-import { closeSync, openSync } from 'node:fs'
+import { closeSync, openSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { clockToleranceMs } from '../core/log/calendar.ts'
 import { createFileReader } from '../core/state/snapshots/jobs.ts'
+import { listBucket, type Listing } from '../shop/backup/bucket/keys.ts'
+import type { Bucket } from '../shop/backup/bucket/port.ts'
 import { verifyBackup, type Summary } from '../shop/backup/file.ts'
-import { restore, type RestorePorts } from '../shop/restore.ts'
+import { restoreFromBucket, type RestoreChoice } from '../shop/bucket-restore.ts'
+import { restore, type RestorePorts, type RestoringStores } from '../shop/restore.ts'
+import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
-import { readErasedIds } from './backup-directory.ts'
+import { findNewestBackup, readErasedIds } from './backup-directory.ts'
+import { parseBucketUrl, type restoreFlags, type S3Flags } from './backup-flags.ts'
+import { openBucket } from './backup-target.ts'
+import { UsageError, type FlagValues } from './command-line.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
+import { RestoreWorkspace } from './restore-workspace.ts'
 
 const minuteMs = 60_000
+/** How often a restore starts over because a running shop has changed the bucket under it. */
+const attemptsMax = 3
+
+type ProcessPorts = Omit<RestorePorts, 'erased' | 'storeImage'>
+type Destination = { readonly data: string | null; readonly yes: boolean }
 
 function formatTime(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 16).replace('T', ' ')} UTC`
@@ -49,15 +63,11 @@ export function describeBackup(summary: Summary, nowMs: number): string[] {
 }
 
 /**
- * Verifies a backup and restores it into `directory` as a new cluster. With a null `directory`, only verifies. Returns the
+ * Verifies a backup file and restores it into `directory` as a new cluster. With a null `directory`, only verifies. Returns the
  * report's lines.
  * @throws A `SoukError` if the file is corrupt, `StorageError` if the directory is not empty.
  */
-export function runRestore(
-  path: string,
-  directory: string | null,
-  ports: Omit<RestorePorts, 'erased' | 'storeImage'>,
-): string[] {
+export function restoreFile(path: string, directory: string | null, ports: ProcessPorts): string[] {
   using files = new DisposableStack()
   const backup = verifyBackup(() => createFileReader(files.adopt(openSync(path, 'r'), closeSync)))
   const facts = describeBackup(backup.summary, ports.nowMs)
@@ -65,19 +75,127 @@ export function runRestore(
   const erased = readErasedIds(dirname(path))
   const storeImage = createImageWriter(getImageDirectory(directory))
   const stores = restore(backup, directory, { ...ports, erased, storeImage })
+  return [...facts, ...closeRestored(stores, erased.length)]
+}
+
+/** Closes the databases of a restore, and returns what the operator must know and do next. */
+function closeRestored(stores: RestoringStores, erasedCount: number): string[] {
   const clusterId = stores.log.identity().clusterId
   const next = stores.shop.orders.newestNumber()
   stores.close(true)
-  if (erased.length > 0)
-    facts.push(
-      `accounts, guests and orders that were noted as erased, and are erased again: ${erased.length}`,
-    )
   return [
-    ...facts,
+    ...(erasedCount > 0
+      ? [`accounts, guests and orders that were noted as erased, and are erased again: ${erasedCount}`]
+      : []),
     `restored as cluster ${clusterId}; new orders come after ${next}, so that no number is given twice`,
     'compare the payments since that time with your payment provider: orders that are not in the backup may have been paid',
     'older orders wait at /admin/orders/review until staff release them; e-mails that were waiting are not sent',
     'API keys that were revoked since that time work again: revoke them once more',
     'start this node as usual, and all others with empty directories',
   ]
+}
+
+async function restoreListed(
+  bucket: Bucket,
+  listing: Listing,
+  choice: RestoreChoice & Destination,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  const { data, yes, toMs } = choice
+  using workspace = new RestoreWorkspace(data)
+  const { directory, headDirectory, createFile } = workspace
+  const isKept = data !== null && (toMs === null || yes)
+  const storeImage = isKept ? createImageWriter(getImageDirectory(directory)) : () => undefined
+  const { stores, summary, lostOrders, erasedCount, notes } = await restoreFromBucket(
+    bucket,
+    listing,
+    choice,
+    { ...ports, directory, headDirectory, createFile, storeImage },
+  )
+  const nextSteps = closeRestored(stores, erasedCount)
+  const loss = `this restore loses ${formatCount(lostOrders.length, 'order')}, and later payments, shipments and other changes`
+  const facts = [
+    ...describeBackup(summary, ports.nowMs),
+    ...notes,
+    ...(toMs === null && lostOrders.length === 0 ? [] : [loss, ...lostOrders.map((line) => `  ${line}`)]),
+  ]
+  if (data === null) return facts
+  if (!isKept)
+    throw new SoukError(
+      'needs-confirmation',
+      `${facts.join('\n')}\nNothing was changed. To go back to that time, repeat with --yes`,
+    )
+  workspace.commit()
+  return [...facts, ...nextSteps]
+}
+
+async function restoreBucket(
+  bucket: Bucket,
+  choice: RestoreChoice & Destination,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  let listing = await listBucket(bucket)
+  for (let attempt = 1; ; attempt += 1)
+    try {
+      return await restoreListed(bucket, listing, choice, ports)
+    } catch (error) {
+      if (!isSoukError(error) || error.data['isDamage'] !== true || attempt === attemptsMax) throw error
+      const before = listing
+      listing = await listBucket(bucket)
+      if (isDeepStrictEqual(listing, before)) throw error
+    }
+}
+
+/**
+ * Runs `souk restore` for a file or a bucket, and returns the report's lines.
+ * @throws `needs-confirmation` for `--to` without `--yes`, or another SoukError that names a missing or damaged object.
+ */
+export async function restoreFrom(
+  source: string,
+  flags: FlagValues<typeof restoreFlags> & S3Flags & Destination,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  const address = parseBucketUrl(source)
+  if (address === null) {
+    if (flags.to !== null || flags.cluster !== null || flags.allowIncomplete)
+      throw new UsageError(
+        '--to, --cluster and --allow-incomplete need an s3:// URL: a file holds one moment',
+      )
+    return restoreFile(source, flags.data, ports)
+  }
+  if (flags.to !== null && flags.to > ports.nowMs + clockToleranceMs)
+    throw new UsageError('--to: that time is in the future')
+  return await restoreBucket(
+    openBucket(address, flags),
+    { ...flags, toMs: flags.to, checksAll: false },
+    ports,
+  )
+}
+
+/**
+ * Runs `souk backup verify`: restores a bucket, a file or a directory's newest backup into a temporary directory, and
+ * returns what it contains. @throws As `restoreFrom` does.
+ */
+export async function verifyRestorable(
+  source: string,
+  flags: S3Flags & Pick<RestoreChoice, 'cluster'>,
+  ports: ProcessPorts,
+): Promise<string[]> {
+  const address = parseBucketUrl(source)
+  if (address !== null) {
+    const choice = {
+      cluster: flags.cluster,
+      toMs: null,
+      allowIncomplete: false,
+      checksAll: true,
+      data: null,
+      yes: false,
+    }
+    return await restoreBucket(openBucket(address, flags), choice, ports)
+  }
+  const path = statSync(source).isDirectory() ? findNewestBackup(source) : source
+  if (path === null) throw new SoukError('not-found', `${source} holds no backup`)
+  using workspace = new RestoreWorkspace(null)
+  restoreFile(path, workspace.directory, ports)
+  return restoreFile(path, null, ports)
 }

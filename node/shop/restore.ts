@@ -16,7 +16,8 @@ import type { ImageName } from './images/image.ts'
 import { application, type ShopStores } from './modules.ts'
 import { holdOldOrders } from './old-orders.ts'
 
-type RestoringStores = CoreRestoringStores & ShopStores
+/** The databases of a restore in progress, with the tables of all modules. */
+export type RestoringStores = CoreRestoringStores & ShopStores
 
 /** The dependencies and inputs of `restore`. */
 export type RestorePorts = {
@@ -36,22 +37,37 @@ export type RestorePorts = {
  * @throws StorageError, before writing anything, if the directory is not empty.
  */
 export function restore(backup: Backup, directory: string | null, ports: RestorePorts): RestoringStores {
-  const stores = openForRestore(
-    application,
-    directory,
-    ports.identity,
-    decompressBlocks(createChunkReader(snapshotChunks(backup))),
-  )
+  const stores = openBackup(backup, directory, ports)
   try {
-    restoreCarts(stores, backup, ports.random)
-    restoreImages(backup, ports)
-    startNewTimeline(stores, backup.summary, ports)
-    holdOldOrders(stores)
+    finishRestore(stores, backup, ports)
     return stores
   } catch (error) {
     stores.close(false)
     throw error
   }
+}
+
+/** Creates databases with the backup's `shop.db`. The caller closes them. */
+export function openBackup(
+  backup: Backup,
+  directory: string | null,
+  { identity }: Pick<RestorePorts, 'identity'>,
+): RestoringStores {
+  return openForRestore(
+    application,
+    directory,
+    identity,
+    decompressBlocks(createChunkReader(snapshotChunks(backup))),
+  )
+}
+
+/** Adds the carts and images to the result of `openBackup`, and makes it a new cluster. */
+export function finishRestore(stores: RestoringStores, backup: Backup, ports: RestorePorts): void {
+  stores.forgetCluster()
+  restoreCarts(stores, backup, ports.random)
+  restoreImages(backup, ports)
+  startNewTimeline(stores, backup.summary, ports)
+  holdOldOrders(stores)
 }
 
 function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {

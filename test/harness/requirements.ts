@@ -4,10 +4,13 @@
  */
 
 import { existsSync } from 'node:fs'
+import { homedir } from 'node:os'
 import { delimiter, join } from 'node:path'
 
-// Debian installs nginx, haproxy and nft there, outside the PATH of users other than root.
-process.env['PATH'] = [process.env['PATH'], '/usr/sbin'].join(delimiter)
+/** Where `scripts/install-s3-servers` puts its programs. It comes first, because Debian's rclone has no S3 server. */
+const s3Servers = join(homedir(), '.cache/souk/s3-servers/bin')
+// Debian installs nginx, haproxy and nft in /usr/sbin, outside the PATH of users other than root.
+process.env['PATH'] = [s3Servers, process.env['PATH'], '/usr/sbin'].join(delimiter)
 
 /** A program or platform that a test needs. */
 export type Requirement = {

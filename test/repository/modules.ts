@@ -41,7 +41,11 @@ const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
   { path: 'node/main.ts', packages: /./, usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
-  { path: 'node/process/', packages: /^(acme-client|nodemailer|pino|stripe|ipaddr\.js)$/, usesNode: true },
+  {
+    path: 'node/process/',
+    packages: /^(acme-client|aws4fetch|htmlparser2|nodemailer|pino|stripe|ipaddr\.js)$/,
+    usesNode: true,
+  },
   { path: 'node/' },
   { path: 'node/shop/' },
   ...application.modules
@@ -102,7 +106,7 @@ const values = nodeFiles(
 const knownToHttp =
   /^(node\/(api|util\/.+|shop\/catalog\/(canonical|diff|merge|variant-matching))|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
-const knownToCli = nodeFiles('main', 'util/.+', 'process/(command-line|flag-values|flags)')
+const knownToCli = nodeFiles('main', 'util/.+', 'process/(backup-flags|command-line|flag-values|flags)')
 
 /** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [

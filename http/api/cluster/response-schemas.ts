@@ -123,6 +123,19 @@ export const clusterResponse = z
     fetching: z
       .array(z.string())
       .describe('Members that are still fetching data that may have only one replica'),
+    backup: z
+      .object({
+        copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
+        ageMs: z
+          .int()
+          .nullable()
+          .describe('The age of the newest copy, which also grows while the shop is idle'),
+        lagMs: z.int().describe('How long the oldest change that is not in the bucket has waited'),
+        error: z.string().nullable().describe('Why the last attempt failed, if no voter can use the bucket'),
+        isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
+      })
+      .nullable()
+      .describe('Continuous backup, or null if `--backup-to` names no bucket'),
     homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
     halted: z.string().nullable(),
     members: z.array(memberResponse),

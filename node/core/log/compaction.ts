@@ -49,8 +49,8 @@ export function compactionIndex(extent: LogExtent, limits = productionLimits): L
 }
 
 /**
- * Returns the entry through which to compact now, or null. `oldestRead` is the index of the oldest snapshot being
- * downloaded.
+ * Returns the entry through which to compact now, or null. `oldestRead` is the oldest index from which a snapshot
+ * download or a backup continues.
  */
 export function planCompaction(
   { log, shop }: { log: LogStore; shop: { erasedIndex(): LogIndex } },

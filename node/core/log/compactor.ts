@@ -12,7 +12,7 @@ export type CompactorOptions = {
   readonly limits: Limits
   readonly logger: Logger
   readonly stores: { readonly log: LogStore; readonly shop: LogRows & { erasedIndex(): LogIndex } }
-  /** Returns the log index of the oldest snapshot being downloaded, or null. Compaction keeps the entries after it. */
+  /** Returns the oldest index from which a snapshot download or a backup continues, or null. Compaction keeps the entries after it. */
   readonly oldestRead: () => LogIndex | null
   /** Called when a database cannot be written. The node must stop serving and exit with an error. */
   readonly fatal: (error: unknown) => void

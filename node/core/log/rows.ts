@@ -64,6 +64,15 @@ export class LogRows {
     this.meta.set('applied', { index, term, config })
   }
 
+  /** Returns the index and time of the last applied command that was not the cluster's own housekeeping, or zeros. */
+  lastChange(): { readonly index: LogIndex; readonly atMs: number } {
+    return this.meta.get('last_change', { index: 0, atMs: 0 })
+  }
+
+  setLastChange(index: LogIndex, atMs: number): void {
+    this.meta.set('last_change', { index, atMs: Math.floor(atMs) })
+  }
+
   clearApplied(): void {
     this.meta.delete('applied')
   }

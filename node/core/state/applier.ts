@@ -1,6 +1,6 @@
 import type { Environment } from '../../util/environment.ts'
 import type { LogIndex } from '../../util/ids.ts'
-import { clusterCommands } from '../cluster/commands.ts'
+import { clusterCommands, createCluster } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
 import type { AppliedEntry, StateMachine } from '../log/commands.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
@@ -9,18 +9,24 @@ import type { LogEntry, RaftConfig } from '../raft/types.ts'
 import { applyEntry, applyOrReject, rejectEntry } from './apply.ts'
 import type { CommandTable } from './commands.ts'
 import { isDeterministicError, readEntry, type ReadEntry } from './entries.ts'
+import { checkState } from './state-digest.ts'
 
 /** Most log entries applied in one transaction, to avoid blocking the event loop. */
 const applyEntriesMax = 256
 /** Most bytes of log entries applied in one transaction: about 12 ms of work. */
 const applySizeBytesMax = 128 * 1024
 
+/** The commands that an idle cluster runs too, and whose effects no restore keeps. */
+const housekeeping = new Set<string>(
+  [checkState, ...clusterCommands.filter((command) => command !== createCluster)].map(({ kind }) => kind),
+)
+
 /** A log entry and its parsed command. `read` is null for config and no-op entries. */
 type ParsedEntry = { readonly entry: LogEntry; readonly read: Exclude<ReadEntry, { kind: 'unknown' }> | null }
 
 type ApplierOptions = Pick<Environment, 'logger' | 'metrics'> & {
   commands: CommandTable
-  log: LogStore
+  log: Pick<LogStore, 'damageFound' | 'damagedIndex' | 'snapshotIndex' | 'lastIndex' | 'entries'>
   shop: LogRows
 }
 
@@ -102,6 +108,10 @@ export class Applier implements StateMachine {
       shop.transaction(() => {
         const done = parsed.map((one) => this.#applyOne(one, apply))
         shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
+        const change = done.findLast(
+          ({ command }) => command !== null && !housekeeping.has(command.body.kind),
+        )
+        if (change?.command) shop.setLastChange(change.index, change.command.atMs)
         return done
       }, durability)
     try {

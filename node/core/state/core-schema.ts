@@ -27,6 +27,7 @@ export const coreStorage: StorageDefinition = {
     cluster_time_ms: { scope: 'every-node', scrub: false },
     calendar: { scope: 'voters', scrub: false },
     applied: { scope: 'voters', backup: false, scrub: false },
+    last_change: { scope: 'voters', backup: false, scrub: false },
     replication_mode: { scope: 'voters', backup: false, scrub: false },
     state_digests: { scope: 'voters', backup: false, scrub: false },
     diverged: { scope: 'voters', scrub: false },

@@ -8,16 +8,30 @@ import type { Identity } from '../log/store.ts'
 import type { Module } from '../module.ts'
 import type { Connection } from '../sqlite/connection.ts'
 import { connect, createStores, type Stores, type StoreHandles, type StoresOf } from './databases.ts'
+import { deleteClusterRows } from './snapshots/copy.ts'
 import { DirectoryStorage, MemoryStorage, storeNames, type StoreName } from './storage.ts'
 
 /** The databases of a restore in progress. */
 export type RestoringStores = Stores &
   Omit<StoreHandles, 'close'> & {
+    /** Deletes the source cluster's own rows, which only a replay of its log needs. */
+    forgetCluster(): void
     /** Initializes the new cluster, with a log that starts after `index`. */
     begin(clusterId: ClusterId, index: LogIndex): void
     /** Closes the databases. A node can start in the directory only if `isDone` is true. */
     close(isDone: boolean): void
   }
+
+/** Locks a directory, and marks it so that no node starts in it. @throws StorageError if it already holds a node. */
+export function claimForRestore({ layout }: Application, directory: string): DirectoryStorage {
+  const files = new DirectoryStorage(layout, directory, 'restore')
+  if (storeNames.some((name) => files.has(name))) {
+    files.release()
+    throw new StorageError(files.title, 'the directory already holds a node; restore into an empty directory')
+  }
+  files.mark('restoring')
+  return files
+}
 
 /**
  * Creates the databases for a restore, with `shopBytes` as `shop.db`. A null `directory` means memory.
@@ -29,12 +43,7 @@ export function openForRestore<Modules extends readonly Module[]>(
   { memberId, privateKey }: Pick<Identity, 'memberId' | 'privateKey'>,
   shopBytes: Iterable<Uint8Array>,
 ): RestoringStores & StoresOf<Modules> {
-  const files = directory === null ? null : new DirectoryStorage(application.layout, directory, 'restore')
-  if (files !== null && storeNames.some((name) => files.has(name))) {
-    files.release()
-    throw new StorageError(files.title, 'the directory already holds a node; restore into an empty directory')
-  }
-  files?.mark('restoring')
+  const files = directory === null ? null : claimForRestore(application, directory)
   const storage = files ?? new MemoryStorage(application.layout)
   const create = (name: StoreName): Connection =>
     name === 'shop' ? storage.createFromBytes(name, shopBytes) : storage.create(name)
@@ -43,6 +52,10 @@ export function openForRestore<Modules extends readonly Module[]>(
     const stores = createStores(application, storage, connections, null)
     return {
       ...stores,
+      forgetCluster: () => {
+        connections.shop.transaction(() => deleteClusterRows(connections.shop.database, application.layout))
+        connections.shop.invalidateCaches()
+      },
       begin: (clusterId, index) => begin(stores, clusterId, index),
       close: (isDone) => {
         for (const name of storeNames) connections[name].close()

@@ -144,6 +144,12 @@ export class AccountTable {
     return this.#connection.one('SELECT 1 FROM erased_accounts WHERE user = ?', id) !== undefined
   }
 
+  /** Returns the accounts that a log entry erased: at most one, unless the index is that of a restore. */
+  listErasedAt(index: LogIndex): UserId[] {
+    const sql = 'SELECT user FROM erased_accounts WHERE erased_index = ?'
+    return this.#connection.all<{ user: UserId }>(sql, index).map(({ user }) => user)
+  }
+
   erasedSince(afterIndex: LogIndex, limit: number): AccountChange[] {
     const sql = `SELECT erased_index AS "index", user FROM erased_accounts WHERE erased_index > ?
       ORDER BY erased_index LIMIT ?`

@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { ResponseOf } from '../../core/network/messages.ts'
+import type { SnapshotMetadata } from '../../core/state/snapshots/copy.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { CatalogVersion, ClusterId, LogIndex, MemberId } from '../../util/ids.ts'
@@ -13,7 +14,7 @@ import type { ImageMaintenance } from '../images/maintenance.ts'
 import type { ImageSync } from '../images/sync.ts'
 import { formatOrderNumber } from '../orders/order-number.ts'
 import { CartExport, readCartPage } from './cart-export.ts'
-import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part } from './file.ts'
+import { encodeCartsPart, encodeSummaryPart, encodeBackup, type Part, type Summary } from './file.ts'
 import { backupCartsRpc, backupOpenRpc } from './messages.ts'
 
 /**
@@ -36,6 +37,16 @@ type BackupContext = Core<unknown, { readonly carts: CartTable }> & {
   readonly images: Pick<ImageService, 'file'>
   readonly imageMaintenance: Pick<ImageMaintenance, 'listReferenced'>
   readonly imageSync: Pick<ImageSync, 'listAll'>
+}
+
+function describeSnapshot({ applied, catalog, stats }: SnapshotMetadata) {
+  const { orders = 0, orderNumber = 0, accounts = 0 } = stats
+  const newestOrder = orderNumber === 0 ? null : formatOrderNumber(orderNumber)
+  return {
+    index: applied.index,
+    catalogVersion: catalog.version,
+    contents: { orders, newestOrder, accounts },
+  }
 }
 
 /** Takes online backups of the shop. Carts are read before orders, so that a checked-out item is never lost. */
@@ -62,6 +73,44 @@ export class BackupService {
     return this.#stream()
   }
 
+  /** Waits until this voter has applied everything that is committed. @throws `no-primary` */
+  async catchUp(): Promise<void> {
+    const { log } = this.#context
+    await log.reads.waitApplied(await log.query(appliedIndexQuery, {}), applyWaitMs)
+  }
+
+  /**
+   * Returns a backup file that the log can continue, without images. Only a voter can take one. It has the cluster's own
+   * rows too, because replaying a command depends on the members and on the results of earlier commands.
+   */
+  takeBase(onSnapshot: (snapshot: SnapshotMetadata) => void): AsyncIterable<Uint8Array> {
+    return encodeBackup(this.#baseParts(onSnapshot))
+  }
+
+  async *#baseParts(onSnapshot: (snapshot: SnapshotMetadata) => void): AsyncGenerator<Part> {
+    const { stores, clusterTime, limits } = this.#context
+    const cartExport = new CartExport(this.#context)
+    for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
+    await this.catchUp()
+    this.#assertVoter()
+    const source = await stores.shop.snapshot('full')
+    try {
+      const atMs = getTrustedMs(clusterTime)
+      onSnapshot(source)
+      for (let offset = 0; offset < source.sizeBytes; offset += limits.snapshotChunkSizeBytes)
+        yield { kind: 'shop', bytes: await source.read(offset, limits.snapshotChunkSizeBytes) }
+      yield this.#summarize(cartExport, describeSnapshot(source), { atMs, images: 0, missingImages: 0 })
+    } finally {
+      await source.close()
+    }
+  }
+
+  #assertVoter(): void {
+    const { primaryTracker, raftDriver } = this.#context
+    if (!primaryTracker.followsLog() || raftDriver.halted !== null)
+      throw noPrimary('this node is not a voter, or its state machine has halted')
+  }
+
   #assertIdle(): void {
     if (!this.#isTaking) return
     throw new SoukError('overloaded', 'this node is already taking a backup', {}, { retryAfterSeconds: 60 })
@@ -78,27 +127,36 @@ export class BackupService {
   }
 
   async *#parts(): AsyncGenerator<Part> {
-    const { metrics, stores, clusterTime, logger, snapshots } = this.#context
+    const { clusterTime, snapshots } = this.#context
     const cartExport = new CartExport(this.#context)
     for await (const copies of cartExport.pages()) yield encodeCartsPart(copies)
-    const { voter, snapshot, sizeBytes, index, catalogVersion, contents } = await this.#openAtVoter()
+    const { voter, snapshot, sizeBytes, ...described } = await this.#openAtVoter()
     const atMs = getTrustedMs(clusterTime)
     for await (const bytes of snapshots.read(voter, snapshot, sizeBytes)) yield { kind: 'shop', bytes }
     let images = 0
     let missingImages = 0
-    for await (const bytes of this.#images(catalogVersion)) {
+    for await (const bytes of this.#images(described.catalogVersion)) {
       if (bytes === null) missingImages += 1
       else {
         yield { kind: 'image', bytes }
         images += 1
       }
     }
+    yield this.#summarize(cartExport, described, { atMs, images, missingImages })
+  }
+
+  #summarize(
+    cartExport: CartExport,
+    { index, catalogVersion, contents }: ReturnType<typeof describeSnapshot>,
+    { atMs, images, missingImages }: Pick<Summary, 'atMs' | 'images' | 'missingImages'>,
+  ): Part {
+    const { metrics, stores, logger } = this.#context
     if (missingImages > 0) logger.warn({ missingImages }, 'a backup lacks images that no live member has')
     const unreached = cartExport.unreached()
     if (unreached.length > 0)
       logger.warn({ unreached }, 'a backup lacks the carts that only unreachable members have')
     if (missingImages > 0 || unreached.length > 0) metrics.add('backups_incomplete_total')
-    yield encodeSummaryPart({
+    return encodeSummaryPart({
       cluster: stores.local.clusterId() as ClusterId,
       members: this.#context.members.list().map(({ id, node, p2p }) => ({ id, node, p2p })),
       atMs,
@@ -160,15 +218,10 @@ export class BackupService {
   }
 
   async #open(from: MemberId, index: LogIndex): Promise<ResponseOf<typeof backupOpenRpc>> {
-    const { primaryTracker, raftDriver, log, snapshots } = this.#context
-    if (!primaryTracker.followsLog() || raftDriver.halted !== null)
-      throw noPrimary('this node is not a voter, or its state machine has halted')
+    const { log, snapshots } = this.#context
+    this.#assertVoter()
     await log.reads.waitApplied(index, applyWaitMs)
     const { id, source } = await snapshots.snapshotStore.open('backup', from, index)
-    const { applied, catalog, stats, sizeBytes } = source
-    const { orders = 0, orderNumber = 0, accounts = 0 } = stats
-    const newestOrder = orderNumber === 0 ? null : formatOrderNumber(orderNumber)
-    const contents = { orders, newestOrder, accounts }
-    return { snapshot: id, sizeBytes, index: applied.index, catalogVersion: catalog.version, contents }
+    return { snapshot: id, sizeBytes: source.sizeBytes, ...describeSnapshot(source) }
   }
 }

@@ -90,6 +90,23 @@ export async function* encodeBackup(parts: AsyncIterable<Part>): AsyncGenerator<
   yield Buffer.concat([encodeHeader(end), end.bytes])
 }
 
+/** Yields the pieces joined into blocks of at least `sizeBytesMin`, and the rest. */
+export async function* joinPieces(
+  pieces: AsyncIterable<Uint8Array>,
+  sizeBytesMin: number,
+): AsyncGenerator<Uint8Array> {
+  const block: Uint8Array[] = []
+  let sizeBytes = 0
+  for await (const piece of pieces) {
+    block.push(piece)
+    sizeBytes += piece.byteLength
+    if (sizeBytes < sizeBytesMin) continue
+    yield Buffer.concat(block.splice(0))
+    sizeBytes = 0
+  }
+  yield Buffer.concat(block)
+}
+
 function corruptBackup(reason: string): SoukError {
   return new SoukError('invalid-request', `this is not a valid backup: ${reason}`)
 }

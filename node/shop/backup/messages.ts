@@ -58,3 +58,23 @@ export const backupCartsRpc = rpc('backup-carts', {
 export const backupHeartbeat = fields(heartbeatSchema, {
   backups: z.object({ state: z.enum(['ready', 'taking', 'failed']), newestAtMs: index }).optional(),
 })
+
+const bucketReportSchema = z.object({
+  /** A hash of the bucket's URL. Members with different buckets ignore each other. */
+  location: hash,
+  shippedIndex: index,
+  /** The newest state that can be restored. */
+  copied: z.object({ index, atMs: index }).nullable(),
+  cartsChangedAtMs: index,
+  lagMs: index,
+  isSlow: z.boolean(),
+  /** False if the next voter should take over. A failed deletion is an `error`, but no reason for that. */
+  canWrite: z.boolean(),
+  error: text().max(300).nullable(),
+  failingMs: index,
+})
+/** What a member knows about its bucket. */
+export type BucketReport = z.infer<typeof bucketReportSchema>
+
+/** The report of a member whose `--backup-to` is a bucket. */
+export const bucketHeartbeat = fields(heartbeatSchema, { bucket: bucketReportSchema.optional() })

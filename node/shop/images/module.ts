@@ -19,6 +19,11 @@ export const imagesModule = defineModule({
     const inventory = new ImageInventory(context)
     const images = new ImageService(context, inventory)
     const imageSync = new ImageSync(context, inventory, images)
-    return { images, imageSync, imageMaintenance: new ImageMaintenance(context, inventory, images) }
+    return {
+      images,
+      imageSync,
+      imageInventory: inventory,
+      imageMaintenance: new ImageMaintenance(context, inventory, images),
+    }
   },
 })

@@ -2,6 +2,8 @@ import type { BacklogReport } from '../../core/cluster/backlog.ts'
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import { targetVoterCount } from '../../core/cluster/voters.ts'
 import { quorumSize } from '../../core/raft/quorum.ts'
+import { formatDuration } from '../../util/format-duration.ts'
+import type { BucketStatus } from '../backup/bucket/progress.ts'
 import type { CertificateStatus } from '../certificates/certificates.ts'
 import { findLagIssues, findReplicationIssues } from './replication-issues.ts'
 
@@ -28,6 +30,7 @@ export type HealthIssue = {
     | (typeof blockingKinds | typeof memberIssueKinds)[number]
     | 'second-shop'
     | 'wrong-clock'
+    | 'backup-behind'
     | 'backup-overdue'
     | 'few-voters'
     | 'unavailable'
@@ -92,6 +95,7 @@ export type HealthInput = {
   readonly siblings: readonly string[]
   /** Set while the members' clocks contradict the calendar: the dates that each shows, as `2027-01-31`. */
   readonly doubtedDates?: { readonly calendar: string; readonly clock: string } | undefined
+  readonly bucket?: BucketStatus | null
   /** The members whose backups fail while one is overdue. */
   readonly failingBackups?: readonly string[]
   /** This node's TLS certificate, if it serves HTTPS. */
@@ -120,6 +124,7 @@ export function computeHealth(input: HealthInput): Health {
     ...groupMemberIssues(input),
     ...describeCutLinks(input),
     findVoterShortage(input),
+    findBackupLag(input),
     findOverdueBackup(input),
     ...findReplicationIssues(collectReports(input.members)),
     findCertificateIssue(input),
@@ -268,6 +273,19 @@ function findClockJump({ doubtedDates: dates }: HealthInput): HealthIssue | null
     nodes: [],
     sentence: `Invoices are on hold: the clocks have jumped from ${dates.calendar} to ${dates.clock}.`,
     remedy: 'Correct the clocks, or confirm that they are right (docs/operating.md, “A clock has jumped”).',
+  }
+}
+
+function findBackupLag({ bucket }: HealthInput): HealthIssue | null {
+  if (bucket?.isBehind !== true) return null
+  const { ageMs, error } = bucket
+  const copy =
+    ageMs === null ? 'no copy of this shop is known' : `the newest copy is ${formatDuration(ageMs)} old`
+  return {
+    kind: 'backup-behind',
+    nodes: [],
+    sentence: `The backup to the bucket is ${error === null ? 'behind' : 'failing'}: ${copy}.`,
+    remedy: `${error === null ? 'An upload is slow' : `Cause: ${error}`}. The nodes keep trying, and the shop is not affected.`,
   }
 }
 

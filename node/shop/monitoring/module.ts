@@ -38,9 +38,9 @@ export const monitoringModule = defineModule({
   rpcs: [clusterEventsRpc],
   digest: null,
   counters: { terms_won_total: 'Times that this node became primary.' },
-  create: (core, { backupScheduler, certificates }) => {
+  create: (core, { backupScheduler, bucketProgress, certificates }) => {
     provideSelfReport(core)
-    const status = new StatusReporter({ ...core, backupScheduler, certificates })
+    const status = new StatusReporter({ ...core, backupScheduler, bucketProgress, certificates })
     core.metrics.collect(statusCollector(status))
     const clusterEvents = new ClusterEvents(core)
     const statsHistory = new StatsHistory(core)

@@ -6,6 +6,7 @@ import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { MemberId, NodeName } from '../../util/ids.ts'
+import type { BucketProgress } from '../backup/bucket/progress.ts'
 import type { BackupScheduler } from '../backup/schedule.ts'
 import { cartsHeartbeat } from '../carts/messages.ts'
 import type { CertificateService } from '../certificates/certificates.ts'
@@ -31,6 +32,7 @@ export type ClusterView = ReturnType<StatusReporter['view']>
 type StatusReporterOptions = Core<{ readonly orders: OrderTable }> & {
   readonly backupScheduler: Pick<BackupScheduler, 'listFailing'>
   readonly certificates: CertificateService
+  readonly bucketProgress: Pick<BucketProgress, 'status'>
 }
 
 /** Builds the responses of `/api/cluster` and `/readyz` from local state and heartbeats. */
@@ -60,6 +62,7 @@ export class StatusReporter {
       orders: primaryTracker.voters().includes(selfId) ? { count, digest } : null,
       settled: this.#options.replication.isSettled(),
       fetching: findPulling(reports).map(({ node }) => node),
+      backup: this.#options.bucketProgress.status(),
       homes: {
         takeovers: metrics.value('takeovers_total'),
         migrations: metrics.value('migrations_total'),
@@ -135,6 +138,7 @@ export class StatusReporter {
       siblings: this.#options.siblings.nodes(),
       members: members.list().map((member) => this.#toMemberState(member)),
       cutLinks: this.#options.links.cutLinks(),
+      bucket: this.#options.bucketProgress.status(),
       failingBackups: this.#options.backupScheduler
         .listFailing()
         .flatMap((id) => members.get(id)?.node ?? []),

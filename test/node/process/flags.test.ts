@@ -86,7 +86,11 @@ describe('flags', () => {
 
   test.each([
     [['--name=n1'], '--data DIR is missing'],
-    [[...needed, '--backup-every=1h'], '--backup-every and --backup-to'],
+    [[...needed, '--backup-every=1h'], '--backup-every has no effect'],
+    [[...needed, '--backup-to=https://s3.example/bucket'], 's3://BUCKET/PREFIX'],
+    [[...needed, '--backup-to=s3://bucket/a+b'], 's3://BUCKET/PREFIX'],
+    [[...needed, '--backup-to=s3://bucket/../other'], 's3://BUCKET/PREFIX'],
+    [[...needed, '--s3-endpoint=https://id:key@s3.example'], 'without credentials'],
     [[...needed, '--name=bad name'], '--name'],
     [[...needed, '--http=8081'], '--http: HOST:PORT'],
     [[...needed, '--http=127.0.0.1:99999'], '--http'],

@@ -54,6 +54,14 @@ function dropOldVersions(database: Database.Database): void {
     database.prepare('DELETE FROM catalog_versions WHERE version <= ?').run(firstDropped.version)
 }
 
+/** Deletes the rows that describe a cluster, which a restore must not carry into the new one. */
+export function deleteClusterRows(database: Database.Database, layout: Layout): void {
+  const isOmitted = ({ backup }: Declaration): boolean => backup === false
+  for (const table of select(layout.tables, isOmitted)) database.exec(`DELETE FROM ${table}`)
+  for (const key of select(layout.meta, isOmitted))
+    database.prepare('DELETE FROM meta WHERE key = ?').run(key)
+}
+
 /**
  * Deletes the rows that this kind of snapshot omits, zeroing their bytes, and returns its metadata. Journaling is off,
  * because a crash discards the snapshot anyway.
@@ -71,12 +79,7 @@ export function stripSnapshot(database: Database.Database, layout: Layout, kind:
     stats[name] = Number(database.prepare(sql).pluck().get() ?? 0)
   database.exec('BEGIN')
   dropOldVersions(database)
-  if (kind === 'backup') {
-    const isOmitted = ({ backup }: Declaration): boolean => backup === false
-    for (const table of select(layout.tables, isOmitted)) database.exec(`DELETE FROM ${table}`)
-    for (const key of select(layout.meta, isOmitted))
-      database.prepare('DELETE FROM meta WHERE key = ?').run(key)
-  }
+  if (kind === 'backup') deleteClusterRows(database, layout)
   database.exec('COMMIT')
   const pages = Number(database.pragma('page_count', { simple: true }))
   const free = Number(database.pragma('freelist_count', { simple: true }))

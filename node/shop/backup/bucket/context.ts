@@ -1,0 +1,30 @@
+import type { Core } from '../../../core/wiring.ts'
+import type { AccountRows } from '../../accounts/accounts-table.ts'
+import type { ImageService } from '../../images/images.ts'
+import type { ImageInventory } from '../../images/inventory.ts'
+import type { BackupService } from '../backups.ts'
+import { createKey, type TimelineId } from './keys.ts'
+import type { BucketSettings } from './port.ts'
+import type { BucketProgress } from './progress.ts'
+
+/** What the tasks of a writer depend on. */
+export type BucketContext = Core<AccountRows> &
+  BucketSettings & {
+    readonly progress: BucketProgress
+    readonly backups: Pick<BackupService, 'catchUp' | 'takeBase'>
+    readonly images: Pick<ImageService, 'file'>
+    readonly imageInventory: ImageInventory
+  }
+
+/** Returns the timeline of a node that has applied the start of its log. */
+export function getTimelineId({ stores: { shop } }: BucketContext): TimelineId {
+  return { origin: shop.timelines.origin()!, cluster: shop.clusterId()! }
+}
+
+/** Stores an object under a new key that begins with `stem`, and returns the key. */
+export async function upload(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
+  const key = createKey(stem, bytes, context.random)
+  await context.bucket.put(key, bytes)
+  context.metrics.add('backup_uploaded_bytes_total', bytes.byteLength)
+  return key
+}

@@ -1,0 +1,63 @@
+import { getTrustedMs } from '../../../core/log/calendar.ts'
+import type { SnapshotMetadata } from '../../../core/state/snapshots/copy.ts'
+import { ignoreExpected } from '../../../util/errors.ts'
+import { pause } from '../../../util/timing.ts'
+import { joinPieces } from '../file.ts'
+import { getTimelineId, upload, type BucketContext } from './context.ts'
+import type { ImageShipper } from './image-shipper.ts'
+import { formatStem } from './keys.ts'
+import { forEachConcurrently } from './port.ts'
+
+/** Hashing a part of this size takes about 10 ms. */
+const partSizeBytesMin = 2 * 1024 * 1024
+/** A large backup has thousands of parts, so one failed request must not start it over. */
+const retryDelaysMs = [200, 1_000]
+
+async function uploadWithRetries(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
+  for (const delayMs of retryDelaysMs) {
+    const key = await upload(context, stem, bytes).catch(ignoreExpected)
+    if (key !== null) return key
+    await pause(context.clock, delayMs)
+  }
+  return await upload(context, stem, bytes)
+}
+
+/** Uploads a backup file without images in parts, and then the manifest that makes it count. */
+export async function uploadFullBackup(context: BucketContext, imageShipper: ImageShipper): Promise<void> {
+  const { backups, bucket, clock, clusterTime, logger, metrics, raftDriver, random } = context
+  const id = getTimelineId(context)
+  const beganMs = clock.monotonicMs()
+  const start = {
+    index: raftDriver.appliedIndex,
+    atMs: getTrustedMs(clusterTime),
+    upload: Buffer.from(random.bytes(6)).readUIntBE(0, 6),
+  }
+  const snapshot = Promise.withResolvers<SnapshotMetadata>()
+  const keys: string[] = []
+  let sizeBytes = 0
+  try {
+    for await (const bytes of joinPieces(backups.takeBase(snapshot.resolve), partSizeBytesMin)) {
+      keys.push(
+        await uploadWithRetries(context, formatStem(id, 'part', { ...start, number: keys.length }), bytes),
+      )
+      sizeBytes += bytes.byteLength
+    }
+  } catch (error) {
+    // The parts may be what fills the bucket. If this fails too, retention deletes them.
+    await forEachConcurrently(keys, (key) => bucket.delete(key)).catch(ignoreExpected)
+    throw error
+  }
+  const { applied, stats } = await snapshot.promise
+  const { changedIndex = 0, changedAtMs = 0, erasedIndex = 0 } = stats
+  const fields = {
+    ...start,
+    index: applied.index,
+    parts: keys.length,
+    changedIndex,
+    changedAtMs,
+    erasedIndex,
+  }
+  await uploadWithRetries(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
+  metrics.add('backups_taken_total')
+  logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
+}

@@ -1,0 +1,113 @@
+import { isDamaged } from '../../../core/log/checksums.ts'
+import type { LogEntry } from '../../../core/raft/types.ts'
+import { SoukError } from '../../../util/errors.ts'
+import type { LogIndex } from '../../../util/ids.ts'
+import { tryParseJson } from '../../../util/json.ts'
+import { yieldToEventLoop } from '../../../util/timing.ts'
+import { getTimelineId, upload, type BucketContext } from './context.ts'
+import { formatStem } from './keys.ts'
+import { computeEntryCrc, encodeBlock, encodeObject, readErasures } from './objects.ts'
+
+/** The log data that one turn of the event loop reads and compresses. */
+const blockSizeBytes = 128 * 1024
+const blocksPerSegmentMax = 32
+
+/** Returns the time of a log entry, or null if it holds no command. */
+export function readEntryTimeMs({ kind, data }: LogEntry): number | null {
+  const { atMs } = ((kind === 'command' ? tryParseJson(data) : null) ?? {}) as { atMs?: unknown }
+  return typeof atMs === 'number' ? Math.floor(atMs) : null
+}
+
+/** Uploads the committed log in segments. It reads them from `log.db`, so nothing queues up while the bucket is down. */
+export class LogShipper {
+  readonly #context: BucketContext
+
+  constructor(context: BucketContext) {
+    this.#context = context
+  }
+
+  /** Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a change. */
+  findEndIndex(): LogIndex {
+    const { log, shop } = this.#context.stores
+    const { index, term } = shop.applied()
+    // Just after a snapshot is installed, the log may still hold entries that were never committed.
+    return log.termAt(index) === term ? shop.lastChange().index : 0
+  }
+
+  /** Returns whether the next segment can't follow the last one: there is none, or the entries after it were compacted. */
+  isDetached(): boolean {
+    const { progress, stores } = this.#context
+    const { shippedIndex } = progress
+    return (
+      shippedIndex < this.findEndIndex() && (shippedIndex === 0 || shippedIndex < stores.log.snapshotIndex())
+    )
+  }
+
+  /** Continues at the end of the log. Only a new full backup makes the later segments useful. */
+  async skipToEnd(): Promise<void> {
+    const { progress, raftDriver } = this.#context
+    const through = raftDriver.appliedIndex
+    await this.#uploadErasures(progress.shippedIndex, through)
+    progress.advance(through, null)
+  }
+
+  /** Uploads the changes that are committed now. */
+  async ship(): Promise<void> {
+    const { progress, stores, clock } = this.#context
+    const end = this.findEndIndex()
+    // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the erased data's stay.
+    for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
+      while (progress.shippedIndex < Math.min(through, this.findEndIndex()) && !this.isDetached()) {
+        progress.shippingSinceMs = clock.monotonicMs()
+        try {
+          await this.#uploadSegment(progress.shippedIndex + 1, through)
+        } finally {
+          progress.shippingSinceMs = Infinity
+        }
+      }
+  }
+
+  async #uploadSegment(from: LogIndex, throughMax: LogIndex): Promise<void> {
+    const context = this.#context
+    const { progress, stores, clock } = context
+    const blocks: Buffer[] = []
+    const fields = { from, through: from - 1, atMs: stores.shop.lastChange().atMs, lastCrc: 0 }
+    // Compaction may overtake this loop, which then ends the segment early.
+    while (
+      fields.through < throughMax &&
+      fields.through >= stores.log.snapshotIndex() &&
+      blocks.length < blocksPerSegmentMax
+    ) {
+      const entries = stores.log.entries(fields.through + 1, throughMax, blockSizeBytes)
+      const last = entries.at(-1)
+      if (last === undefined || entries.some(isDamaged))
+        throw new SoukError('storage-failed', `the log after entry ${fields.through} is damaged on this node`)
+      blocks.push(encodeBlock(entries))
+      fields.through = last.index
+      fields.atMs = readEntryTimeMs(entries.findLast(({ kind }) => kind === 'command') ?? last) ?? fields.atMs
+      fields.lastCrc = computeEntryCrc(last)
+      await yieldToEventLoop(clock)
+    }
+    await this.#uploadErasures(from - 1, fields.through)
+    await upload(context, formatStem(getTimelineId(context), 'log', fields), encodeObject(blocks))
+    progress.addSegment(from - 1, { index: fields.through, atMs: fields.atMs })
+  }
+
+  /** Records erasures apart from the log, so that a restore which ends before them still repeats them. */
+  async #uploadErasures(after: LogIndex, through: LogIndex): Promise<void> {
+    const context = this.#context
+    for (const page of readErasures(context.stores.shop, after)) {
+      const erasures = page.filter(({ index, ids }) => index <= through && ids.length > 0)
+      if (erasures.length > 0) {
+        const fields = { from: erasures[0]!.index, through: erasures.at(-1)!.index }
+        await upload(
+          context,
+          formatStem(getTimelineId(context), 'erased', fields),
+          encodeObject([encodeBlock(erasures)]),
+        )
+      }
+      if (page.at(-1)!.index >= through) return
+      await yieldToEventLoop(context.clock)
+    }
+  }
+}

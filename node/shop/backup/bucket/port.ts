@@ -1,0 +1,38 @@
+/** An object in a listing. */
+export type ListedObject = { readonly key: string; readonly sizeBytes: number }
+
+/**
+ * Object storage, with keys relative to the prefix of `--backup-to`. Every call ends, if only by a timeout, and fails with
+ * `storage-failed`. A write that failed may still take effect, at any later time.
+ */
+export interface Bucket {
+  /** The `s3://` URL, without a trailing slash. */
+  readonly url: string
+  put(key: string, bytes: Uint8Array): Promise<void>
+  /** Returns null if there is no such object. */
+  get(key: string): Promise<Uint8Array | null>
+  /** Yields the objects below `prefix`, in any order. */
+  list(prefix: string): AsyncIterable<ListedObject>
+  /** Succeeds if there is no such object. */
+  delete(key: string): Promise<void>
+}
+
+/** The configuration of continuous backup: the bucket, the interval of full backups, and how many of them to keep. */
+export type BucketSettings = { readonly bucket: Bucket; readonly everyMs: number; readonly keep: number }
+
+const concurrentRequestsMax = 8
+
+/** Runs `work` for each item, a few at a time. Rejects with the first error, once no work is running. */
+export async function forEachConcurrently<Item>(
+  items: Iterable<Item>,
+  work: (item: Item) => Promise<unknown>,
+): Promise<void> {
+  const iterator = items[Symbol.iterator]()
+  const errors: unknown[] = []
+  const run = async (): Promise<void> => {
+    for (let next = iterator.next(); next.done !== true && errors.length === 0; next = iterator.next())
+      await work(next.value).catch((error: unknown) => errors.push(error))
+  }
+  await Promise.all(Array.from({ length: concurrentRequestsMax }, run))
+  if (errors.length > 0) throw errors[0]
+}

@@ -1,0 +1,67 @@
+import { formatInstant } from '../../../core/log/outcome.ts'
+import { SoukError } from '../../../util/errors.ts'
+import { matchesKey, type Listing, type StoredObject, type StoredTimeline } from './keys.ts'
+import type { Bucket } from './port.ts'
+import { findSpan } from './retention.ts'
+
+/** Downloads objects for a restore, and checks every byte. */
+export class BucketReader {
+  readonly #bucket: Bucket
+  /** The keys that were downloaded. */
+  readonly checked = new Set<string>()
+
+  constructor(bucket: Bucket) {
+    this.#bucket = bucket
+  }
+
+  /** Returns the URL of a key, for messages. */
+  locate(key: string): string {
+    return `${this.#bucket.url}/${key}`
+  }
+
+  /** Returns the bytes of the first intact copy, or else a text that names the damage. `stem` names an object without copies. */
+  async read(copies: readonly StoredObject[], stem = ''): Promise<Uint8Array | string> {
+    let damage = `${this.locate(stem)}-* is missing`
+    for (const { key, isWhole } of copies) {
+      const bytes = await this.#bucket.get(key)
+      this.checked.add(key)
+      if (bytes !== null && matchesKey(key, bytes)) return bytes
+      damage = `${this.locate(key)} ${bytes === null ? 'is missing' : isWhole ? 'fails its checksum' : 'has the wrong size'}`
+    }
+    return damage
+  }
+}
+
+type DatedTimeline = StoredTimeline & ReturnType<typeof findSpan>
+
+/** Returns a timeline's cluster and the times of its backups. */
+export function describeTimeline(timeline: StoredTimeline): string {
+  const { startMs, endMs } = findSpan(timeline)
+  return `cluster ${timeline.cluster}, written from ${formatInstant(startMs)} to ${formatInstant(endMs)}`
+}
+
+/**
+ * Returns the timeline to restore, which is the one that ran at `toMs`, and the one with the shop's newest state.
+ * @throws `not-found`, or `conflict` if two clusters wrote at the same time: only the operator knows which was production.
+ */
+export function chooseTimeline({ timelines }: Listing, url: string, cluster: string | null, toMs: number) {
+  const all = timelines
+    .map((timeline): DatedTimeline => ({ ...timeline, ...findSpan(timeline) }))
+    .filter(({ startMs }) => Number.isFinite(startMs))
+    .sort((one, other) => one.startMs - other.startMs)
+  if (all.length === 0) throw new SoukError('not-found', `${url} holds no backup`)
+  const choices = all.map((timeline) => `\n  ${describeTimeline(timeline)}`).join('')
+  const named = all.filter((timeline) => timeline.cluster.startsWith(cluster ?? ''))
+  const head = named.at(-1)
+  if (head === undefined)
+    throw new SoukError('not-found', `${url} holds no cluster ${cluster}, but:${choices}`)
+  const target = named.findLast(({ startMs }) => startMs <= toMs) ?? named[0]!
+  const isRival = (other: DatedTimeline): boolean =>
+    other.origin !== target.origin || (other.startMs <= target.startMs && other.endMs > target.startMs)
+  if (named.some((other) => other !== target && isRival(other)))
+    throw new SoukError(
+      'conflict',
+      `several clusters have written to ${url} side by side; choose one with --cluster ID:${choices}`,
+    )
+  return { target, head, others: all.filter((timeline) => timeline !== target) }
+}

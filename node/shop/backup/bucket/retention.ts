@@ -1,0 +1,93 @@
+/** Decides from a listing what can be restored, and what may be deleted. */
+
+import type { LogIndex } from '../../../util/ids.ts'
+import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
+import type { BucketSettings } from './port.ts'
+
+/** A point in a shop's history. */
+export type Position = { readonly index: LogIndex; readonly atMs: number }
+
+/** Returns the full backups that have all their parts, oldest first. A manifest that was uploaded twice counts once. */
+export function listCompleteBackups({ full, part }: StoredTimeline): Stored<'full'>[] {
+  const numbers = new Map<number, Set<number>>()
+  for (const { upload, number, isWhole } of part)
+    if (isWhole) numbers.getOrInsertComputed(upload, () => new Set()).add(number)
+  return full.filter(
+    ({ upload, parts, isWhole }) => isWhole && numbers.get(upload)?.size === parts && numbers.delete(upload),
+  )
+}
+
+/** Returns how far the segments continue a full backup without a gap. */
+export function findReach({ log }: StoredTimeline, backup: Position): Position {
+  let { index, atMs } = backup
+  for (const segment of log) {
+    if (!segment.isWhole || segment.from > index + 1 || segment.through <= index) continue
+    index = segment.through
+    atMs = segment.atMs
+  }
+  return { index, atMs }
+}
+
+/** Returns the times of a timeline's oldest and newest object, which are infinite if it has none. */
+export function findSpan({ full, part, log }: StoredTimeline): { startMs: number; endMs: number } {
+  const span = { startMs: Infinity, endMs: -Infinity }
+  for (const { atMs } of [...full, ...part, ...log]) {
+    span.startMs = Math.min(span.startMs, atMs)
+    span.endMs = Math.max(span.endMs, atMs)
+  }
+  return span
+}
+
+type RetentionInput = Omit<BucketSettings, 'bucket'> & {
+  readonly own: StoredTimeline
+  /** The other timelines of the same shop. */
+  readonly others: readonly StoredTimeline[]
+  /** Whether one of them is known to run. */
+  readonly hasSibling: boolean
+  readonly nowMs: number
+}
+
+/** Returns the objects to delete. They never include the newest complete backup or the log after it, however stale the listing. */
+export function findExpired({
+  own,
+  others,
+  hasSibling,
+  nowMs,
+  keep,
+  everyMs,
+}: RetentionInput): Set<StoredObject> {
+  const complete = listCompleteBackups(own)
+  const newest = complete.at(-1)
+  if (newest === undefined) return new Set()
+  const isOld = (atMs: number): boolean => nowMs - atMs >= keep * everyMs
+  // A quiet shop takes few backups, so counting them would keep erased data for an unbounded time.
+  const erasedIndex = complete.findLast(({ atMs }) => isOld(atMs))?.erasedIndex ?? 0
+  const kept = complete.slice(-keep).filter(({ index }) => index >= erasedIndex)
+  const oldest = kept[0] ?? newest
+  const uploads = new Set(kept.map(({ upload }) => upload))
+  const superseded = own.full.filter(({ key, upload }) => key < newest.key && !uploads.has(upload))
+  const supersededUploads = new Set(superseded.map(({ upload }) => upload))
+  const mayReplace = !hasSibling && (complete.length >= keep || isOld(complete[0]!.atMs))
+  const replaced = others.filter((other) => {
+    const { endMs } = findSpan(other)
+    return mayReplace && isOld(endMs) && endMs < newest.atMs
+  })
+  return new Set([
+    ...superseded,
+    // Parts without a manifest may belong to an upload in progress.
+    ...own.part.filter(
+      ({ upload, index }) => supersededUploads.has(upload) || (!uploads.has(upload) && index < oldest.index),
+    ),
+    ...own.log.filter(({ through }) => through <= oldest.index),
+    ...own.erased.filter(({ through }) => others.length === 0 && through <= oldest.index),
+    ...replaced.flatMap(listObjects),
+  ])
+}
+
+/** Returns the extra copies of images, which retries and concurrent writers leave. Every writer keeps the same copy. */
+export function findDuplicateImages(images: readonly StoredImage[]): StoredImage[] {
+  const first = new Map<string, string>()
+  for (const { name, key, isWhole } of images)
+    if (isWhole && key <= (first.get(name) ?? key)) first.set(name, key)
+  return images.filter(({ name, key }) => key !== (first.get(name) ?? key))
+}

@@ -1,0 +1,222 @@
+import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
+import { isDamaged } from '../../../core/log/checksums.ts'
+import { SoukError, isSoukError } from '../../../util/errors.ts'
+import { backoffMs, every } from '../../../util/timing.ts'
+import { getTimelineId, type BucketContext } from './context.ts'
+import { uploadFullBackup } from './full-backup.ts'
+import { ImageShipper } from './image-shipper.ts'
+import {
+  createEmptyTimeline,
+  listBucket,
+  type Stored,
+  type StoredImage,
+  type StoredObject,
+  type StoredTimeline,
+} from './keys.ts'
+import { LogShipper } from './log-shipper.ts'
+import { computeEntryCrc } from './objects.ts'
+import { forEachConcurrently } from './port.ts'
+import type { Task } from './progress.ts'
+import { findDuplicateImages, findExpired, findReach, listCompleteBackups } from './retention.ts'
+
+const tickMs = 1_000
+/** Providers charge per request, so segments begin at every second tick at most. */
+const segmentIntervalMsMin = 1.5 * tickMs
+/** How often the writer checks that the bucket still has everything, and applies retention. */
+const listingIntervalMsMax = 10 * 60_000
+const retryDelaysMsMax: Record<Task, number> = {
+  log: 2_000,
+  listing: 5_000,
+  images: 5_000,
+  full: 60_000,
+  retention: 60_000,
+}
+
+/** This shop's objects. */
+type ShopListing = {
+  readonly own: StoredTimeline
+  readonly others: readonly StoredTimeline[]
+  readonly images: readonly StoredImage[]
+}
+
+/** Runs continuous backup on the voter that `BucketProgress` chooses. No task waits for another, and no request for a task. */
+export class BucketWriter {
+  readonly #context: BucketContext
+  readonly #log: LogShipper
+  readonly #images: ImageShipper
+  /** `nextMs` is the monotonic time before which a task does not start, and Infinity while it runs. */
+  readonly #runs = new Map<Task, { nextMs: number; failures: number }>()
+  /** What the last listing showed. `base` is the newest full backup, or null if none leads to the end of the shipped log. */
+  #listed: { readonly atMs: number; readonly base: Stored<'full'> | null } | null = null
+  #unpruned: ShopListing | null = null
+  /** A listing that began before this monotonic time is out of date. */
+  #outdatedAtMs = -Infinity
+  #shippedAtMs = -Infinity
+
+  constructor(context: BucketContext) {
+    this.#context = context
+    this.#log = new LogShipper(context)
+    this.#images = new ImageShipper(context)
+  }
+
+  start(): void {
+    every(this.#context.clock, tickMs, () => {
+      this.#context.progress.update()
+      this.#startTasks()
+    })
+  }
+
+  #startTasks(): void {
+    const { progress, stores, clock, everyMs } = this.#context
+    if (clock.isStopped || stores.shop.lastChange().index === 0) return
+    const nowMs = clock.monotonicMs()
+    if (!progress.isWriter('listing')) this.#outdatedAtMs = nowMs
+    const listedAtMs = this.#listed?.atMs ?? -Infinity
+    const isListed =
+      listedAtMs >= this.#outdatedAtMs && this.#listed !== null && !progress.isFailing('listing')
+    const isDetached = this.#log.isDetached()
+    // Another writer has skipped entries since the listing.
+    const hasNewGap = progress.hasGap && this.#listed?.base !== null
+    const isListingDue =
+      !isListed || isDetached || hasNewGap || nowMs - listedAtMs >= Math.min(everyMs, listingIntervalMsMax)
+    const isLogDue = nowMs - this.#shippedAtMs >= segmentIntervalMsMin
+    this.#run('log', isLogDue, () => this.#shipLog())
+    this.#run('images', isListed, () => this.#images.ship())
+    this.#run('retention', isListed, () => this.#prune())
+    // A snapshot is expensive, so none is made for a bucket that refuses even a segment.
+    this.#run('full', isListed && !progress.isFailing('log'), () => this.#takeIfDue())
+    this.#run('listing', isListingDue, () => this.#list())
+  }
+
+  #run(task: Task, isDue: boolean, work: () => Promise<void>): void {
+    const { progress, clock, logger, metrics, random } = this.#context
+    const run = this.#runs.getOrInsertComputed(task, () => ({ nextMs: -Infinity, failures: 0 }))
+    if (!progress.isWriter(task)) return void progress.setFailure(task, null)
+    if (!isDue || clock.monotonicMs() < run.nextMs) return
+    run.nextMs = Infinity
+    work().then(
+      () => {
+        Object.assign(run, { nextMs: -Infinity, failures: 0 })
+        if (progress.setFailure(task, null)) logger.info({ task }, 'continuous backup has resumed')
+      },
+      (error: unknown) => {
+        run.nextMs = -Infinity
+        // A missing primary is reported elsewhere.
+        if (clock.isStopped || (isSoukError(error) && error.code === 'no-primary')) return
+        run.failures += 1
+        const range = { minMs: tickMs / 2, maxMs: retryDelaysMsMax[task] }
+        run.nextMs = clock.monotonicMs() + backoffMs(run.failures, random.next(), range)
+        // Another voter takes over meanwhile, and its uploads need not be repeated.
+        if (task === 'full' || task === 'images') this.#outdatedAtMs = clock.monotonicMs()
+        metrics.add('backup_errors_total')
+        const reason = error instanceof Error ? error.message : String(error)
+        if (progress.setFailure(task, reason))
+          logger[isSoukError(error) ? 'warn' : 'error'](
+            { task, reason },
+            'continuous backup failed; retrying',
+          )
+      },
+    )
+  }
+
+  async #shipLog(): Promise<void> {
+    const { progress, clock } = this.#context
+    if (progress.shippedIndex >= this.#log.findEndIndex()) return
+    this.#shippedAtMs = clock.monotonicMs()
+    await this.#log.ship()
+  }
+
+  /** Compares the bucket with what this node expects. Whatever is missing there, a new full backup replaces. */
+  async #list(): Promise<void> {
+    const { progress, clock } = this.#context
+    const atMs = clock.monotonicMs()
+    // A listing may miss segments that arrive while it runs.
+    let expectedIndex = progress.shippedIndex
+    const listing = await this.#listShop()
+    const { own } = listing
+    const complete = listCompleteBackups(own)
+    const newest = complete.at(-1)
+    const reach = newest === undefined ? null : findReach(own, newest)
+    const shippedIndex = own.log.reduce(
+      (index, { through, isWhole }) => (isWhole ? Math.max(index, through) : index),
+      complete[0]?.index ?? 0,
+    )
+    progress.advance(shippedIndex, reach)
+    if (this.#log.isDetached()) {
+      await this.#log.skipToEnd()
+      expectedIndex = progress.shippedIndex
+    }
+    await this.#images.adopt(listing.images, atMs)
+    const isIntact =
+      reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
+    this.#listed = { atMs, base: isIntact ? newest! : null }
+    this.#unpruned = listing
+  }
+
+  /** @throws `conflict` if writing would hide another shop, or mix two histories of this one. */
+  async #listShop(): Promise<ShopListing> {
+    const { bucket, backups, raftDriver, stores } = this.#context
+    const id = getTimelineId(this.#context)
+    // Without a primary, fail before the requests.
+    await backups.catchUp()
+    const { timelines, images } = await listBucket(bucket)
+    const related = timelines.filter(({ origin }) => origin === id.origin)
+    if (related.length === 0 && timelines.length > 0)
+      throw new SoukError(
+        'conflict',
+        '--backup-to holds another shop; restore that one, or choose another prefix',
+      )
+    const own = related.find(({ cluster }) => cluster === id.cluster) ?? createEmptyTimeline(id)
+    await backups.catchUp()
+    const last = own.log.at(-1)
+    const [entry] = last === undefined ? [] : stores.log.entries(last.through, last.through, 0)
+    const isAhead = Math.max(last?.through ?? 0, own.full.at(-1)?.index ?? 0) > raftDriver.appliedIndex
+    if (isAhead || (entry !== undefined && !isDamaged(entry) && computeEntryCrc(entry) !== last?.lastCrc))
+      throw new SoukError(
+        'conflict',
+        '--backup-to has changes that this cluster lacks, so it runs from an old copy of its disks; restore from the bucket, or choose another prefix',
+      )
+    return {
+      own,
+      others: related.filter((timeline) => timeline !== own),
+      images: images.filter(({ origin }) => origin === id.origin),
+    }
+  }
+
+  async #takeIfDue(): Promise<void> {
+    const { backups, clock, clusterTime, progress, stores, everyMs } = this.#context
+    const { base } = this.#listed!
+    if (base !== null) {
+      const ageMs = getTrustedMs(clusterTime) - base.atMs
+      const hasChanged = stores.shop.lastChange().index > base.index || progress.cartsChangedAtMs > base.atMs
+      // A backup that a wrong clock dated in the future must not delay the later ones.
+      if (!hasChanged || (ageMs < everyMs && ageMs > -clockToleranceMs)) return
+    }
+    await backups.catchUp()
+    await uploadFullBackup(this.#context, this.#images)
+    this.#outdatedAtMs = clock.monotonicMs()
+  }
+
+  async #prune(): Promise<void> {
+    const { bucket, clusterTime, siblings, keep, everyMs } = this.#context
+    const listing = this.#unpruned
+    if (listing === null) return
+    const { own, others, images } = listing
+    const hasSibling = siblings.nodes().length > 0
+    const expired = findExpired({ own, others, hasSibling, keep, everyMs, nowMs: getTrustedMs(clusterTime) })
+    const manifests = [own, ...others].flatMap(({ full }) => full)
+    const { old = [], kept = [] } = Object.groupBy(manifests, (manifest) =>
+      expired.delete(manifest) ? 'old' : 'kept',
+    )
+    const unused = await this.#images.findUnused(old, kept)
+    // Manifests go first, so that an interruption leaves no backup that lacks a part.
+    for (const objects of [
+      old,
+      images.filter(({ name }) => unused.has(name)),
+      findDuplicateImages(images),
+      expired,
+    ])
+      await forEachConcurrently<StoredObject>(objects, ({ key }) => bucket.delete(key))
+    if (this.#unpruned === listing) this.#unpruned = null
+  }
+}

@@ -1,0 +1,168 @@
+/** Rebuilds `shop.db` from a bucket: a full backup, and then the log. */
+
+import { collectEffects, formatInstant } from '../core/log/outcome.ts'
+import type { LogEntry } from '../core/raft/types.ts'
+import { Applier } from '../core/state/applier.ts'
+import { digestMismatch } from '../core/state/state-digest.ts'
+import { Emitter } from '../util/emitter.ts'
+import { SoukError } from '../util/errors.ts'
+import { Metrics } from '../util/metrics.ts'
+import { formatStem, type Stored, type StoredTimeline } from './backup/bucket/keys.ts'
+import { readEntryTimeMs } from './backup/bucket/log-shipper.ts'
+import { decodeObject, entrySchema } from './backup/bucket/objects.ts'
+import type { BucketReader } from './backup/bucket/reader.ts'
+import { verifyBackup, type Backup, type OpenFile } from './backup/file.ts'
+import { imageNameSchema, type ImageName } from './images/image.ts'
+import { application } from './modules.ts'
+import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
+
+/** How many segments are downloaded at once. An hour has up to 1,800. */
+const readAhead = 8
+
+/** What a replay depends on. */
+export type ReplayPorts = Pick<RestorePorts, 'identity'> & {
+  /** Creates an empty file, which the caller deletes after the restore. */
+  readonly createFile: () => { append(bytes: Uint8Array): void; readonly open: OpenFile }
+}
+
+type Replay = {
+  readonly reader: BucketReader
+  readonly timeline: StoredTimeline
+  /** The replay ends before the first command after this time. */
+  readonly toMs: number
+  /** Null means in memory. */
+  readonly directory: string | null
+  /** Throws to refuse the restore. Otherwise it continues with what is intact, which ends at `intactMs` if that is given. */
+  readonly onDamage: (damage: string, intactMs?: number) => void
+}
+
+type Base = { readonly backup: Backup; readonly images: readonly ImageName[] }
+
+/** Returns a full backup, or a text that names its damage. */
+async function download(
+  { reader, timeline }: Replay,
+  manifests: Stored<'full'>[],
+  ports: ReplayPorts,
+): Promise<Base | string> {
+  const manifest = await reader.read(manifests)
+  if (typeof manifest === 'string') return manifest
+  const { upload, parts, atMs } = manifests[0]!
+  const own = timeline.part.filter((part) => part.upload === upload)
+  const copies = Map.groupBy(own, ({ number }) => number)
+  const file = ports.createFile()
+  for (let number = 0; number < parts; number += 1) {
+    const stem = `${formatStem(timeline, 'part', {})}*-${atMs}-${upload}-${number}`
+    const bytes = await reader.read(copies.get(number) ?? [], stem)
+    if (typeof bytes === 'string') return bytes
+    file.append(bytes)
+  }
+  return { backup: verifyBackup(file.open), images: [...decodeObject(manifest, imageNameSchema)] }
+}
+
+async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {
+  const { reader, timeline, toMs, onDamage } = replay
+  const [oldest] = timeline.full
+  const candidates = timeline.full.filter(({ changedAtMs }) => changedAtMs <= toMs)
+  if (oldest !== undefined && candidates.length === 0)
+    throw new SoukError('not-found', `the backups go back only to ${formatInstant(oldest.changedAtMs)}`)
+  let damage = `${reader.locate(formatStem(timeline, 'full', {}))}* is missing`
+  const backups = [...Map.groupBy(candidates.toReversed(), ({ upload }) => upload).values()]
+  for (const manifests of backups) {
+    const base = await download(replay, manifests, ports)
+    if (typeof base !== 'string') return base
+    damage = base
+    if (manifests !== backups.at(-1)) onDamage(damage)
+  }
+  throw new SoukError('not-found', `${damage}, and cluster ${timeline.cluster} has no older full backup`, {
+    isDamage: true,
+  })
+}
+
+/** Applies consecutive entries exactly as a voter does. */
+function applyEntries({ shop }: RestoringStores, entries: readonly LogEntry[], { onDamage }: Replay): void {
+  const before = shop.applied().index
+  const last = before + entries.length
+  const log = {
+    damageFound: new Emitter<[number]>(),
+    damagedIndex: () => 0,
+    snapshotIndex: () => before,
+    lastIndex: () => last,
+    entries: (from: number, through: number) => entries.slice(from - before - 1, through - before),
+  }
+  // The voters have logged the commands that they rejected.
+  const ignore = (): void => undefined
+  const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
+  const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
+  while (applier.applied.index < last) {
+    const batch = applier.applyNext(last)
+    if (batch.length === 0)
+      throw new SoukError(
+        'invalid-request',
+        `this release does not know log entry ${applier.applied.index + 1}; restore with the release that wrote it`,
+      )
+    for (const { index } of collectEffects(batch, digestMismatch))
+      onDamage(`replaying the log through entry ${index} gives other rows than the cluster had`)
+  }
+}
+
+/** Yields each segment with its entries, or with a text that names its damage. */
+export async function* readSegments(reader: BucketReader, segments: readonly Stored<'log'>[]) {
+  for (let start = 0; start < segments.length; start += readAhead) {
+    const batch = segments.slice(start, start + readAhead)
+    const contents = await Promise.all(batch.map((segment) => reader.read([segment])))
+    for (const [position, bytes] of contents.entries())
+      yield {
+        ...batch[position]!,
+        entries: typeof bytes === 'string' ? bytes : [...decodeObject(bytes, entrySchema)],
+      }
+  }
+}
+
+/** Replays the segments, which may overlap, up to `toMs` or the first gap. */
+async function replayLog(stores: RestoringStores, replay: Replay): Promise<void> {
+  const { reader, timeline, toMs, onDamage } = replay
+  const { shop } = stores
+  const nextIndex = (): number => shop.applied().index + 1
+  const damaged: { through: number; damage: string }[] = []
+  const segments = timeline.log.filter(({ through }) => through >= nextIndex())
+  for await (const { from, through, entries } of readSegments(reader, segments)) {
+    if (from > nextIndex()) break
+    if (typeof entries === 'string') {
+      damaged.push({ through, damage: entries })
+      continue
+    }
+    const fresh = entries.slice(nextIndex() - from)
+    const end = toMs === Infinity ? -1 : fresh.findIndex((entry) => (readEntryTimeMs(entry) ?? 0) > toMs)
+    applyEntries(stores, end < 0 ? fresh : fresh.slice(0, end), replay)
+    if (end >= 0) return
+  }
+  const from = nextIndex()
+  const resumesAt = Math.min(
+    segments.find(({ through }) => through >= from)?.from ?? Infinity,
+    (timeline.full.find(({ changedIndex }) => changedIndex >= from)?.changedIndex ?? Infinity) + 1,
+  )
+  const { atMs } = shop.lastChange()
+  if (resumesAt === Infinity || atMs >= toMs) return
+  const name = reader.locate(formatStem(timeline, 'log', { from }))
+  const gap = `the log has a gap from entry ${from} to ${resumesAt - 1}: ${name}-* is missing`
+  onDamage(damaged.find(({ through }) => through >= from)?.damage ?? gap, atMs)
+}
+
+/**
+ * Creates databases with the rows that a timeline had at `toMs`. The caller closes them.
+ * @throws `not-found` without an intact full backup from before that time.
+ */
+export async function replayTimeline(
+  replay: Replay,
+  ports: ReplayPorts,
+): Promise<Base & { stores: RestoringStores }> {
+  const base = await downloadBase(replay, ports)
+  const stores = openBackup(base.backup, replay.directory, ports)
+  try {
+    await replayLog(stores, replay)
+    return { ...base, stores }
+  } catch (error) {
+    stores.close(false)
+    throw error
+  }
+}

@@ -1,0 +1,165 @@
+/** Continuous backup of real processes to real S3 servers. */
+
+import { randomBytes } from 'node:crypto'
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import sharp from 'sharp'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { checkBucket } from '../../../node/process/backup-target.ts'
+import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
+import { forEachConcurrently } from '../../../node/shop/backup/bucket/port.ts'
+import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
+import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
+import { s3Kinds, s3Program, startS3Server, type S3Server } from '../../fixtures/s3-server.ts'
+import { souk } from '../../fixtures/souk.ts'
+import { temporaryDirectory } from '../../fixtures/stores.ts'
+import { needs } from '../../harness/requirements.ts'
+import { ApiClient } from '../api-client.ts'
+import { ApiShopper } from '../shopper.ts'
+
+const nodes = ['n1', 'n2', 'n3'] as const
+
+async function readBackup(cluster: TestCluster): Promise<NonNullable<ClusterView['backup']>> {
+  return ((await (await fetch(cluster.url('n1', '/api/cluster'))).json()) as ClusterView).backup!
+}
+
+/** Places an order, waits at most the promised ten seconds until the bucket has it, and returns its number. */
+async function sell(cluster: TestCluster, api: ApiClient): Promise<string> {
+  const shopper = await ApiShopper.arrive(api)
+  await shopper.add('LAMP', 1)
+  const before = new Date().toISOString()
+  const { order } = await shopper.order('*')
+  await until(
+    'the order is copied',
+    async () => ((await readBackup(cluster)).copiedAt ?? '') >= before,
+    10_000,
+  )
+  return order.number!
+}
+
+async function listNumbers(cluster: TestCluster, api: ApiClient): Promise<string[]> {
+  const { text } = await api.request('n1', '/api/admin/orders/export?format=jsonl', {
+    headers: cluster.adminHeaders(),
+  })
+  return [...text.matchAll(/"number":"(S-\d+)"/g)].map(([, number]) => number!).toSorted()
+}
+
+async function uploadImage(cluster: TestCluster): Promise<string> {
+  const body = await sharp({ create: { width: 64, height: 64, channels: 3, background: 'red' } })
+    .png()
+    .toBuffer()
+  const headers = { ...cluster.adminHeaders(), 'content-type': 'image/png' }
+  const response = await fetch(cluster.url('n2', '/api/admin/images'), { method: 'POST', headers, body })
+  return ((await response.json()) as { src: string }).src
+}
+
+async function wipe(cluster: TestCluster): Promise<void> {
+  await Promise.all(nodes.map((node) => cluster.crash(node)))
+  for (const node of nodes) rmSync(join(cluster.directory, node), { recursive: true })
+}
+
+for (const kind of s3Kinds)
+  describe(kind, needs(s3Program(kind)), () => {
+    let server: S3Server
+    beforeAll(async () => void (server = await startS3Server(kind)))
+    afterAll(() => server.stop())
+
+    const toEnvironment = (prefix: string, credentialsFile = server.credentialsFile) => ({
+      SOUK_BACKUP_TO: `${server.url}/${prefix}`,
+      SOUK_S3_ENDPOINT: server.endpoint,
+      SOUK_S3_CREDENTIALS_FILE: credentialsFile,
+    })
+
+    test('lists more than a page of nested keys, and only those of its prefix', async () => {
+      const bucket = server.open('many')
+      const keys = Array.from(
+        { length: 2_100 },
+        (_, index) => `shops/${index % 3}/${['log', 'full'][index % 2]}/${randomBytes(8).toHex()}`,
+      )
+      await forEachConcurrently(keys, (key) => bucket.put(key, Buffer.from('abc')))
+      await server.open('many-more').put(keys[0]!, Buffer.from('other'))
+      const listed = await Array.fromAsync(bucket.list('shops/'))
+      expect(listed.map(({ key, sizeBytes }) => `${key} ${sizeBytes}`).toSorted()).toEqual(
+        keys.map((key) => `${key} 3`).toSorted(),
+      )
+      for (let times = 0; times < 2; times += 1) await bucket.delete(keys[0]!)
+      expect(await bucket.get(keys[0]!)).toBeNull()
+    })
+
+    test('checkBucket leaves nothing behind, and names a missing bucket', async () => {
+      expect(await checkBucket({ ...server.flags, backupTo: `${server.url}/new` })).toEqual({
+        hasShop: false,
+      })
+      expect(await Array.fromAsync(server.open('new').list(''))).toEqual([])
+      await expect(checkBucket({ ...server.flags, backupTo: 's3://absent' })).rejects.toThrow(
+        'create the bucket first',
+      )
+    })
+
+    test('a shop that loses all hosts twice comes back, and then goes back to a time', async () => {
+      const env = toEnvironment('twice')
+      await withCluster({ nodes: 3, env }, async (cluster) => {
+        const api = new ApiClient(cluster, nodes)
+        const data = join(cluster.directory, 'n1')
+        const restore = (...args: string[]) =>
+          souk('restore', env.SOUK_BACKUP_TO, '--data', data, ...server.args, ...args)
+        await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
+        expect(await checkBucket({ ...server.flags, backupTo: env.SOUK_BACKUP_TO })).toEqual({
+          hasShop: true,
+        })
+        const image = await uploadImage(cluster)
+        await api.putProduct('n1', 'lamp', 1_000)
+        const numbers = [await sell(cluster, api)]
+        const time = new Date().toISOString()
+        for (let disasters = 0; disasters < 2; disasters += 1) {
+          numbers.push(await sell(cluster, api))
+          await wipe(cluster)
+          expect(await restore()).toMatchObject({ code: 0, stderr: '' })
+          await cluster.command('up')
+          expect(await listNumbers(cluster, api)).toEqual(numbers.toSorted())
+          expect((await fetch(cluster.url('n3', image))).status).toBe(200)
+        }
+        numbers.push(await sell(cluster, api))
+        const verified = await souk('backup', 'verify', '--backup-to', env.SOUK_BACKUP_TO, ...server.args)
+        expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('orders: 4') })
+        expect((await listBucket(server.open('twice'))).images).toHaveLength(1)
+
+        await wipe(cluster)
+        const asked = await restore('--to', time)
+        expect([asked.code, existsSync(data)]).toEqual([3, false])
+        expect(asked.stderr.match(/(?<=^ {2})S-\d+/gm)).toEqual(numbers.slice(1))
+        expect(await restore('--to', time, '--yes')).toMatchObject({ code: 0, stderr: '' })
+        await cluster.command('up')
+        expect(await listNumbers(cluster, api)).toEqual(numbers.slice(0, 1))
+      })
+    })
+
+    test('wrong credentials show until SIGHUP, and a gap is refused by name', async () => {
+      const file = join(temporaryDirectory(), 'credentials')
+      const { accessKeyId, secretAccessKey } = server.credentials
+      writeFileSync(file, server.credentialsText.replace(secretAccessKey, `${secretAccessKey}-wrong`))
+      const env = toEnvironment('gap', file)
+      await withCluster({ nodes: 1, env }, async (cluster) => {
+        const api = new ApiClient(cluster, ['n1'])
+        await api.putProduct('n1', 'lamp', 1_000)
+        expect(await until('the error shows', async () => (await readBackup(cluster)).error)).toContain('403')
+        writeFileSync(file, server.credentialsText)
+        process.kill(cluster.pid('n1'), 'SIGHUP')
+        await until('the first full backup exists', async () => (await readBackup(cluster)).copiedAt)
+        for (let count = 0; count < 3; count += 1) await sell(cluster, api)
+        expect(cluster.log('n1')).not.toMatch(new RegExp(`${accessKeyId}|${secretAccessKey}`))
+      })
+      const bucket = server.open('gap')
+      const { key } = (await listBucket(bucket)).timelines[0]!.log.at(-2)!
+      await bucket.delete(key)
+      const data = temporaryDirectory()
+      const args = [env.SOUK_BACKUP_TO, ...server.args]
+      const refusal = { code: 1, stderr: expect.stringContaining(`${key.split('-')[0]}-* is missing`) }
+      expect(await souk('backup', 'verify', ...args)).toMatchObject(refusal)
+      const refused = await souk('restore', ...args, '--data', data)
+      expect([refused, readdirSync(data)]).toMatchObject([refusal, []])
+      const time = /--to (\S+)/.exec(refused.stderr)![1]!
+      const restored = await souk('restore', ...args, '--data', data, '--to', time, '--yes')
+      expect(restored).toMatchObject({ code: 0, stdout: expect.stringMatching(/orders: 1,.*after the gap/s) })
+    })
+  })

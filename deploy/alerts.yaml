@@ -171,3 +171,20 @@ groups:
         annotations:
           summary: 'The SMTP server refused an e-mail for good. Check its address at /admin/mail, and resend it.'
           runbook: docs/operating.md#e-mail
+
+      # A certificate of 90 days is due 30 days before it expires. These fire 7 hours later, and a week before the end.
+      - alert: SoukCertificateNotRenewed
+        expr: souk_certificate_overdue_ratio > 0.01
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The TLS certificate is due, and has not been renewed. souk status shows why.'
+          runbook: docs/operating.md#no-certificate
+
+      - alert: SoukCertificateExpiring
+        expr: souk_certificate_overdue_ratio > 0.75
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The TLS certificate expires within days, has expired, or is missing. souk status shows why.'
+          runbook: docs/operating.md#no-certificate

@@ -9,10 +9,11 @@ import { parse, stringify } from 'yaml'
 import { requestsInFlightMax } from '../../http/common/limits.ts'
 import { parseProduct } from '../../node/shop/catalog/canonical.ts'
 import { mailSetting } from '../../node/shop/mail/mail.ts'
-import type { Digest, Sku } from '../../node/util/ids.ts'
+import { dayMs, type Digest, type Sku } from '../../node/util/ids.ts'
 import { BackupDisk, restoreHost, takeBackup } from '../fixtures/backups.ts'
 import { fetchFrom, guest, stockedShop, type TestShop } from '../fixtures/shop.ts'
 import { changeCatalog } from '../fixtures/simulated-cluster.ts'
+import { withOwnCertificate } from '../fixtures/simulated-domain.ts'
 import { replace, variant } from '../fixtures/stores.ts'
 import { StripeConnection } from '../fixtures/stripe/connection.ts'
 import { needs, program } from '../harness/requirements.ts'
@@ -20,6 +21,7 @@ import { placeGuestOrder } from '../http/admin/admin-client.ts'
 import { page } from '../node/shop/payments/stripe-shop.ts'
 import { root } from '../repository/sources.ts'
 import type { Host } from '../sim/machines/host.ts'
+import { wallStartMs } from '../sim/machines/scheduler.ts'
 import {
   findHighest,
   isTrue,
@@ -45,6 +47,7 @@ const startWatched = async (): Promise<TestShop> => {
   const stripe = new StripeConnection()
   const shop = await stockedShop({
     nodes: 3,
+    https: () => withOwnCertificate({ notAfterMs: wallStartMs + 90 * dayMs }),
     stripe: stripe.gateway,
     schedules: [{ everyMs: 20_000, keep: 1, storage: place }],
   })
@@ -188,6 +191,8 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     })
     await orderWithMail(shop)
   },
+  SoukCertificateNotRenewed: ({ cluster }) => cluster.setClusterTime(69 * dayMs),
+  SoukCertificateExpiring: ({ cluster }) => cluster.setClusterTime(86 * dayMs),
   SoukDiskAlmostFull: ({ cluster }) => cluster.host('n1').running.disk.fill(['log', 'shop', 'local']),
 }
 

@@ -39,7 +39,7 @@ test('deploy/grafana.json uses only metrics and labels that a node exports', asy
   expect(new Set(charts.map(({ targets = [] }) => targets.length > 0))).toEqual(new Set([true]))
   expect(new Set(panels.map(({ id }) => id)).size).toBe(panels.length)
   const rows = panels.filter(({ type }) => type === 'row').map(({ title }) => title)
-  expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines', 'Replication'])
+  expect(rows).toEqual(['Shoppers', 'Orders', 'Log', 'Carts', 'Catalog', 'Machines', 'Replication', 'HTTPS'])
 })
 
 test('a cart change and an order record their commit, fsync and apply latencies', async () => {

@@ -58,6 +58,8 @@ const projects: readonly Project[] = [
       'node/shop/carts/{complete,corruption,peers,slow-disk,stream}.test.ts',
       'node/shop/catalog/{large-products,pull}.test.ts',
       'node/shop/monitoring/{events,health-monitor}.test.ts',
+      'node/shop/certificates/{certificates,port-gate}.test.ts',
+      'node/process/acme.test.ts',
       'node/shop/orders/late-refusals.test.ts',
       '{cli/commands,formats/older,scripts/sample-catalog}.test.ts',
     ],
@@ -87,7 +89,7 @@ const projects: readonly Project[] = [
     globs: [
       'node/core/network/{costs,libp2p}.test.ts',
       '{node/shop/catalog,http/common,http/storefront}/text-costs.test.ts',
-      'http/{shared-port,common/event-streams,security/slow-clients}.test.ts',
+      'http/{public-ports,shared-port,common/event-streams,security/slow-clients}.test.ts',
     ],
     isQuick: false,
     ...withDeadlines,

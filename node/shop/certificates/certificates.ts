@@ -90,9 +90,13 @@ export class CertificateService {
     const { https, clusterTime } = this.#options
     const certificate = this.current()
     const nowMs = clusterTime.calendarMs()
-    const isDue = https !== null && ((certificate && this.#renewalMs(certificate)) ?? 0) <= nowMs
+    const overdueMs = Math.max(0, nowMs - ((certificate && this.#renewalMs(certificate)) ?? 0))
     const remainingMs = Math.max(0, (certificate?.notAfterMs ?? 0) - nowMs)
-    gauge('certificate_due', '1 while the TLS certificate is missing or due for renewal.', Number(isDue))
+    gauge(
+      'certificate_overdue_ratio',
+      '0 until the TLS certificate is due for renewal, rising to 1 when it expires. 1 if it is missing.',
+      https === null ? 0 : remainingMs === 0 ? 1 : overdueMs / (overdueMs + remainingMs),
+    )
     gauge(
       'certificate_remaining_seconds',
       'Time until the TLS certificate expires, or 0 without a valid one.',

@@ -26,6 +26,8 @@ import {
 const pollIntervalMs = 1_000
 /** How long the other members leave an attempt to a live member: the order, and time to store its outcome. */
 const attemptLeaseMs = orderTimeoutMs + 30_000
+/** A node whose order failed lets the others go first for this many polls, because the fault may be in its own network. */
+const pollsToYield = 2
 const errorLengthMax = 500
 const selfCheckToken = 'souk-self-check-of-this-address'
 
@@ -50,6 +52,7 @@ export class Renewer {
   /** Adds the outcome of this node's order to the state. It is retained until the log has committed it. */
   #storeOutcome: ((state: AcmeState) => AcmeState) | null = null
   #isRequested = false
+  #pollsToYield = 0
 
   constructor(options: RenewerOptions) {
     this.#options = options
@@ -137,7 +140,9 @@ export class Renewer {
     await this.#flushOutcome()
     if (readiness.reason() !== null || primaryTracker.primary() === null) return
     const { value: state, revision } = settings.read(acmeSetting)
-    const write = async (next: AcmeState) => void (await settings.write(acmeSetting, next, revision))
+    const write = async (next: AcmeState) => {
+      await settings.write(acmeSetting, next, revision)
+    }
     const reencrypted = this.#keys.reencrypt(state)
     if (reencrypted !== null) return await write(reencrypted)
     if (!this.#isDue()) {
@@ -155,6 +160,7 @@ export class Renewer {
     const reach = await this.#measureReach(account.thumbprint)
     if (reach === null || this.#isRunningElsewhere(entry.attempt) || this.#retryDelayMs(entry, reach) > 0)
       return
+    if (this.#pollsToYield-- > 0) return
     const attempt = this.#createAttempt(entry.attempt, reach)
     await write(withEntry(state, { ...entry, attempt }))
     this.#isRequested = false
@@ -211,6 +217,7 @@ export class Renewer {
     const outcome = await acme.order(accountKey)
     if (clock.isStopped) return
     if ('error' in outcome) {
+      this.#pollsToYield = pollsToYield
       const error = outcome.error
         .slice(0, errorLengthMax)
         .toWellFormed()

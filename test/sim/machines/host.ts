@@ -4,11 +4,10 @@ import { currentTrace } from '../../../http/common/trace.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
-import { SoukNode } from '../../../node/node.ts'
+import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
 import type { SendMail } from '../../../node/shop/mail/port.ts'
 import { application } from '../../../node/shop/modules.ts'
-import type { StripeGateway } from '../../../node/shop/payments/port.ts'
 import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
 import {
@@ -133,8 +132,8 @@ export class Host {
   schedule: ScheduleSettings | null = null
   /** Renders its e-mails. A test node replaces it with its HTTP app's. */
   composeMail = composePlainMail
-  /** The gateway to Stripe, from the next start on. */
-  stripe: StripeGateway | null = null
+  /** The ports to Stripe and for HTTPS, from the next start on. */
+  ports: Pick<NodeOptions, 'stripeGateway' | 'https'> = { stripeGateway: null }
   /** The CPU load that it reports. */
   loadPercent = 5
   #disks = 1
@@ -243,7 +242,7 @@ export class Host {
       post: (request) => network.post(request, clock),
       checkUrl: async (url) => network.refusedUrls.get(url) ?? null,
       download: (url) => network.imageHosts.download(url, clock),
-      stripeGateway: this.stripe,
+      ...this.ports,
       resizeImage: (bytes) => network.imageHosts.resize(bytes),
       serializeEvent: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
       smtp: () => (network.hasSmtp(this.name) ? sendMail : null),

@@ -7,6 +7,7 @@ type CommandModule = { readonly command: CliCommand }
 export const commandGroups = {
   'Node commands (run on the node’s machine)': {
     start: () => import('./commands/start.ts'),
+    restart: () => import('./commands/restart.ts'),
     recover: () => import('./commands/recover.ts'),
     restore: () => import('./commands/restore.ts'),
   },

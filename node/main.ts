@@ -42,6 +42,7 @@ import {
   systemPasswordHasher,
   systemRandom,
 } from './process/system.ts'
+import { Watchdog } from './process/watchdog.ts'
 import type { Certificate } from './shop/certificates/port.ts'
 import type { SendMail } from './shop/mail/port.ts'
 import { application, type ShopStores } from './shop/modules.ts'
@@ -173,6 +174,7 @@ class NodeProcess {
   readonly #httpApp: HttpApp
   readonly #dns = new DnsResolver(systemClock())
   readonly #skipStopDelay = Promise.withResolvers<void>()
+  readonly #watchdog = new Watchdog()
   #smtp: SendMail | null
   #certificate: Certificate | null
   #stopping = false
@@ -195,7 +197,10 @@ class NodeProcess {
       application,
       createIdentity,
       createIncarnationId: () => createIncarnationId(random.bytes(16)),
-      onFailure: (failure) => this.#storage.onFailure(failure),
+      onFailure: (failure) => {
+        this.#watchdog.relax()
+        this.#storage.onFailure(failure)
+      },
     })
     this.#storage.logRepairs(this.#stores)
     const identity = this.#stores.log.identity()
@@ -293,6 +298,7 @@ class NodeProcess {
       },
       scrubber: this.#node.parts.scrubber,
     })
+    this.#watchdog.start(systemClock(), this.#logger)
     this.#logger.info({ http: nodeConfig.nodeUrl, p2p: nodeConfig.p2p }, 'listening')
     if (publicUrl === null)
       this.#logger.warn(
@@ -356,6 +362,7 @@ class NodeProcess {
       this.#httpApp.leave()
       await Promise.all([this.#node.drain(), Promise.race([sleep(stopDelayMs), this.#skipStopDelay.promise])])
       await this.#httpApp.close()
+      this.#watchdog.relax()
       await this.#node.stop()
       if (!this.#storage.beforeStop()) return
       this.#stores.close()

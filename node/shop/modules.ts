@@ -17,6 +17,7 @@ import { ordersModule } from './orders/module.ts'
 import { paymentsModule } from './payments/module.ts'
 import { quotesModule } from './quotes/module.ts'
 import { remoteImagesModule } from './remote-images/module.ts'
+import { restartsModule } from './restarts/module.ts'
 import { settingsModule } from './settings/module.ts'
 import { stockModule } from './stock/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
@@ -47,6 +48,7 @@ export const application = defineApplication({
     mailModule,
     backupModule,
     monitoringModule,
+    restartsModule,
   ],
 })
 

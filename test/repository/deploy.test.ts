@@ -31,8 +31,13 @@ test.each(files)('%s has only flags that exist', (file) => {
   expect(used.filter((name) => !flags.has(name))).toEqual([])
 })
 
-test.each([image, 'scripts/souk'])('%s runs Node.js with the flags of a node', (file) => {
-  expect(/with-node"? node ((?:--\S+ )*)/.exec(read(file))?.[1]).toBe(`${runtimeFlags.join(' ')} `)
+test('a checkout and a package run Node.js with the same flags and malloc settings', () => {
+  expect(/with-node"? node ((?:--\S+ )*)/.exec(read('scripts/souk'))?.[1]).toBe(`${runtimeFlags.join(' ')} `)
+  const launcher = read('scripts/package/souk')
+  // That flag breaks an installation by pnpm.
+  expect(runtimeFlags.filter((flag) => !launcher.includes(` ${flag} `))).toEqual(['--preserve-symlinks'])
+  const malloc = /^export MALLOC_.*/gm
+  expect(launcher.match(malloc)).toEqual(read('scripts/with-node').match(malloc))
 })
 
 test('a node inherits the malloc settings, and the operator can override them', () => {
@@ -90,7 +95,7 @@ test('the image has every file of the program', () => {
   const isKept = (path: string): boolean => kept.some((one) => path === one || path.startsWith(`${one}/`))
   const needed = programFiles()
   expect(needed.length).toBeGreaterThan(100)
-  const scripts = ['scripts/souk', 'scripts/with-node', 'scripts/node/check.cjs']
+  const scripts = ['scripts/package/main.ts', 'scripts/with-node', 'scripts/node/check.cjs']
   expect([...needed, ...scripts].filter((path) => !isKept(path))).toEqual([])
   expect(kept.filter((one) => !repositoryFiles().some((path) => `${path}/`.startsWith(`${one}/`)))).toEqual(
     [],
@@ -109,7 +114,7 @@ test('systemd accepts the unit without warnings', needs(linux, program('systemd-
     // A symlink, because the repository's path may contain spaces.
     const installation = join(directory, 'installation')
     symlinkSync(root, installation)
-    writeFileSync(path, read(unit).replaceAll('/opt/souk', installation))
+    writeFileSync(path, read(unit).replaceAll('/usr/bin/souk', `${installation}/scripts/souk`))
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', path], { encoding: 'utf8' })
     // systemd also loads this machine's own units, and may warn about them.
     expect([status, stderr.split('\n').filter((line) => line.includes('souk'))]).toEqual([0, []])

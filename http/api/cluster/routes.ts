@@ -82,6 +82,24 @@ export const clusterRoutes = [
     handler: async ({ shop }) =>
       shop.responses.json({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
+  administrator('system').put('/api/admin/cluster/restart-lease', {
+    summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
+    responses: { 204: 'Acquired' },
+    problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) => {
+      await shop.node.restartLease.acquire()
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('system').delete('/api/admin/cluster/restart-lease', {
+    summary: 'Release this node’s restart lease, so that the next node can restart',
+    responses: { 204: 'Released' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) => {
+      await shop.node.restartLease.release()
+      return shop.responses.empty(204)
+    },
+  }),
   administrator('system').patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
     summary: 'Update a member',

@@ -129,6 +129,8 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o--- GET /api/admin/backup
     o--- POST /api/admin/cluster/primary
     o--- POST /api/admin/cluster/clock-confirmation
+    o--- PUT /api/admin/cluster/restart-lease
+    o--- DELETE /api/admin/cluster/restart-lease
     o--- PATCH /api/admin/cluster/members/{node}
     o--- DELETE /api/admin/cluster/members/{node}
     o--- PUT /api/admin/cluster/members/{node}/log-level

@@ -1,0 +1,80 @@
+/** Restarts this host's systemd service under the cluster's restart lease (node/shop/restarts). */
+
+import { spawnSync } from 'node:child_process'
+import { fetchClusterStatus, parseProblem, toCliError, tryFetch, type ClusterClient } from './client.ts'
+import { CliError, ConfirmationRequiredError } from './errors.ts'
+import { slowPollIntervalMs, waitUntil, waitWithProgress } from './wait.ts'
+
+const logHint = 'See: sudo journalctl -u souk'
+
+function systemctl(...args: string[]): string {
+  const { status, stdout, stderr, error } = spawnSync('systemctl', [...args, 'souk.service'], {
+    encoding: 'utf8',
+  })
+  if (status !== 0) throw new CliError(`systemctl ${args[0]} failed: ${error?.message ?? stderr.trim()}`)
+  return stdout.trim()
+}
+
+/**
+ * Acquires or releases the lease. Returns null, or why that is not possible now. It never fails over, because the lease
+ * belongs to the node that gets the request.
+ */
+async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Promise<string | null> {
+  // Checks that the server is a Souk node before sending it the token.
+  const response =
+    (await fetchClusterStatus(client.url)) &&
+    (await tryFetch(`${client.url}/api/admin/cluster/restart-lease`, {
+      method,
+      headers: client.adminHeaders(),
+    }))
+  if (response === null) return `No node responds at ${client.url}.`
+  if (response.ok) return null
+  const problem = await parseProblem(response)
+  if (problem.code === 'needs-confirmation')
+    throw new ConfirmationRequiredError(`${problem.detail}. To restart anyway: sudo souk restart --yes`)
+  const error = toCliError(response.status, problem)
+  if (response.status !== 409 && response.status < 500) throw error
+  return error.message
+}
+
+async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<void> {
+  let blocker = null as string | null
+  const tryAcquire = async (): Promise<boolean> => {
+    const previous = blocker
+    blocker = await changeLease(client, 'PUT')
+    // Whole lines, so that the log of an unattended upgrade has them too.
+    if (blocker !== null && blocker !== previous) process.stderr.write(`Waiting to restart: ${blocker}\n`)
+    return blocker === null
+  }
+  if (await waitUntil(tryAcquire, timeoutMs, slowPollIntervalMs)) return
+  throw new ConfirmationRequiredError(
+    `the cluster can't spare this node now: ${blocker}\nTry again later. To restart anyway: sudo souk restart --yes`,
+  )
+}
+
+/**
+ * Restarts the node of this host, or starts it if it is stopped. Returns its name when it is ready.
+ * @param client A client for this host's own node.
+ * @throws ConfirmationRequiredError if the cluster can't spare the node and `isForced` is false; otherwise CliError.
+ */
+export async function restartNode(
+  client: ClusterClient,
+  { timeoutMs, isForced }: { readonly timeoutMs: number; readonly isForced: boolean },
+): Promise<string> {
+  if (process.getuid?.() !== 0)
+    throw new CliError('only root can restart the service; run: sudo souk restart')
+  const isActive = (): boolean => systemctl('show', '--property=ActiveState', '--value') === 'active'
+  const needsLease = !isForced && isActive()
+  if (needsLease) await waitForLease(client, timeoutMs)
+  systemctl('restart')
+  if (!isActive())
+    throw new CliError(`the service did not start; has souk init or souk join set up this host? ${logHint}`)
+  const blocker = await waitWithProgress(async () => {
+    if ((await tryFetch(`${client.url}/readyz`))?.ok === true)
+      return needsLease ? await changeLease(client, 'DELETE') : null
+    const view = await fetchClusterStatus(client.url)
+    return view?.condition.troubles[0]?.sentence ?? `The node at ${client.url} is starting.`
+  }, timeoutMs)
+  if (blocker !== null) throw new CliError(`the node has restarted, but is not ready: ${blocker} ${logHint}`)
+  return (await client.fetchStatus()).node
+}

@@ -1,0 +1,100 @@
+/** Lets one node at a time restart, and only while the others can spare it. See README.md. */
+
+import { z } from 'zod'
+import { command, defineModule, failed, succeeded, type Database } from '../../core/module.ts'
+import { quorumSize } from '../../core/raft/quorum.ts'
+import type { CoreRows } from '../../core/state/rows.ts'
+import { SoukError } from '../../util/errors.ts'
+import { idSchema } from '../../util/id-schemas.ts'
+import { parseNodeName, type NodeName } from '../../util/ids.ts'
+import type { HealthIssue } from '../monitoring/health.ts'
+import { monitoringModule } from '../monitoring/module.ts'
+import type { ClusterView } from '../monitoring/status.ts'
+
+/** Twice the time in which a node stops. After that, its absence keeps the others from restarting. */
+const leaseDurationMs = 60_000
+
+type Lease = { readonly node: NodeName; readonly expiresAtMs: number }
+
+function createTable({ meta }: Database) {
+  return {
+    get: () => meta.get<Lease | null>('restart_lease', null),
+    set: (lease: Lease) => meta.set('restart_lease', lease),
+    delete: () => meta.delete('restart_lease'),
+  }
+}
+type Rows = { readonly restartLease: ReturnType<typeof createTable> }
+
+const body = z.object({ node: idSchema(parseNodeName) })
+
+const acquireLease = command('restart.acquire', {
+  level: 1,
+  body,
+  apply(rows: Rows & CoreRows, { node }) {
+    const nowMs = rows.clusterTimeMs()
+    const lease = rows.restartLease.get()
+    if (lease !== null && lease.node !== node && lease.expiresAtMs > nowMs)
+      return failed('conflict', `${lease.node} is restarting.`)
+    rows.restartLease.set({ node, expiresAtMs: nowMs + leaseDurationMs })
+    return succeeded(null)
+  },
+})
+
+const releaseLease = command('restart.release', {
+  level: 1,
+  body,
+  apply({ restartLease }: Rows, { node }) {
+    if (restartLease.get()?.node === node) restartLease.delete()
+    return succeeded(null)
+  },
+})
+
+/** The issues of the whole cluster that a restart would make worse. A failing backup, for example, is not one. */
+const redundancyIssues = new Set<HealthIssue['kind']>(['few-voters', 'few-disks', 'replicating', 'cut-link'])
+
+function checkDispensable({ node, members, condition }: ClusterView): void {
+  const issue =
+    condition.troubles.find(({ kind }) => condition.state === 'waiting' || redundancyIssues.has(kind)) ??
+    members.flatMap((member) => (member.node === node ? [] : member.troubles))[0]
+  if (issue !== undefined) throw new SoukError('conflict', issue.sentence)
+  const unseen = members.find(({ alive }) => !alive)
+  if (unseen !== undefined) throw new SoukError('conflict', `${unseen.node} has not responded yet.`)
+  const voters = members.filter(({ voter }) => voter)
+  if (voters.filter((voter) => voter.node !== node).length >= quorumSize(voters.length)) return
+  const message =
+    members.length === 1
+      ? `${node} is the only node, so the shop is closed while it restarts`
+      : `with fewer than three voters, orders wait while ${node} restarts`
+  throw new SoukError('needs-confirmation', message)
+}
+
+/** The lease that serializes planned restarts. */
+export const restartsModule = defineModule({
+  name: 'restarts',
+  needs: [monitoringModule],
+  meta: { restart_lease: 'voters' },
+  rows: (database): Rows => ({ restartLease: createTable(database) }),
+  commands: [acquireLease, releaseLease],
+  digest: null,
+  create: ({ log, nodeConfig: { node } }, { cluster }) => ({
+    restartLease: {
+      /**
+       * Acquires or renews the lease for this node, which should then stop at once.
+       * @throws `conflict` if the cluster can't spare the node now; `needs-confirmation` if it is too small to ever do so.
+       */
+      async acquire(): Promise<void> {
+        checkDispensable(cluster.view())
+        await log.submit(acquireLease, { node })
+        try {
+          // The commit may have waited for an election, because a member has just failed.
+          checkDispensable(cluster.view())
+        } catch (error) {
+          await log.submit(releaseLease, { node })
+          throw error
+        }
+      },
+      /** Releases the lease if this node holds it. */
+      release: () => log.submit(releaseLease, { node }),
+    },
+  }),
+})

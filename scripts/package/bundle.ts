@@ -1,0 +1,116 @@
+/** Bundles `souk` and its threads, and copies the files that they read. README.md has the rules for `import.meta`. */
+
+import { cpSync, globSync, mkdirSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative, resolve } from 'node:path'
+import { TraceMap, decodedMappings } from '@jridgewell/trace-mapping'
+import { build, type OutputChunk, type PluginContext } from 'rolldown'
+import type { LineTable } from './stack-traces.ts'
+
+/** The root of the checkout. */
+export const root = resolve(import.meta.dirname, '../..')
+/** The packages with native code, which are installed next to the bundle. */
+export const nativePackages = ['better-sqlite3', 'sharp']
+
+/**
+ * Rewrites each use of `import.meta` in the source file `id` for a chunk in `lib/`, and adds globs for the files that it
+ * reads to `assets`. Every line keeps its number.
+ * @throws If a use has no rule, because it would fail only in the installed package.
+ */
+function relocate(context: PluginContext, code: string, id: string, assets: Set<string>): string {
+  const toUrl = (path: string): string => `new URL(\`${path}\`, CHUNK_URL)`
+  const toChunkUrl = (path: string): string => {
+    const fileName = relative(root, path).replaceAll('/', '-').replace(/\.ts$/, '.js')
+    context.emitFile({ type: 'chunk', id: path, fileName, preserveSignature: 'allow-extension' })
+    return toUrl(`./${fileName}`)
+  }
+  const toAssetUrl = (path: string): string => {
+    assets.add(path.replaceAll(/\$\{\w+\}/g, '*'))
+    return toUrl(`../${toPackagePath(path)}`)
+  }
+  const relocated = code
+    .replaceAll(/new URL\(['`](\.[^'`]+)['`], import\.meta\.url\)/g, (_, target: string) => {
+      const path = join(dirname(id), target)
+      return path.endsWith('.ts') ? toChunkUrl(path) : toAssetUrl(path.slice(root.length + 1))
+    })
+    .replaceAll(
+      /import\.meta\.resolve\(['`]([^'`]+)['`]\)/g,
+      (_, target: string) => `${toAssetUrl(`node_modules/${target}`)}.href`,
+    )
+    .replaceAll('url: import.meta.url', () => `url: ${toChunkUrl(id)}.href`)
+  const unknown = /^(?!\s*(\/?\*|\/\/)).*\bimport\.meta\b.*/m.exec(relocated)
+  if (unknown !== null)
+    throw new Error(`${id}: can't bundle "${unknown[0].trim()}"; see scripts/package/README.md`)
+  return relocated.replaceAll('CHUNK_URL', 'import.meta.url')
+}
+
+/** npm leaves `node_modules` out of a tarball. */
+function toPackagePath(path: string): string {
+  return path.replace(/^node_modules\//, 'vendor/')
+}
+
+/** Reduces a chunk's source map to the positions at which another source line begins. */
+function toLineTable(chunk: OutputChunk, directory: string): LineTable {
+  if (chunk.map === null) return { sources: [], lines: [] }
+  const lines = decodedMappings(new TraceMap(chunk.map.toString())).map((segments) =>
+    segments
+      .filter((segment) => segment.length !== 1)
+      .filter(
+        ([, source, line], index, all) => source !== all[index - 1]?.[1] || line !== all[index - 1]?.[2],
+      )
+      .map(([column, source, line]) => `${column + 1},${source},${line + 1}`)
+      .join(' '),
+  )
+  return { sources: chunk.map.sources.map((path) => relative(root, resolve(directory, path ?? ''))), lines }
+}
+
+/** Writes the bundle to `lib/` of `directory`, and its assets beside it. Returns the paths of all files that went into it. */
+export async function writeBundle(directory: string): Promise<string[]> {
+  const assets = new Set<string>()
+  const lib = join(directory, 'lib')
+  const { output } = await build({
+    cwd: root,
+    input: { main: 'cli/main.ts', 'stack-traces': 'scripts/package/stack-traces.ts' },
+    platform: 'node',
+    external: nativePackages,
+    write: false,
+    onLog(level, log, report) {
+      report(log.code === 'UNRESOLVED_IMPORT' ? 'error' : level, log)
+    },
+    plugins: [
+      {
+        name: 'relocate',
+        transform: {
+          filter: { id: /\.ts$/, code: 'import.meta' },
+          handler(code, id) {
+            return { code: relocate(this, code, id, assets), map: null }
+          },
+        },
+      },
+    ],
+    output: {
+      dir: lib,
+      format: 'esm',
+      sourcemap: 'hidden',
+      sourcemapExcludeSources: true,
+      banner: ({ isEntry, name }) =>
+        isEntry && name !== 'stack-traces' ? `import './stack-traces.js';` : '',
+      // V8 keeps the text in memory, with two bytes for every character if one of them is beyond Latin-1.
+      minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
+      comments: false,
+    },
+  })
+  const chunks = output.filter((file) => file.type === 'chunk')
+  mkdirSync(lib, { recursive: true })
+  for (const chunk of chunks) {
+    writeFileSync(join(lib, chunk.fileName), chunk.code)
+    writeFileSync(join(lib, `${chunk.fileName}.lines`), JSON.stringify(toLineTable(chunk, lib)))
+  }
+  const copied = [...assets].flatMap((glob) => {
+    const paths = globSync(glob, { cwd: root })
+    if (paths.length === 0) throw new Error(`no file matches ${glob}`)
+    return paths
+  })
+  for (const path of copied)
+    cpSync(join(root, path), join(directory, toPackagePath(path)), { recursive: true })
+  return [...chunks.flatMap(({ moduleIds }) => moduleIds), ...copied.map((path) => join(root, path))]
+}

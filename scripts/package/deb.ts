@@ -1,0 +1,109 @@
+/** Builds the Debian package for this machine's architecture. */
+
+import { execFileSync } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { root } from './bundle.ts'
+
+const run = (file: string, ...args: string[]): string => execFileSync(file, args, { encoding: 'utf8' })
+
+/** The system's libraries that `Depends` in deploy/debian/control provides. */
+const systemLibrary = /^(ld-linux.*|lib(c|m|dl|rt|pthread|stdc\+\+|gcc_s|atomic))\.so/
+
+/** Copies the Node.js in `prefix`, with its own shared libraries and licenses. @throws If it needs other libraries. */
+function copyRuntime(prefix: string, target: string): void {
+  const node = join(prefix, 'bin/node')
+  cpSync(node, join(target, 'bin/node'))
+  for (const [, name = '', path = ''] of run('ldd', node).matchAll(/(\S+) => (.+) \(0x/g)) {
+    if (path.startsWith(`${prefix}/bin/../lib/`)) cpSync(realpathSync(path), join(target, 'lib', name))
+    else if (!systemLibrary.test(basename(name)))
+      throw new Error(`${node} needs ${path}; pass --node with an unpacked release from nodejs.org`)
+  }
+  if (existsSync(join(prefix, 'LICENSE'))) cpSync(join(prefix, 'LICENSE'), join(target, 'LICENSE'))
+  // conda keeps the licenses in its package cache.
+  for (const file of globSync('conda-meta/*.json', { cwd: prefix })) {
+    const record = JSON.parse(readFileSync(join(prefix, file), 'utf8')) as { extracted_package_dir?: string }
+    const licenses = `${record.extracted_package_dir}/info/licenses`
+    if (existsSync(licenses))
+      cpSync(licenses, join(target, 'licenses', basename(file, '.json')), { recursive: true })
+  }
+  run(join(target, 'bin/node'), join(root, 'scripts/node/check.cjs'))
+  // The service reports to systemd through this module, which a build can leave out.
+  run(join(target, 'bin/node'), '--no-warnings', '--eval', 'require("node:ffi")')
+}
+
+/** Returns the content of `md5sums`, which `dpkg --verify` reads. */
+function formatChecksums(tree: string): string {
+  return globSync('usr/**', { cwd: tree })
+    .filter((path) => statSync(join(tree, path)).isFile())
+    .toSorted()
+    .map(
+      (path) =>
+        `${createHash('md5')
+          .update(readFileSync(join(tree, path)))
+          .digest('hex')}  ${path}\n`,
+    )
+    .join('')
+}
+
+type DebOptions = {
+  /** The directory with the bundle and the native packages. */
+  readonly program: string
+  /** The directory with `bin/node`. */
+  readonly nodePrefix: string
+  readonly version: string
+  /** An algorithm of `dpkg-deb -Z`. */
+  readonly compression: string
+}
+
+/** Writes the package into the directory `out`, and returns its path. */
+export function writeDeb(out: string, { program, nodePrefix, version, compression }: DebOptions): string {
+  using temporary = mkdtempDisposableSync(join(out, 'deb-'))
+  const tree = temporary.path
+  const write = (path: string, text: string): void => {
+    mkdirSync(dirname(join(tree, path)), { recursive: true })
+    writeFileSync(join(tree, path), text, { mode: text.startsWith('#!') ? 0o755 : 0o644 })
+  }
+  const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+  const installed = join(tree, 'usr/lib/souk/package')
+  cpSync(program, installed, { recursive: true })
+  copyRuntime(realpathSync(nodePrefix), join(installed, 'runtime'))
+  write('usr/bin/souk', read('deploy/debian/souk'))
+  write('usr/lib/systemd/system/souk.service', read('deploy/systemd/souk.service'))
+  write('usr/share/bash-completion/completions/souk', run(join(installed, 'bin/souk'), 'completion', 'bash'))
+  write('usr/share/zsh/vendor-completions/_souk', read('deploy/debian/completion.zsh'))
+  write('usr/share/doc/souk/copyright', `${read('LICENSE')}\n${read('deploy/debian/copyright')}`)
+  // Messages of the program refer to these guides.
+  for (const path of globSync(['CHANGELOG.md', 'docs/*.md', 'deploy/*.*'], { cwd: root }))
+    write(`usr/share/doc/souk/${path}`, read(path))
+
+  const checksums = formatChecksums(tree)
+  const values: Record<string, string> = {
+    // A tilde sorts a prerelease before its release.
+    VERSION: version.replaceAll('-', '~'),
+    ARCHITECTURE: run('dpkg', '--print-architecture').trim(),
+    SIZE: String(Number.parseInt(run('du', '-sk', tree))),
+    RELEASE: `${version}-${createHash('sha256').update(checksums).digest('hex').slice(0, 8)}`,
+  }
+  write('DEBIAN/md5sums', checksums)
+  for (const name of ['control', 'postinst', 'prerm', 'postrm'])
+    write(
+      `DEBIAN/${name}`,
+      read(`deploy/debian/${name}`).replaceAll(/@([A-Z]+)@/g, (all, key: string) => values[key] ?? all),
+    )
+  run('chmod', '-R', 'u=rwX,go=rX', tree)
+  const file = join(out, `souk_${version}_${values['ARCHITECTURE']}.deb`)
+  run('dpkg-deb', '--root-owner-group', `-Z${compression}`, '--build', tree, file)
+  return file
+}

@@ -1,0 +1,55 @@
+/** `npm run package`: builds the bundle, and from it the npm tarball and the Debian package. See README.md. */
+
+import { execFileSync, spawnSync } from 'node:child_process'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { parseArgs } from 'node:util'
+import { nativePackages, root, writeBundle } from './bundle.ts'
+import { writeDeb } from './deb.ts'
+import { copyNativePackages, formatLicenses, readManifest } from './dependencies.ts'
+
+const source = readManifest(root)
+const { values: flags } = parseArgs({
+  allowNegative: true,
+  options: {
+    out: { type: 'string', default: join(root, 'dist') },
+    node: { type: 'string', default: resolve(process.execPath, '../..') },
+    version: { type: 'string', default: source.version },
+    compression: { type: 'string', default: 'xz' },
+    tarball: { type: 'boolean', default: true },
+    deb: { type: 'boolean', default: true },
+  },
+})
+const { version, compression } = flags
+const out = resolve(flags.out)
+const program = join(out, 'bundle')
+const manifest = {
+  name: source.name,
+  version,
+  description: source.description,
+  license: source.license,
+  type: 'module',
+  bin: { souk: 'bin/souk' },
+  engines: { node: '>=26' },
+  os: ['!win32'],
+  dependencies: Object.fromEntries(nativePackages.map((name) => [name, source.dependencies?.[name]])),
+}
+
+rmSync(program, { recursive: true, force: true })
+writeFileSync(join(program, 'THIRD-PARTY-LICENSES'), formatLicenses(await writeBundle(program)))
+writeFileSync(join(program, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+cpSync(join(root, 'scripts/package/souk'), join(program, 'bin/souk'))
+cpSync(join(root, 'scripts/node/check.cjs'), join(program, 'lib/check.cjs'))
+for (const name of ['LICENSE', 'README.md']) cpSync(join(root, name), join(program, name))
+copyNativePackages(program)
+console.log(program)
+
+if (flags.tarball) {
+  execFileSync('npm', ['pack', '--loglevel=error', '--pack-destination', out], { cwd: program })
+  console.log(join(out, `souk-${version}.tgz`))
+}
+if (flags.deb) {
+  if (process.platform === 'linux' && spawnSync('dpkg-deb', ['--version']).status === 0)
+    console.log(writeDeb(out, { program, nodePrefix: flags.node, version, compression }))
+  else console.error('No Debian package was built: that needs Linux and dpkg-deb.')
+}

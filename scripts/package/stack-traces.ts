@@ -1,0 +1,45 @@
+/**
+ * Makes the stack traces of the bundle name source files and lines. Every thread imports it first. `--enable-source-maps`
+ * would load all maps at startup; this reads a chunk's table only when a stack trace with that chunk is read.
+ */
+
+import { readFileSync } from 'node:fs'
+
+/** The content of `CHUNK.js.lines`. Lines and columns count from 1. */
+export type LineTable = {
+  readonly sources: readonly string[]
+  /** For each line of the chunk, its segments as `column,index in sources,source line`, separated by spaces. */
+  readonly lines: readonly string[]
+}
+
+/** The references are weak, so that an occasional error costs no memory for long. */
+const tables = new Map<string, WeakRef<LineTable>>()
+
+function loadTable(url: string): LineTable | null {
+  try {
+    const table =
+      tables.get(url)?.deref() ?? (JSON.parse(readFileSync(new URL(`${url}.lines`), 'utf8')) as LineTable)
+    tables.set(url, new WeakRef(table))
+    return table
+  } catch {
+    // The file is no chunk, or no descriptor is free. The frame keeps its position.
+    return null
+  }
+}
+
+function toSourcePosition(position: string, url: string, line: string, column: string): string {
+  const table = loadTable(url)
+  const segments = table?.lines[Number(line) - 1]?.split(' ').map((text) => text.split(',').map(Number))
+  const [, source, sourceLine] = segments?.findLast(([start = 0]) => start <= Number(column)) ?? []
+  return source === undefined ? position : `${table?.sources[source]}:${sourceLine}`
+}
+
+const formatStack = Error.prepareStackTrace.bind(Error)
+// Only frames are rewritten, because a message may hold a client's input.
+Error.prepareStackTrace = (error, frames) =>
+  [
+    formatStack(error, []),
+    ...frames.map((frame: { toString(): string }) =>
+      frame.toString().replace(/(file:\/\/\S+\.js):(\d+):(\d+)/, toSourcePosition),
+    ),
+  ].join('\n    at ')

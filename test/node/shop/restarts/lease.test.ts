@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest'
+import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+
+const acquire = (host: Host): Promise<string> =>
+  host.api.restartLease.acquire().then(
+    () => 'granted',
+    (error: Error) => error.message,
+  )
+const waitUntilHealthy = (cluster: SimulatedCluster): Promise<void> =>
+  cluster.poll('health', () =>
+    cluster.hosts.every(({ api }) => api.cluster.view().condition.state === 'well'),
+  )
+
+async function startHealthy(nodes: number): Promise<SimulatedCluster> {
+  const cluster = await stockedCluster(nodes)
+  await waitUntilHealthy(cluster)
+  return cluster
+}
+
+test('of three nodes that ask at once, one gets the lease, and keeps it until it releases it', async () => {
+  const cluster = await startHealthy(3)
+  const results = await cluster.run(Promise.all(cluster.hosts.map(acquire)))
+  const holder = cluster.hosts[results.indexOf('granted')] as Host
+  const refusal = `${holder.name} is restarting.`
+  expect(results.toSorted()).toEqual(['granted', refusal, refusal])
+  const other = cluster.hosts.find((host) => host !== holder && host !== cluster.primary) as Host
+  await cluster.makePrimary(other)
+  await cluster.run(other.api.restartLease.release())
+  expect(await cluster.run(acquire(other))).toBe(refusal)
+  await cluster.run(holder.api.restartLease.release())
+  expect(await cluster.run(acquire(other))).toBe('granted')
+})
+
+test('the lease expires, but a holder that stays down holds up the others', async () => {
+  const cluster = await startHealthy(3)
+  const [holder, other] = cluster.hosts as [Host, Host]
+  expect(await cluster.run(acquire(holder))).toBe('granted')
+  holder.kill()
+  await cluster.runFor(70_000)
+  expect(await cluster.run(acquire(other))).toBe('n1 is dead.')
+  await cluster.bringBack(holder)
+  await waitUntilHealthy(cluster)
+  expect(await cluster.run(acquire(other))).toBe('granted')
+})
+
+test.each([
+  [1, 'n1 is the only node, so the shop is closed while it restarts'],
+  [2, 'with fewer than three voters, orders wait while n1 restarts'],
+])('a cluster of %i can spare no voter', async (nodes, message) => {
+  const cluster = await startHealthy(nodes)
+  expect(await cluster.run(acquire(cluster.hosts[0] as Host))).toBe(message)
+})

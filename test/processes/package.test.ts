@@ -1,0 +1,161 @@
+/** Installs the packages, and uses all that a bundle can break: threads, child processes, assets, native and lazy modules. */
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest'
+import { ClusterClient } from '../../cli/client.ts'
+import { addSampleCheckout } from '../../scripts/cluster/sample-shop.ts'
+import { claimBasePort } from '../fixtures/ports.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import { linux, needs, program } from '../harness/requirements.ts'
+import { runProgram } from '../harness/run-program.ts'
+
+const root = join(import.meta.dirname, '../..')
+const out = mkdtempSync(join(tmpdir(), 'souk package '))
+const tarball = join(out, 'souk-9.0.0-rc.1.tgz')
+const token = 'the-token-of-the-administrator'
+
+async function run(cwd: string, file: string, ...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runProgram(file, args, { cwd })
+  expect(code, `${stdout}${stderr}`).toBe(0)
+  return stdout.trim()
+}
+
+function createProject(name: string): string {
+  const directory = join(out, name)
+  mkdirSync(join(directory, 'backups'), { recursive: true })
+  writeFileSync(join(directory, 'package.json'), '{}')
+  writeFileSync(join(directory, 'token'), token)
+  writeFileSync(join(directory, 'secret'), `k1:${Buffer.alloc(32, 1).toString('base64')}`)
+  return directory
+}
+
+async function useShop(directory: string, souk: string): Promise<void> {
+  expect(await run(directory, souk, '--version')).toBe('9.0.0-rc.1')
+  expect(await run(directory, souk, 'help')).toContain('run a node')
+  const { port, release } = await claimBasePort()
+  const url = `http://127.0.0.1:${port}`
+  const flags = `--name a --data data --http 127.0.0.1:${port} --p2p 127.0.0.1:${port + 1_001} --expect 1 --stop-delay 0s
+    --secret-file secret --admin-token-file token --backup-to backups --backup-every 1h`
+  const node = spawn(souk, ['start', ...flags.split(/\s+/)], { cwd: directory })
+  let log = ''
+  for (const stream of [node.stdout, node.stderr]) stream.on('data', (text) => (log += String(text)))
+  onTestFailed(() => console.error(log))
+  onTestFinished(async () => {
+    node.kill('SIGKILL')
+    await release()
+  })
+  const command = (...args: string[]) =>
+    run(directory, souk, ...args, '--url', url, '--admin-token-file', 'token')
+  const request = async (path: string, image?: Buffer<ArrayBuffer>): Promise<string> => {
+    const headers = path.startsWith('/api/')
+      ? { authorization: `Bearer ${token}`, 'content-type': 'image/png' }
+      : {}
+    const response = await fetch(new URL(path, url), {
+      headers,
+      ...(image && { method: 'POST', body: image }),
+    })
+    expect(response.ok, `${path}: ${response.status}`).toBe(true)
+    return await response.text()
+  }
+
+  await command('status', '--wait', '1m')
+  await command('import', join(root, 'scripts/sample-catalog.csv'))
+  const page = await request('/products/hammered-copper-table-lamp')
+  const assets = page.match(/(?<=")\/(assets|drawings)\/[^" ]+/g) ?? []
+  expect(assets.join()).toMatch(/\.css.*\/drawings\//)
+  for (const path of [...assets, '/docs', '/metrics', '/api/admin/orders?q=ada']) await request(path)
+  // The tax rates are checked against the address rules of their countries.
+  await addSampleCheckout(new ClusterClient(url, join(directory, 'token')))
+  const image = await request('/api/admin/images', readFileSync(join(root, 'docs/storefront.png')))
+  await request((JSON.parse(image) as { url: string }).url)
+  await command('export', 'orders')
+  await command('backup', 'shop.backup')
+  await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored')
+  await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)
+  node.kill()
+  expect(await once(node, 'exit')).toEqual([0, null])
+  expect(log.split('\n').filter((line) => !/^$|"level":"(info|warn)"/.test(line))).toEqual([])
+}
+
+beforeAll(async () => {
+  await run(
+    root,
+    'node',
+    'scripts/package/main.ts',
+    '--out',
+    out,
+    '--version=9.0.0-rc.1',
+    '--compression=none',
+  )
+})
+afterAll(() => rmSync(out, { recursive: true }))
+
+test.each([
+  ['npm', ['install', '--prefer-offline']],
+  ['pnpm', ['exec', '--yes', '--prefer-offline', '--', 'pnpm@12.31.0', 'add']],
+])('the tarball runs a shop when %s installs it', async (name, args) => {
+  const directory = createProject(name)
+  await run(directory, 'npm', ...args, tarball)
+  await useShop(directory, join(directory, 'node_modules/.bin/souk'))
+})
+
+test(
+  'the Debian package runs a shop, and takes at most 244 MB',
+  needs(linux, program('dpkg-deb', 'dpkg')),
+  async () => {
+    const directory = createProject('deb')
+    const [deb = ''] = globSync('*.deb', { cwd: out })
+    expect(await run(out, 'dpkg-deb', '--field', deb, 'Version')).toBe('9.0.0~rc.1')
+    expect(1_024 * Number(await run(out, 'dpkg-deb', '--field', deb, 'Installed-Size'))).toBeLessThan(244e6)
+    await run(out, 'dpkg-deb', '--extract', deb, directory)
+    await useShop(directory, join(directory, 'usr/bin/souk'))
+  },
+)
+
+test('every chunk that is loaded on first use can be loaded', async () => {
+  const lib = join(out, 'bundle/lib')
+  const chunks = globSync('*.js', { cwd: lib }).filter(
+    (name) => !/^main\.js$|-(worker|thread)\.js$/.test(name),
+  )
+  expect(chunks.toSorted().join()).toMatch(/nodemailer.*stripe/)
+  await run(
+    lib,
+    'node',
+    '--input-type=module',
+    '--eval',
+    chunks.map((name) => `await import('./${name}')`).join('\n'),
+  )
+})
+
+/** Runs `souk --version` after `script` has changed its Node.js. */
+function runPatched(script: string) {
+  const env = { ...process.env, NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(script)}` }
+  return runProgram(join(out, 'bundle/bin/souk'), ['--version'], { env })
+}
+
+test('a stack trace names the source file and line', async () => {
+  const { stderr } = await runPatched(
+    `const { parse } = JSON; JSON.parse = (text) => text.includes('9.0.0') ? null : parse(text)`,
+  )
+  const line = Number(/^souk: TypeError.*\n +at version \(cli\/main\.ts:(\d+)\)/.exec(stderr)?.[1])
+  expect(readFileSync(join(root, 'cli/main.ts'), 'utf8').split('\n')[line - 1], stderr).toContain(
+    'JSON.parse',
+  )
+})
+
+test('an old Node.js gets a clear message', async () => {
+  const { code, stderr } = await runPatched(
+    `Object.defineProperty(process.versions, 'node', { value: '20.0.0' })`,
+  )
+  expect([code, stderr]).toEqual([1, expect.stringContaining('Souk needs Node.js 26 or newer')])
+})
+
+test('the licenses cover bundled code and copied assets', () => {
+  const text = readFileSync(join(out, 'bundle/THIRD-PARTY-LICENSES'), 'utf8')
+  for (const name of ['yjs', 'libp2p', 'htmx.org', '@fontsource-variable/figtree'])
+    expect(text).toContain(`\n${name} `)
+})

@@ -1,0 +1,103 @@
+/** An empty Debian host: systemd in a container, with its own disk and a delayed link to the bridge. */
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { until } from '../fixtures/real-cluster.ts'
+import { directory, readSetting, sh, startDaemon } from './shell.ts'
+
+/** The address of everything that is not a host: the shopper, DNS, the certificate authority and S3. */
+export const gateway = '10.77.0.1'
+/** A round trip between two hosts crosses four links. */
+const linkDelayMs = 10
+
+/** One host. Its user `admin` may run `sudo`. */
+export class Host {
+  readonly name: string
+  readonly address: string
+  readonly #cgroup: string
+
+  constructor(name: string, index: number) {
+    this.name = name
+    this.address = `10.77.0.${11 + index}`
+    this.#cgroup = join(readSetting('CGROUP'), name)
+  }
+
+  /** Creates the link. wirefilter delays it, because not every kernel has netem. */
+  async connect(): Promise<void> {
+    const { name } = this
+    await sh(`
+      ip netns add ${name}
+      ip link add ${name}-bridge up type bridge
+      ip link add ${name}-cable up master ${name}-bridge type veth peer name eth0 netns ${name}
+      ip tuntap add ${name}-near mode tap
+      ip tuntap add ${name}-far mode tap
+      ip link set ${name}-near master ${name}-bridge up
+      ip link set ${name}-far master internet up
+      ip -n ${name} addr add ${this.address}/24 dev eth0
+      ip -n ${name} link set eth0 up
+      ip -n ${name} link set lo up
+      # Otherwise failed ARP requests would report a lost host at once, which nothing does on the internet.
+      ip neigh add ${this.address} dev internet lladdr $(ip netns exec ${name} cat /sys/class/net/eth0/address)
+      vde_switch --daemon --hub --tap ${name}-near --sock "$PWD/${name}.vde" >${name}-link.log 2>&1`)
+    startDaemon(
+      `${name}-link`,
+      `sleep infinity | wirefilter -v "$PWD/${name}.vde:tap://${name}-far" -d ${linkDelayMs}`,
+    )
+  }
+
+  /** Boots from a new disk, which trusts the certificates in `trusted/`, and has the files of `home/`. */
+  async boot(): Promise<void> {
+    const { name } = this
+    await sh(`
+      mkdir -p ${name}.disk/upper ${name}.disk/work ${name}.root ${this.#cgroup}
+      mount -t overlay overlay -o lowerdir=${readSetting('IMAGE')},upperdir=${name}.disk/upper,workdir=${name}.disk/work ${name}.root
+      cd ${name}.root
+      echo ${name} >etc/hostname
+      printf '127.0.0.1 localhost\\n127.0.1.1 ${name}\\n' >etc/hosts
+      cp --remove-destination /etc/resolv.conf etc/
+      systemd-id128 new >etc/machine-id
+      echo 'admin ALL=(ALL) NOPASSWD: ALL' >etc/sudoers.d/admin
+      cp -R ../home/. etc/skel
+      chroot . useradd --create-home --shell /bin/bash admin
+      cp -R ../trusted/. usr/local/share/ca-certificates
+      TMPDIR=/tmp chroot . update-ca-certificates`)
+    startDaemon(
+      name,
+      `echo $$ >${this.#cgroup}/cgroup.procs
+      exec systemd-nspawn --boot --directory ${name}.root --machine ${name} --register=no --keep-unit --console=passive \
+        --resolv-conf=off --link-journal=no --network-namespace-path=/run/netns/${name}`,
+    )
+    const init = `${this.#cgroup}/payload/init.scope/cgroup.procs`
+    const enter = `#!/bin/sh
+      exec nsenter --all --target "$(sort -n ${init} | head -1)" runuser --login admin \${1:+--command "set -e; $*"}\n`
+    writeFileSync(join(directory, name), enter, { mode: 0o755 })
+    await until(
+      `${name} has booted`,
+      async () =>
+        existsSync(init) &&
+        /^(running|degraded)$/m.test(await sh(`./${name} systemctl is-system-running --wait || true`)),
+    )
+  }
+
+  /** Runs a script as `admin` in a login shell, and returns its output. @throws If a command fails. */
+  run(script: string): Promise<string> {
+    return sh(`./${this.name} "$1"`, script)
+  }
+
+  /** Connects or disconnects the link at its far end, so that packets vanish without notice. */
+  async setPlugged(isPlugged: boolean): Promise<void> {
+    await sh(`ip link set ${this.name}-far ${isPlugged ? 'master internet' : 'nomaster'}`)
+  }
+
+  /** Kills every process at once, and deletes the disk. */
+  async wipe(): Promise<void> {
+    writeFileSync(`${this.#cgroup}/cgroup.kill`, '1')
+    await until(`${this.name} is off`, () =>
+      readFileSync(`${this.#cgroup}/cgroup.events`, 'utf8').includes('populated 0'),
+    )
+    await sh(`
+      find ${this.#cgroup} -depth -type d -delete
+      umount --lazy ${this.name}.root
+      rm -rf ${this.name}.disk`)
+  }
+}

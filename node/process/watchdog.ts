@@ -25,20 +25,22 @@ export class Watchdog {
   /** Reports that the node has started. From then on, systemd kills it if its event loop stalls for `WatchdogSec`. */
   start(clock: Clock, logger: Logger, environment = process.env, load = loadNotify): void {
     if (environment['NOTIFY_SOCKET'] === undefined) return
+    let notify: Notify
     try {
-      this.#notify = load()
+      notify = load()
     } catch (error) {
       return logger.warn(
         { reason: String(error) },
         'systemd can’t be notified without node:ffi and libsystemd',
       )
     }
-    this.#notify('READY=1')
+    notify('READY=1')
     const timeoutUs = Number(environment['WATCHDOG_USEC'])
     if (!(timeoutUs > 0)) return
+    this.#notify = notify
     // A process that has replaced itself with `execve` still has the relaxed timeout.
-    this.#notify(`WATCHDOG_USEC=${timeoutUs}`)
-    every(clock, timeoutUs / 1_000 / notificationsPerTimeout, () => this.#notify?.('WATCHDOG=1'))
+    notify(`WATCHDOG_USEC=${timeoutUs}`)
+    every(clock, timeoutUs / 1_000 / notificationsPerTimeout, () => notify('WATCHDOG=1'))
   }
 
   /** Allows long stalls from now on: a node that no longer serves may be closing, rescuing or rebuilding its databases. */

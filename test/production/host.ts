@@ -57,6 +57,9 @@ export class Host {
       cp --remove-destination /etc/resolv.conf etc/
       systemd-id128 new >etc/machine-id
       echo 'admin ALL=(ALL) NOPASSWD: ALL' >etc/sudoers.d/admin
+      # Pebble replaces Let's Encrypt without a change to the guide's commands.
+      cp ../environment etc/
+      echo 'Defaults env_file=/etc/environment' >>etc/sudoers.d/admin
       cp -R ../home/. etc/skel
       chroot . useradd --create-home --shell /bin/bash admin
       cp -R ../trusted/. usr/local/share/ca-certificates

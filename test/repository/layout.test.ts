@@ -62,8 +62,8 @@ describe('the repository', () => {
   })
 })
 
-/** Short roots such as /app also occur in URLs, so only deeper paths are searched for. The guide installs to /opt/souk. */
-const machinePaths = [root, homedir()].filter((path) => path.split('/').length > 2 && path !== '/opt/souk')
+/** Short roots such as /app also occur in URLs, so only deeper paths are searched for. */
+const machinePaths = [root, homedir()].filter((path) => path.split('/').length > 2)
 const foreign = /\bregistry\.[a-z0-9-]+\.[a-z]+|(?<![\w./:-])\/(work|root|Users|home)\/[\w.-]+\/[\w.-]+/i
 
 function foreignNames(path: string, text: string): string[] {

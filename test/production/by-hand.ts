@@ -2,19 +2,16 @@
 
 import { cpSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { startInternet } from './internet.ts'
 import { directory, readSetting } from './shell.ts'
 
-const lifetimeMs = 8 * 3_600_000
-
 for (const file of process.argv.slice(2)) cpSync(file, join(directory, 'home', basename(file)))
-await startInternet()
+const { s3 } = await startInternet()
 const on = join(directory, 'on')
 const script = `#!/bin/sh
 PATH=${directory}:$PATH exec nsenter --target ${readSetting('PID')} --net --mount --pid --cgroup --wdns=${directory} "$@"\n`
 writeFileSync(on, script, { mode: 0o755 })
 console.log(`The hosts a, b and c run until you press Ctrl-C.
   ${on} a [COMMAND]   runs a shell or a command on host a
-  ${on} COMMAND       runs a command where the shopper is`)
-await sleep(lifetimeMs)
+  ${on} COMMAND       runs a command where the shopper is; root.pem there is the certificates' root
+The bucket: --backup-to ${s3.url}/shop --s3-endpoint ${s3.endpoint} --s3-credentials-file s3-credentials`)

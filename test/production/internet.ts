@@ -3,12 +3,14 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startPebble } from '../fixtures/pebble.ts'
+import { startS3Server } from '../fixtures/s3-server.ts'
 import { Host, gateway } from './host.ts'
 import { directory, sh } from './shell.ts'
 
 /** The shop's domain. It has the addresses of all hosts. */
 export const domain = 'shop.example'
 
+/** Starts all of it. It runs until the namespaces of `isolate` end. */
 export async function startInternet() {
   const hosts = ['a', 'b', 'c'].map((name, index) => new Host(name, index)) as [Host, Host, Host]
   await sh(`
@@ -19,12 +21,18 @@ export async function startInternet() {
     echo 'nameserver ${gateway}' >resolv.conf
     # It may be a link into /run, which is empty here.
     [ -e /etc/resolv.conf ] || install -D /dev/null "$(readlink -m /etc/resolv.conf)"
-    mount --bind resolv.conf /etc/resolv.conf
-    dnsmasq --conf-file=/dev/null --no-resolv --no-hosts --listen-address=${gateway} --local=/#/ --local-ttl=300 \
-      ${hosts.map(({ address }) => `--host-record=${domain},${address}`).join(' ')}`)
-  const pebble = await startPebble({ host: gateway })
+    mount --bind resolv.conf /etc/resolv.conf`)
+  const pebble = await startPebble({ host: gateway, dnsPort: 53 })
+  /** Makes the domain list `first` before the other hosts. */
+  const listFirst = (first: Host): void =>
+    pebble.setAddresses(
+      domain,
+      [...new Set([first, ...hosts])].map(({ address }) => address),
+    )
   // Pebble validates at the first address only. That host joins last, which is the hardest case.
-  pebble.setAddresses(domain, hosts.map(({ address }) => address).toReversed())
+  listFirst(hosts[2])
+  const s3 = await startS3Server('seaweedfs', { host: gateway })
+  writeFileSync(join(directory, 'home/s3-credentials'), s3.credentialsText)
   await sh(
     `csplit --elide-empty-files --prefix trusted/ --suffix-format pebble-%d.crt "$1" /BEGIN/ '{*}'`,
     pebble.caFile,
@@ -32,5 +40,5 @@ export async function startInternet() {
   writeFileSync(join(directory, 'root.pem'), pebble.root)
   writeFileSync(join(directory, 'environment'), `SOUK_ACME_URL=${pebble.directoryUrl}\n`)
   await Promise.all(hosts.map((host) => host.connect().then(() => host.boot())))
-  return hosts
+  return { hosts, s3, root: pebble.root, listFirst }
 }

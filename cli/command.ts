@@ -1,4 +1,4 @@
-import type { FlagTable, FlagValues } from '../node/process/command-line.ts'
+import type { FlagTable, FlagValues, Variables } from '../node/process/command-line.ts'
 
 /** The result of a command. The CLI prints `json` with `--json`, otherwise `text`. */
 export type CommandResult = {
@@ -25,6 +25,8 @@ export type CliCommand<Flags extends FlagTable = FlagTable> = {
   run(call: {
     readonly flags: FlagValues<Flags>
     readonly operands: readonly string[]
+    /** The flags as they were given, and `NODE_EXTRA_CA_CERTS`. */
+    readonly variables: Variables
     /** Loads all commands, keyed by name. */
     readonly commands: () => Promise<ReadonlyMap<string, CliCommand>>
   }): Promise<CommandResult | void>

@@ -5,6 +5,12 @@ type CommandModule = { readonly command: CliCommand }
 
 /** Lazy loaders for all commands, grouped and ordered as in `souk help`. */
 export const commandGroups = {
+  'Host commands (run with sudo where the .deb is installed)': {
+    init: () => import('./commands/init.ts'),
+    join: () => import('./commands/join.ts'),
+    configure: () => import('./commands/configure.ts'),
+    token: () => import('./commands/token.ts'),
+  },
   'Node commands (run on the node’s machine)': {
     start: () => import('./commands/start.ts'),
     restart: () => import('./commands/restart.ts'),

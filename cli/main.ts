@@ -1,11 +1,12 @@
 /** Entry point of the `souk` CLI: runs a command and prints its result or error. */
 
 import { readFileSync } from 'node:fs'
-import { parseCommandLine, UsageError } from '../node/process/command-line.ts'
+import { parseCommandLine, toVariables, UsageError } from '../node/process/command-line.ts'
 import type { CliCommand } from './command.ts'
 import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
 import { describeError } from './errors.ts'
 import { formatOverview, formatCommandHelp } from './help.ts'
+import { readCommandDefaults } from './host/settings-file.ts'
 import { print } from './terminal.ts'
 
 function version(): string {
@@ -27,8 +28,15 @@ async function runCommand(name: string, args: readonly string[]): Promise<void> 
   const command = await requireCommand(name)
   for (const warning of await listVariableWarnings(process.env, command.flags))
     process.stderr.write(`souk: ${warning}\n`)
-  const call = parseCommandLine(command, args, process.env)
-  const result = await command.run({ ...call, commands: loadCommands })
+  // A command that configures a node must not pick up the service's settings, such as its bucket.
+  const environment = 'p2p' in command.flags ? process.env : { ...readCommandDefaults(), ...process.env }
+  const call = parseCommandLine(command, args, environment)
+  const { NODE_EXTRA_CA_CERTS } = process.env
+  const variables = {
+    ...toVariables(command.flags, args, environment),
+    ...(NODE_EXTRA_CA_CERTS === undefined ? {} : { NODE_EXTRA_CA_CERTS }),
+  }
+  const result = await command.run({ ...call, variables, commands: loadCommands })
   if (result === undefined) return
   const isJson = 'json' in call.flags && call.flags.json === true
   process.exitCode = result.exitCode ?? 0

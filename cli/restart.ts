@@ -55,11 +55,13 @@ async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<v
 /**
  * Restarts the node of this host, or starts it if it is stopped. Returns its name when it is ready.
  * @param client A client for this host's own node.
+ * @param restarted A client for that node after the restart, if its address changes.
  * @throws ConfirmationRequiredError if the cluster can't spare the node and `isForced` is false; otherwise CliError.
  */
 export async function restartNode(
   client: ClusterClient,
   { timeoutMs, isForced }: { readonly timeoutMs: number; readonly isForced: boolean },
+  restarted = client,
 ): Promise<string> {
   if (process.getuid?.() !== 0)
     throw new CliError('only root can restart the service; run: sudo souk restart')
@@ -70,11 +72,11 @@ export async function restartNode(
   if (!isActive())
     throw new CliError(`the service did not start; has souk init or souk join set up this host? ${logHint}`)
   const blocker = await waitWithProgress(async () => {
-    if ((await tryFetch(`${client.url}/readyz`))?.ok === true)
-      return needsLease ? await changeLease(client, 'DELETE') : null
-    const view = await fetchClusterStatus(client.url)
-    return view?.condition.troubles[0]?.sentence ?? `The node at ${client.url} is starting.`
+    if ((await tryFetch(`${restarted.url}/readyz`))?.ok === true)
+      return needsLease ? await changeLease(restarted, 'DELETE') : null
+    const view = await fetchClusterStatus(restarted.url)
+    return view?.condition.troubles[0]?.sentence ?? `The node at ${restarted.url} is starting.`
   }, timeoutMs)
   if (blocker !== null) throw new CliError(`the node has restarted, but is not ready: ${blocker} ${logHint}`)
-  return (await client.fetchStatus()).node
+  return (await restarted.fetchStatus()).node
 }

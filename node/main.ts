@@ -6,14 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { serializeEvent } from '../http/api/admin/event-serializer.ts'
 import { createHttp, type HttpApp } from '../http/app.ts'
-import type { Brand } from '../http/brand/brand.ts'
-import { readTheme } from '../http/brand/theme.ts'
 import { imageUploadSizeBytesMax } from '../http/common/limits.ts'
 import { currentTrace } from '../http/common/trace.ts'
 import { resizeImage } from '../http/images/resize.ts'
 import { PasswordLinks } from '../http/security/password-links.ts'
-import { isSessionToken } from '../http/security/tokens.ts'
 import type { HttpServer } from '../http/server.ts'
+import { readReloadableConfig } from './config-files.ts'
 import { DnsResolver, formatAddress, type Address } from './core/network/address.ts'
 import { isSignedBy, signAs } from './core/network/identity.ts'
 import { findListenHosts } from './core/network/listen.ts'
@@ -22,19 +20,18 @@ import { openStores, type OpenedStores } from './core/state/databases.ts'
 import { openForRecovery } from './core/state/recovery.ts'
 import { SoukNode } from './node.ts'
 import { openBackupTarget, type BackupTarget } from './process/backup-target.ts'
-import { UsageError } from './process/command-line.ts'
+import { UsageError, type Variables } from './process/command-line.ts'
 import { createDownloader } from './process/downloader.ts'
+import { createEnrollmentHandler } from './process/enrollment.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { createUrlCheck, createHttpPoster } from './process/http-client.ts'
-import { createHttpsPorts, readOwnCertificate } from './process/https.ts'
+import { createHttpsPorts } from './process/https.ts'
 import { createIdleCollector, processHeap } from './process/idle-gc.ts'
 import { ImageDirectory, getImageDirectory } from './process/image-directory.ts'
-import { Keyring } from './process/keyring.ts'
+import type { Keyring } from './process/keyring.ts'
 import { runRecovery } from './process/recover.ts'
-import { createSmtpClient } from './process/smtp-client.ts'
-import { parseSmtpUrl } from './process/smtp-url.ts'
 import { StorageGuard } from './process/storage-guard.ts'
-import { SdkGateway, parseStripeSecrets, toServerConfig, type StripeSecrets } from './process/stripe.ts'
+import { SdkGateway, toServerConfig } from './process/stripe.ts'
 import {
   readDiskSpace,
   systemClock,
@@ -51,83 +48,17 @@ import { closing } from './util/closing.ts'
 import { checkCurrencyFlag } from './util/currencies.ts'
 import { isSoukError } from './util/errors.ts'
 import { createIncarnationId } from './util/ids.ts'
-import { logLevels, type LogLevel, type ProcessLog } from './util/log-level.ts'
+import type { ProcessLog } from './util/log-level.ts'
 import { every } from './util/timing.ts'
 
 const exitFailed = 1
 /** Time limit for a graceful shutdown, counted after `--stop-delay`. It is below Kubernetes' 30 s grace period. */
 const stopTimeoutMs = 20_000
-/** Minimum length of the admin token. A shorter one could be guessed. */
-const adminTokenLengthMin = 16
 /** The sampling interval of event loop utilization. */
 const loadIntervalMs = 1_000
 
 const manifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8')
 const { version } = JSON.parse(manifest) as { version: string }
-
-/** Reads the file that a flag names. Errors never include its contents, which may be secret. */
-function readFile(path: string, flag: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (error) {
-    const { code = 'unknown error' } = error as NodeJS.ErrnoException
-    throw new UsageError(`--${flag}: ${path} can't be read (${code})`)
-  }
-}
-
-function readAdminToken(path: string): string {
-  const token = readFile(path, 'admin-token-file').trim()
-  if (token.length < adminTokenLengthMin) {
-    throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
-  }
-  if (isSessionToken(token)) throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
-  return token
-}
-
-function readLogLevel(path: string): LogLevel {
-  const text = readFile(path, 'log-level-file').trim()
-  const level = logLevels.find((known) => known === text)
-  if (level === undefined)
-    throw new UsageError(`--log-level-file: ${path} holds none of ${logLevels.join(', ')}`)
-  return level
-}
-
-function loadTheme(directory: string): Brand {
-  try {
-    return readTheme(directory)
-  } catch (error) {
-    if (!isSoukError(error)) throw error
-    throw new UsageError(`--theme: ${directory}: ${error.message}`)
-  }
-}
-
-function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SendMail | null {
-  const flag = smtpUrlFile === null ? 'smtp-url' : 'smtp-url-file'
-  const url = (smtpUrlFile === null ? (smtpUrl ?? '') : readFile(smtpUrlFile, flag)).trim()
-  return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))
-}
-
-function readStripeSecrets({
-  stripeKeyFile,
-  stripeWebhookSecretFile: webhookFile,
-}: NodeFlags): StripeSecrets | null {
-  if (stripeKeyFile === null) return null
-  const webhookText = webhookFile === null ? null : readFile(webhookFile, 'stripe-webhook-secret-file')
-  return parseStripeSecrets(readFile(stripeKeyFile, 'stripe-key-file'), webhookText)
-}
-
-/** Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or invalid. */
-function readReloadableConfig(flags: NodeFlags) {
-  return {
-    keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
-    adminToken: readAdminToken(flags.adminTokenFile),
-    stripe: readStripeSecrets(flags),
-    logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
-    certificate: readOwnCertificate(flags.https, readFile),
-    smtp: loadSmtpClient(flags),
-    theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
-  }
-}
 
 /** Starts sampling event loop utilization, in percent, and returns a getter. It also triggers GC while the node is idle. */
 function startLoadMeter(clock: Clock): () => number {
@@ -179,7 +110,7 @@ class NodeProcess {
   #certificate: Certificate | null
   #stopping = false
 
-  constructor(flags: NodeFlags) {
+  constructor(flags: NodeFlags, variables: Variables) {
     const { keyring, adminToken, logLevel, theme, smtp, stripe, certificate } = readReloadableConfig(flags)
     this.#certificate = certificate
     this.#stripe = stripe && new SdkGateway(stripe, toServerConfig(flags.stripeApiUrl))
@@ -209,6 +140,12 @@ class NodeProcess {
       identity,
       listen: flags.p2pListen,
       announce: nodeConfig.p2p,
+      enroll: createEnrollmentHandler({
+        api: () => this.#node.api,
+        keyring,
+        logger: this.#logger,
+        variables,
+      }),
       keyring,
       logger: this.#logger,
       clock,
@@ -383,8 +320,8 @@ class NodeProcess {
 }
 
 /** Starts a node and resolves once it listens. It runs until a signal stops the process. @throws UsageError */
-export async function runNode(flags: NodeFlags): Promise<void> {
-  await new NodeProcess(flags).run()
+export async function runNode(flags: NodeFlags, variables: Variables): Promise<void> {
+  await new NodeProcess(flags, variables).run()
 }
 
 /** Recovers a cluster that lost its quorum from a stopped node's data directory. Returns a report for the operator. */
@@ -399,5 +336,8 @@ export function createRestorePorts() {
   return { random: systemRandom(), nowMs: Date.now(), identity: createIdentity() }
 }
 
+export { readReloadableConfig }
+export { requestEnrollment } from './core/network/enrollment.ts'
+export { peekClusterId } from './core/state/storage.ts'
 export { checkBucket } from './process/backup-target.ts'
 export { restoreFile, restoreFrom, verifyRestorable } from './process/restore.ts'

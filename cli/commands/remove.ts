@@ -23,9 +23,9 @@ export const command = defineCommand({
     const client = ClusterClient.fromFlags(flags)
     const member = (await client.fetchStatus()).members.find((known) => known.node === node)
     if (member === undefined) throw new CliError(`there is no member named ${node}`)
-    // Checks whether the node to be removed is reachable from here, which a firewall may prevent. Only that node can
-    // confirm that it has handed its carts to other members.
-    const responds = (await fetchClusterStatus(member.url)) !== null
+    // Checks whether the node to be removed is reachable from here, which a firewall or a loopback URL may prevent.
+    // Only that node can confirm that it has handed its carts to other members.
+    const responds = (await fetchClusterStatus(member.url))?.node === node
     const canVerifyHandOff = !member.alive || responds
     await retryWhileReplicating(() => removeMember(client, node, flags.yes), flags.wait)
     using progress = new Progress()

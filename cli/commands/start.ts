@@ -14,11 +14,11 @@ export const command = defineCommand({
   ],
   operands: [],
   flags: nodeFlags,
-  async run({ flags }) {
+  async run({ flags, variables }) {
     const checked = checkFlags(flags)
     const { runNode } = await import('../../node/main.ts')
     // Writes Node.js's compile cache now instead of at exit, so that nodes launched after this one start faster.
     flushCompileCache()
-    await runNode(checked)
+    await runNode(checked, variables)
   },
 })

@@ -11,6 +11,8 @@ function formatRole({ primary, voter, draining }: MemberStatus): string {
 }
 
 function formatStatus({ node, condition, members }: ClusterView): string {
+  // Each host that `souk init` or `souk join` has set up serves its API at the same loopback URL.
+  const hasOwnUrls = new Set(members.map(({ url }) => url)).size === members.length
   const rows = members.map((member) => [
     member.node,
     formatRole(member),
@@ -18,13 +20,13 @@ function formatStatus({ node, condition, members }: ClusterView): string {
     String(member.users),
     String(member.carts),
     `${member.loadPercent} %`,
-    member.url,
+    hasOwnUrls ? member.url : member.p2p,
   ])
   const troubles = condition.troubles.flatMap(({ sentence, remedy }, index) => [
     ...(index === 0 ? [] : [sentence]),
     ...(remedy === null ? [] : [`  ${remedy}`]),
   ])
-  const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', 'URL']
+  const head = ['NODE', 'ROLE', 'STATE', 'SHOPPERS', 'CARTS', 'LOAD', hasOwnUrls ? 'URL' : 'ADDRESS']
   return [condition.sentence, ...troubles, '', formatTable([head, ...rows]), '', `Reported by ${node}.`].join(
     '\n',
   )

@@ -26,6 +26,7 @@ import { stripeRoutes } from './admin/stripe.ts'
 import { synonymRoutes } from './admin/synonyms.ts'
 import { webhookRoutes } from './admin/webhooks.ts'
 import { adminWithdrawalRoutes } from './admin/withdrawals.ts'
+import { joinTokenRoutes } from './cluster/join-tokens.ts'
 import { clusterRoutes } from './cluster/routes.ts'
 import { systemRoutes } from './cluster/system.ts'
 import type { Endpoint } from './endpoint.ts'
@@ -76,7 +77,7 @@ export const endpoints = {
     ...paymentMethodRoutes,
     ...discountRoutes,
   ],
-  cluster: clusterRoutes,
+  cluster: [...clusterRoutes, ...joinTokenRoutes],
   system: systemRoutes,
 } as const satisfies { [tag: string]: readonly Endpoint[] }
 

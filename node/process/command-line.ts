@@ -45,6 +45,9 @@ type CommandLine<Table extends FlagTable> = {
 }
 type Environment = { readonly [name: string]: string | undefined }
 
+/** Unparsed flags, by the names of their environment variables. An empty value stands for the default. */
+export type Variables = { readonly [name: string]: string }
+
 /** Returns a flag's environment variable: `cart-acks` → `SOUK_CART_ACKS`. */
 export function environmentName(flag: string): string {
   return `SOUK_${flag.toUpperCase().replaceAll('-', '_')}`
@@ -87,6 +90,16 @@ export function parseCommandLine<Table extends FlagTable>(
     return [name.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase()), value]
   })
   return { flags: Object.fromEntries(read) as FlagValues<Table>, operands: positionals }
+}
+
+/** Returns the flags that the arguments or the environment set, without defaults and `typed` flags. @throws UsageError */
+export function toVariables(flags: FlagTable, args: readonly string[], environment: Environment): Variables {
+  const { values } = splitCommandLine<FlagTable>(flags, args)
+  const given = Object.entries(flags).flatMap(([name, { typed }]) => {
+    const value = values[name] ?? environment[environmentName(name)]
+    return value === undefined || typed === true ? [] : [[environmentName(name), String(value)] as const]
+  })
+  return Object.fromEntries(given)
 }
 
 type RawValue = string | boolean | undefined

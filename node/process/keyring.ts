@@ -16,7 +16,17 @@ const keyIdPattern = /^[A-Za-z0-9._-]{1,32}$/
 const base64Pattern = /^[A-Za-z0-9+/]+={0,2}$/
 
 /** Key purposes. Each gets its own key, derived from the secret with HKDF (RFC 5869). */
-const labels = ['session', 'payment', 'order', 'password', 'key', 'client', 'hello', 'certificate'] as const
+const labels = [
+  'session',
+  'payment',
+  'order',
+  'password',
+  'key',
+  'client',
+  'hello',
+  'certificate',
+  'join',
+] as const
 type KeyLabel = (typeof labels)[number]
 
 type Key = { readonly id: string; readonly secret: Buffer }

@@ -11,6 +11,7 @@ import { erasureModule } from './erasure/module.ts'
 import { eventsModule } from './events/module.ts'
 import { imagesModule } from './images/module.ts'
 import { invoicesModule } from './invoices/module.ts'
+import { joinTokensModule } from './join-tokens/module.ts'
 import { mailModule } from './mail/module.ts'
 import { monitoringModule } from './monitoring/module.ts'
 import { ordersModule } from './orders/module.ts'
@@ -30,6 +31,7 @@ export const application = defineApplication({
     currencyModule,
     settingsModule,
     certificatesModule,
+    joinTokensModule,
     eventsModule,
     catalogModule,
     imagesModule,

@@ -125,7 +125,7 @@ test('does not report a completed hand-off for an unreachable node', async () =>
   shut.stop()
   const { url } = await node(done, [shut])
   const flags = { url, adminTokenFile: tokenFile, json: false, wait: 1, yes: false }
-  const result = await remove.run({ flags, operands: ['other0'], commands: loadCommands })
+  const result = await remove.run({ flags, operands: ['other0'], variables: {}, commands: loadCommands })
   expect(result).toMatchObject({ text: expect.stringContaining('Wait a minute') })
 })
 

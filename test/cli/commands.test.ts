@@ -50,6 +50,7 @@ async function souk(name: string, ...args: string[]): Promise<CommandResult> {
   const environment = { SOUK_URL: url, SOUK_ADMIN_TOKEN_FILE: file('token') }
   const result = await command.run({
     ...parseCommandLine(command, args, environment),
+    variables: {},
     commands: loadCommands,
   })
   return result ?? { json: null, text: '' }

@@ -40,6 +40,7 @@ const shopExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
 const layers: readonly Layer[] = [
   { path: 'cli/', usesNode: true },
   { path: 'node/main.ts', packages: /./, usesNode: true },
+  { path: 'node/config-files.ts', usesNode: true },
   ...httpFolders.map((folder): Layer => ({ path: `http/${folder}`, packages: httpPackages, usesNode: true })),
   {
     path: 'node/process/',
@@ -106,7 +107,11 @@ const values = nodeFiles(
 const knownToHttp =
   /^(node\/(api|util\/.+|shop\/catalog\/(canonical|diff|merge|variant-matching))|crdt\/order-details)\.ts$/
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
-const knownToCli = nodeFiles('main', 'util/.+', 'process/(backup-flags|command-line|flag-values|flags)')
+const knownToCli = nodeFiles(
+  'main',
+  'util/.+',
+  'process/(atomic-write|backup-flags|command-line|enrollment|flag-values|flags|host-settings|keyring|reachable)',
+)
 
 /** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
@@ -222,7 +227,7 @@ export function findViolations(path: string, source: SourceInfo): string[] {
 /** Returns why `path` may not import this file of the repository, or null if it may. */
 function checkFileImport(path: string, { target, typeOnly }: Import): string | null {
   if (path.startsWith('examples/')) return 'an example must work outside the repository'
-  if (target === 'node/main.ts' && !path.startsWith('cli/commands/'))
+  if (target === 'node/main.ts' && !/^cli\/(commands|host)\//.test(path))
     return 'only a CLI command may start a node'
   const [from, to] = [findLayer(path), findLayer(target)]
   if (from === undefined) return null

@@ -22,6 +22,7 @@ export const memberResponse = z
     node: z.string(),
     peerId: z.string(),
     url: z.string(),
+    p2p: z.string().describe('The `HOST:PORT` at which other nodes reach it'),
     eligible: z.boolean(),
     voter: z.boolean(),
     alive: z.boolean(),

@@ -15,6 +15,7 @@ import {
   type Lookup,
 } from './address.ts'
 import { ConnectionTracker } from './connections.ts'
+import { serveEnrollment, type EnrollmentHandler } from './enrollment.ts'
 import { Gossip, RejectionScorer } from './gossip/gossip.ts'
 import { publishOnLanes } from './gossip/lanes.ts'
 import { GossipPeerFilter } from './gossip/peers.ts'
@@ -68,6 +69,8 @@ type TransportOptions = {
   random: Random
   /** Resolves host names. Defaults to the system resolver. */
   lookUp?: Lookup
+  /** Answers hosts that have a join token. */
+  enroll?: EnrollmentHandler
 }
 
 /** Creates the libp2p transport. Call `setHello` before `start`. */
@@ -175,6 +178,7 @@ class Libp2pTransport implements Transport {
     })
     this.#node = node
     await this.#connections.start(node)
+    if (this.#options.enroll !== undefined) await serveEnrollment(node, this.#options.enroll)
     await Promise.try(() => node.start()).catch(fail)
     logger.info({ bound }, 'accepting peers')
     this.#joinGossip()

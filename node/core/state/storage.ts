@@ -14,6 +14,7 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import Database from 'better-sqlite3'
+import { closing } from '../../util/closing.ts'
 import { CorruptDatabaseError, UnlinkedFileError, StorageError } from '../../util/errors.ts'
 import { logSchema } from '../log/schema.ts'
 import { Connection, translateError } from '../sqlite/connection.ts'
@@ -137,6 +138,23 @@ export function findDirectoryRefusal(directory: string, restart = 'move the dire
   if (['creating', 'restoring'].some((marker) => existsSync(join(directory, marker)))) return null
   const version = readFormatVersion(join(directory, 'log.db'), logSchema.applicationId)
   return version === null ? null : findFormatRefusal(version, restart)
+}
+
+/**
+ * Returns the id of the cluster that a data directory belongs to, or null if it has none yet. It does not lock the
+ * directory, so a node may be running. @throws StorageError if the directory is damaged or has another format.
+ */
+export function peekClusterId(directory: string): string | null {
+  const has = (name: string): boolean => existsSync(join(directory, name))
+  if (has('creating') || has('restoring') || !storeNames.some((name) => has(`${name}.db`))) return null
+  const refusal = findDirectoryRefusal(directory)
+  if (refusal !== null) throw new StorageError(directory, refusal)
+  try {
+    using log = closing(new Database(join(directory, 'log.db'), { readonly: true }))
+    return log.prepare('SELECT cluster_id FROM node').pluck().get() as string | null
+  } catch (error) {
+    throw new StorageError(directory, "log.db can't be read; move the directory aside", error)
+  }
 }
 
 type Lock = { readonly file: OpenFile; release(): void }

@@ -93,6 +93,7 @@ export class StatusReporter {
       node: member.node,
       peerId: member.id,
       url: member.url,
+      p2p: member.p2p,
       eligible: member.eligible,
       voter: this.#options.primaryTracker.voters().includes(id),
       alive: failureDetector.alive(id),

@@ -1,0 +1,47 @@
+import { domainToASCII } from 'node:url'
+import { z } from 'zod'
+import { restoreFlags } from '../../node/process/backup-flags.ts'
+import { defineCommand } from '../command.ts'
+import { hostFlags, settingFlags } from '../host/flags.ts'
+import { openMachine } from '../host/machine.ts'
+
+const expected = 'a name such as shop.example, without https:// or a port'
+const domain = z
+  .string()
+  .regex(/^[^/:?#\\]+$/, expected)
+  .transform((text) => domainToASCII(text.replace(/\.$/, '')))
+  .pipe(
+    z
+      .string()
+      .max(253, expected)
+      .regex(/^([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}$/, expected),
+  )
+
+/** `souk init`: sets up the first host of a shop. */
+export const command = defineCommand({
+  summary: 'set up the first host of a new or restored shop',
+  details:
+    'It checks this host, creates the secrets and settings, starts the service, and prints the command for the other hosts.\n' +
+    'Getting a certificate accepts the terms of the certificate authority. Repeating the command keeps the shop.',
+  examples: [
+    'sudo souk init --domain shop.example --currency EUR',
+    'sudo souk init --domain shop.example --restore shop.backup',
+  ],
+  operands: [],
+  flags: {
+    domain: { value: 'NAME', help: 'the shop’s name in DNS', schema: domain, typed: true },
+    restore: {
+      value: 'FILE_OR_URL',
+      help: 'backup file or s3:// URL to start from',
+      optional: true,
+      typed: true,
+    },
+    ...restoreFlags,
+    ...hostFlags,
+    ...settingFlags,
+  },
+  async run(call) {
+    const machine = openMachine()
+    return await (await import('../host/init.ts')).init(machine, call)
+  },
+})

@@ -1,0 +1,38 @@
+import { z } from 'zod'
+import type { FlagTable, FlagValues, Variables } from '../../node/process/command-line.ts'
+import { nodeFlags } from '../../node/process/flags.ts'
+import { replicationWaitFlag } from '../client.ts'
+
+const checkNames = ['ports', 'dns', 'clock', 'peers', 'acme', 'backup'] as const
+/** A preflight check. */
+export type CheckName = (typeof checkNames)[number]
+
+/** The flags of `init`, `join` and `configure` that are not settings of the node. */
+export const hostFlags = {
+  'skip-checks': {
+    value: 'CHECK[,…]',
+    help: `proceed although these checks fail: ${checkNames.join(', ')}`,
+    schema: z
+      .string()
+      .transform((text) => text.split(','))
+      .pipe(z.array(z.enum(checkNames, checkNames.join(', ')))),
+    optional: true,
+    typed: true,
+  },
+  wait: { ...replicationWaitFlag('wait up to TIME until the node serves and has all data'), typed: true },
+  yes: { help: 'proceed even if a restart interrupts the shop, or a restore loses orders', typed: true },
+  json: { help: 'print JSON', typed: true },
+} as const satisfies FlagTable
+
+/** What the operator has asked of a host command. `variables` are the settings of the node. */
+export type HostCall<Flags = unknown> = {
+  readonly flags: Omit<FlagValues<typeof hostFlags>, 'json'> & Flags
+  readonly variables: Variables
+}
+
+/** The flags of a node, all optional, except those that the host commands decide. They are read from `variables`. */
+export const settingFlags: object = Object.fromEntries(
+  Object.entries(nodeFlags)
+    .filter(([name]) => !['data', 'expect', 'shop'].includes(name))
+    .map(([name, flag]) => [name, { ...flag, optional: true }]),
+)

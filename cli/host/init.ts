@@ -1,0 +1,167 @@
+import { randomBytes } from 'node:crypto'
+import { globSync, rmSync } from 'node:fs'
+import { isIPv4 } from 'node:net'
+import { join, resolve } from 'node:path'
+import { createRestorePorts, restoreFrom } from '../../node/main.ts'
+import type { restoreFlags, S3Flags } from '../../node/process/backup-flags.ts'
+import { UsageError, type FlagValues } from '../../node/process/command-line.ts'
+import { canConnect } from '../../node/process/enrollment.ts'
+import { filterVariables } from '../../node/process/host-settings.ts'
+import { ClusterClient } from '../client.ts'
+import type { CommandResult } from '../command.ts'
+import { CliError } from '../errors.ts'
+import { createJoinToken } from '../join-tokens.ts'
+import { reconfigure } from './configure.ts'
+import type { HostCall } from './flags.ts'
+import { toChanges, type Changes, Host } from './host.ts'
+import type { Machine } from './machine.ts'
+import { Preflight, withPortOf } from './preflight.ts'
+import { applySettings, toResult, type Outcome } from './service.ts'
+
+type InitCall = HostCall<
+  {
+    readonly domain: string
+    readonly restore: string | null
+  } & FlagValues<typeof restoreFlags>
+>
+
+const joinTokenTtlMs = 3_600_000
+/** The file in /etc/souk by which a repeated `init --restore` recognizes its own work. */
+const restoreRecordName = 'restored-from'
+
+function describeRestore(host: Host, { restore, to }: InitCall['flags']): string {
+  const source = restore?.startsWith('s3:') === true ? restore : resolve(restore ?? '')
+  return `${JSON.stringify({ source, to, cluster: host.readClusterId() })}\n`
+}
+
+/** Returns the settings of a first host. What is stored stays, so that no repetition replaces a secret. */
+function planSettings(host: Host, { flags, variables }: InitCall): Changes {
+  const createSecret = (encoding: BufferEncoding): string => randomBytes(32).toString(encoding)
+  const defaults = {
+    SOUK_HTTPS: '[::]:443',
+    SOUK_HTTP_REDIRECT: '[::]:80',
+    SOUK_HTTP: '127.0.0.1:8080',
+    SOUK_SECRET_FILE: host.readFile('cluster-secret') ?? `k1:${createSecret('base64')}\n`,
+    SOUK_ADMIN_TOKEN_FILE: host.readFile('admin-token') ?? `${createSecret('base64url')}\n`,
+  }
+  const { stored } = host
+  return {
+    ...filterVariables(defaults, (name) => !(name in stored)),
+    SOUK_PUBLIC_URL: `https://${flags.domain}`,
+    ...toChanges(variables),
+    SOUK_JOIN: '',
+    ...(flags.restore === null ? { SOUK_EXPECT: '1' } : { SOUK_EXPECT: '', SOUK_CURRENCY: '' }),
+  }
+}
+
+/** Runs the checks, and returns the address at which other hosts will reach this one. */
+async function checkHost(
+  host: Host,
+  { settings, flags }: ReturnType<Host['preview']>,
+  { domain, restore, skipChecks }: InitCall['flags'],
+): Promise<string> {
+  await using preflight = new Preflight(host.machine, settings, skipChecks)
+  await preflight.holdPorts()
+  const { own, others } = await preflight.checkDomain()
+  const checkPeer = async (address: string): Promise<void> => {
+    if (await canConnect(withPortOf(address, flags.p2p)))
+      preflight.fail(
+        'peers',
+        `a node runs at ${address}, so ${domain} would have two shops. Stop it, or join it with the command that \`sudo souk token create\` prints there.`,
+      )
+    else if (await canConnect(withPortOf(address, settings['SOUK_HTTPS'] ?? ':443')))
+      preflight.fail(
+        'peers',
+        `${domain} also points at ${address}, where another server would get some shoppers. Stop it, or delete that DNS record.`,
+      )
+  }
+  await Promise.all([
+    // If no address is known to be this host's, one of the others may be.
+    ...(own.length === 0 ? [] : others.map(checkPeer)),
+    preflight.checkAcme(flags),
+    preflight.checkBackups(flags, { isNewShop: restore === null }),
+  ])
+  preflight.finish()
+  const address = own[0] ?? host.machine.addresses.find((one) => isIPv4(one) && !one.startsWith('127.'))
+  return flags.p2pPublic ?? withPortOf(address ?? domain, flags.p2p)
+}
+
+async function restoreShop(host: Host, flags: InitCall['flags'], source: string, s3: S3Flags): Promise<void> {
+  const { dataDirectory, machine } = host
+  // A node that started without a cluster has left empty databases.
+  if (host.readClusterId() === null)
+    for (const name of globSync('{log,shop,local}.db{,-wal,-shm}', { cwd: dataDirectory }))
+      rmSync(join(dataDirectory, name))
+  machine.report(`Restoring ${source}.`)
+  const facts = await restoreFrom(source, { ...flags, ...s3, data: dataDirectory }, createRestorePorts())
+  for (const fact of facts.filter((line) => !line.startsWith('start this node'))) machine.report(`  ${fact}`)
+  await host.writeFile(restoreRecordName, describeRestore(host, flags))
+}
+
+/** Sets up a host without settings or without data, or finishes that after an interruption. */
+async function createShop(host: Host, call: InitCall, hasData: boolean): Promise<Outcome> {
+  const { flags } = call
+  const { stored, machine } = host
+  if (!hasData && flags.restore === null && 'SOUK_PUBLIC_URL' in stored && !('SOUK_EXPECT' in stored))
+    throw new CliError(
+      `this host had a shop, and ${host.dataDirectory} has none. Add --restore, or run \`souk join\`. For an empty shop, first delete ${machine.configDirectory}/souk.env`,
+    )
+  const changes = planSettings(host, call)
+  using preview = host.preview(changes)
+  const address = await checkHost(host, preview, flags)
+  await machine.control('stop')
+  if (flags.restore !== null) {
+    if (!hasData) await restoreShop(host, flags, flags.restore, preview.flags)
+    host.handOverData()
+  }
+  await host.save({ ...changes, SOUK_P2P_PUBLIC: address })
+  return await applySettings(host, flags)
+}
+
+async function setUp(host: Host, call: InitCall): Promise<Outcome> {
+  const { flags, variables } = call
+  if (flags.restore === null && flags.to !== null)
+    throw new UsageError('--to has no effect without --restore')
+  if (flags.restore !== null && variables['SOUK_CURRENCY'])
+    throw new UsageError('--currency: a restored shop keeps its currency')
+  if (host.readClusterId() === null) return await createShop(host, call, false)
+  const { dataDirectory, stored } = host
+  if (flags.restore !== null && host.readFile(restoreRecordName) !== describeRestore(host, flags))
+    throw new CliError(
+      `this host has a shop, which --restore does not replace. First run \`sudo systemctl stop souk && sudo mv ${dataDirectory} ${dataDirectory}.old\` on every host`,
+    )
+  host.machine.report('This host has a shop already, and keeps its data.')
+  const publicUrl = stored['SOUK_PUBLIC_URL']
+  if (publicUrl === undefined) return await createShop(host, call, true)
+  if (new URL(publicUrl).hostname !== flags.domain)
+    throw new CliError(
+      `its address is ${publicUrl}. To change that, run \`sudo souk configure --public-url https://${flags.domain}\` on each host`,
+    )
+  return await reconfigure(host, call)
+}
+
+/** Runs `souk init`. @throws CliError or UsageError */
+export async function init(machine: Machine, call: InitCall): Promise<CommandResult> {
+  const host = new Host(machine)
+  const outcome = await setUp(host, call)
+  const {
+    SOUK_PUBLIC_URL: shopUrl,
+    SOUK_ADMIN_TOKEN_FILE: adminTokenFile = '',
+    SOUK_SECRET_FILE: secretFile = '',
+  } = host.settings
+  const { token } = await createJoinToken(
+    new ClusterClient(host.url, adminTokenFile),
+    secretFile,
+    joinTokenTtlMs,
+  )
+  const text = [
+    `Admin: ${shopUrl}/admin`,
+    `Log in with the key that \`sudo cat ${adminTokenFile}\` prints.`,
+    '',
+    'On each other host, run this within an hour:',
+    '',
+    `sudo souk join ${token}`,
+  ].join('\n')
+  const json = { adminUrl: `${shopUrl}/admin`, adminTokenFile, joinToken: token }
+  return toResult(outcome, `${outcome.view.node} runs the shop at ${shopUrl}.`, { text, json })
+}

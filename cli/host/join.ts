@@ -1,0 +1,129 @@
+import { isIPv6 } from 'node:net'
+import { requestEnrollment } from '../../node/main.ts'
+import {
+  EnrollmentClient,
+  findUnreachable,
+  parseJoinToken,
+  type Enrollment,
+  type JoinToken,
+} from '../../node/process/enrollment.ts'
+import { splitHostPort } from '../../node/process/flag-values.ts'
+import { isShared } from '../../node/process/host-settings.ts'
+import { formatCount } from '../../node/util/format-count.ts'
+import type { CommandResult } from '../command.ts'
+import { CliError } from '../errors.ts'
+import { reconfigure } from './configure.ts'
+import type { HostCall } from './flags.ts'
+import { toChanges, type Changes, Host } from './host.ts'
+import type { Machine } from './machine.ts'
+import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
+import { applySettings, toResult, type Outcome } from './service.ts'
+
+const nameLengthMax = 63
+
+/** Returns this host's IP address in the members' network: that of the domain if they use those, or else as they see it. */
+function chooseAddress({ members, observedHost }: Enrollment, { own, others }: DomainAddresses): string {
+  const model = members.map(({ p2p }) => splitHostPort(p2p).host).find((host) => others.includes(host))
+  return own.find((host) => model !== undefined && isIPv6(host) === isIPv6(model)) ?? observedHost
+}
+
+/** Returns the name of the member that had this address, or else the host's name. Hosts from one image often share theirs. */
+function chooseName({ members }: Enrollment, hostName: string, address: string): string {
+  const former = members.find(({ p2p }) => p2p === address)
+  if (former !== undefined) return former.node
+  if (!members.some(({ node, replaceable }) => node === hostName && !replaceable)) return hostName
+  const suffix = `-${splitHostPort(address).host.replace(/\W+/g, '-').slice(0, 40)}`
+  return hostName.slice(0, nameLengthMax - suffix.length) + suffix
+}
+
+/** Returns the cluster's settings, which replace all shared ones of an earlier shop on this host. */
+function planSettings(host: Host, { node, settings, members }: Enrollment): Changes {
+  const unknown = Object.keys(settings).filter((name) => !isShared(name))
+  if (unknown.length > 0)
+    throw new CliError(
+      `${node} has settings that this version lacks (${unknown.join(', ')}); install its version`,
+    )
+  const removed = Object.keys(host.stored)
+    .filter(isShared)
+    .map((name) => [name, ''] as const)
+  return {
+    ...Object.fromEntries(removed),
+    ...settings,
+    SOUK_EXPECT: '',
+    SOUK_JOIN: members.map(({ p2p }) => p2p).join(','),
+  }
+}
+
+/** Fetches the cluster's settings, runs the checks, and returns the settings of this host. */
+async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCall): Promise<Changes> {
+  const given = toChanges(variables)
+  const client = new EnrollmentClient(token, requestEnrollment)
+  const enrollment = await client.enroll()
+  const aheadMs = Date.now() - enrollment.wallMs
+  const { members } = enrollment
+  const changes: Changes = { ...planSettings(host, enrollment), SOUK_P2P_PUBLIC: '', ...given }
+  using preview = host.preview(changes)
+  await using preflight = new Preflight(host.machine, preview.settings, flags.skipChecks)
+  preflight.checkClock(aheadMs, enrollment.node)
+  await preflight.holdPorts()
+  const domain = await preflight.checkDomain()
+  const address = given['SOUK_P2P_PUBLIC'] || withPortOf(chooseAddress(enrollment, domain), preview.flags.p2p)
+  const name = given['SOUK_NAME'] || chooseName(enrollment, host.machine.hostName, address)
+  const namesake = members.find(({ node, replaceable }) => node === name && !replaceable)
+  if (namesake !== undefined)
+    preflight.fail(
+      'peers',
+      `${name} is a member already, at ${namesake.p2p}. If it has lost its disk, run \`sudo souk replace ${name}\` on another host; otherwise give another --name.`,
+    )
+  // The member may lack the other IP version.
+  const own = domain.own.filter((one) => isIPv6(one) === isIPv6(enrollment.observedHost))
+  const [outbound, inbound] = await Promise.all([
+    findUnreachable(members.flatMap(({ alive, p2p }) => (alive ? [p2p] : []))),
+    client.findUnreachable([
+      address,
+      ...['https', 'http-redirect'].flatMap((flag) => preflight.listHeld(flag, own)),
+    ]),
+    preflight.checkBackups(preview.flags, { isNewShop: false }),
+  ])
+  for (const one of outbound)
+    preflight.fail(
+      'peers',
+      `this host can't connect to the member at ${one}. Open that TCP port between the hosts.`,
+    )
+  for (const one of inbound)
+    preflight.fail(
+      'ports',
+      `${enrollment.node} can't connect to this host at ${one}. Open that TCP port in the firewall.`,
+    )
+  preflight.finish()
+  return { ...changes, SOUK_NAME: name, SOUK_P2P_PUBLIC: address }
+}
+
+async function setUp(host: Host, token: JoinToken, call: HostCall): Promise<Outcome> {
+  const cluster = host.readClusterId()
+  const { dataDirectory, machine } = host
+  if (cluster?.startsWith(token.cluster) === false)
+    throw new CliError(
+      `this host has the data of another shop, or of this one before its restore. To give it up, first run \`sudo systemctl stop souk && sudo mv ${dataDirectory} ${dataDirectory}.old\``,
+    )
+  if (cluster !== null) {
+    machine.report('This host has joined already.')
+    return await reconfigure(host, call)
+  }
+  const changes = await enroll(host, token, call)
+  await machine.control('stop')
+  await host.save(changes)
+  return await applySettings(host, call.flags)
+}
+
+/** Runs `souk join`. @throws CliError, UsageError or SoukError */
+export async function join(machine: Machine, token: string, call: HostCall): Promise<CommandResult> {
+  const host = new Host(machine)
+  const outcome = await setUp(host, parseJoinToken(token), call)
+  const { node, members } = outcome.view
+  const shop = host.settings['SOUK_PUBLIC_URL'] ?? 'the shop'
+  return toResult(
+    outcome,
+    `${node} has joined ${shop}, which now has ${formatCount(members.length, 'host')}.`,
+  )
+}

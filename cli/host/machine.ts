@@ -1,0 +1,110 @@
+import { spawnSync } from 'node:child_process'
+import { lookup, Resolver } from 'node:dns/promises'
+import { existsSync } from 'node:fs'
+import { hostname, networkInterfaces } from 'node:os'
+import type { Variables } from '../../node/process/command-line.ts'
+import { ClusterClient } from '../client.ts'
+import { CliError } from '../errors.ts'
+import { restartNode } from '../restart.ts'
+import { configDirectory, readIfPresent, toLocalUrl } from './settings-file.ts'
+
+/** What the host commands need of the operating system. Tests replace it. */
+export type Machine = {
+  readonly configDirectory: string
+  readonly dataDirectory: string
+  readonly hostName: string
+  /** The IP addresses of its network interfaces. */
+  readonly addresses: readonly string[]
+  /** The user and group of the service. */
+  readonly owner: { readonly uid: number; readonly gid: number }
+  /** Returns a name's IP addresses, or none if it does not resolve. */
+  resolve(name: string): Promise<readonly string[]>
+  /** Returns false only if the system says that no time server has set its clock. */
+  isClockSynchronized(): boolean
+  /** Returns the environment of the running node, or null if none runs. */
+  readRunningSettings(): Variables | null
+  /** `start` also enables the service, and does not wait. */
+  control(action: 'start' | 'stop' | 'reload'): Promise<void> | void
+  /** Returns the end of the service's log if the node has exited, or null while it starts or runs. */
+  findFailure(): string | null
+  /** Restarts the node, whose settings change from `running` to `next`, when the others can spare it, like `souk restart`. */
+  restart(running: Variables, next: Variables, isConfirmed: boolean): Promise<void>
+  /** Tells the operator what is happening. */
+  report(line: string): void
+}
+
+const restartTimeoutMs = 120_000
+
+function run(program: string, ...args: string[]): string {
+  const { status, stdout, stderr, error } = spawnSync(program, args, { encoding: 'utf8' })
+  if (status !== 0)
+    throw new CliError(`${program} ${args.join(' ')} failed: ${error?.message ?? stderr.trim()}`)
+  return stdout.trim()
+}
+
+const showService = (property: string): string => run('systemctl', 'show', '--value', '-p', property, 'souk')
+
+/** Prefers DNS to /etc/hosts, where a host that is named like the shop finds only itself, at a loopback address. */
+async function resolve(name: string): Promise<readonly string[]> {
+  const resolver = new Resolver({ timeout: 2_000, tries: 2 })
+  const collect = async (...queries: Promise<string[]>[]): Promise<string[]> =>
+    (await Promise.allSettled(queries))
+      .flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
+      .filter((address) => !/^(127\.|::1$|fe80:)/.test(address))
+  const found = await collect(resolver.resolve4(name), resolver.resolve6(name))
+  if (found.length > 0) return found
+  return await collect(lookup(name, { all: true }).then((all) => all.map(({ address }) => address)))
+}
+
+function readRunningSettings(): Variables | null {
+  const text = readIfPresent(`/proc/${showService('MainPID')}/environ`, ['ENOENT', 'ESRCH'])
+  if (text === null) return null
+  return Object.fromEntries([...text.matchAll(/([^\0=]+)=([^\0]*)/g)].map(([, name, value]) => [name, value]))
+}
+
+function control(action: 'start' | 'stop' | 'reload'): void {
+  if (action !== 'start') return void run('systemctl', action, 'souk')
+  run('systemctl', 'enable', '--quiet', 'souk')
+  run('systemctl', 'start', '--no-block', 'souk')
+}
+
+function findFailure(): string | null {
+  const state = showService('SubState')
+  const hasExited =
+    state === 'auto-restart' || (['dead', 'failed'].includes(state) && showService('Job') === '')
+  return hasExited ? run('journalctl', '--unit', 'souk', '--lines', '8', '--output', 'cat') : null
+}
+
+const toClient = (settings: Variables): ClusterClient =>
+  new ClusterClient(toLocalUrl(settings), settings['SOUK_ADMIN_TOKEN_FILE'])
+
+/** Returns this machine. @throws CliError unless the caller is root, and systemd has the service. */
+export function openMachine(): Machine {
+  if (!existsSync('/run/systemd/system') || showService('LoadState') !== 'loaded')
+    throw new CliError('this command needs systemd and the .deb of Souk; elsewhere, run `souk start`')
+  if (process.getuid?.() !== 0) throw new CliError('this command changes /etc/souk; run it with sudo')
+  return {
+    configDirectory,
+    dataDirectory: '/var/lib/souk',
+    hostName: hostname(),
+    addresses: Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address)),
+    owner: { uid: Number(run('id', '-u', 'souk')), gid: Number(run('id', '-g', 'souk')) },
+    resolve,
+    isClockSynchronized: () =>
+      spawnSync('timedatectl', ['show', '--value', '-p', 'NTPSynchronized'], {
+        encoding: 'utf8',
+        timeout: 5_000,
+      }).stdout !== 'no\n',
+    readRunningSettings,
+    control,
+    findFailure,
+    restart: async (running, next, isConfirmed) => {
+      await restartNode(
+        toClient(running),
+        { timeoutMs: restartTimeoutMs, isForced: isConfirmed },
+        toClient(next),
+      )
+    },
+    report: (line) => process.stderr.write(`${line}\n`),
+  }
+}

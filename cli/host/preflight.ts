@@ -1,0 +1,178 @@
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
+import { createServer, type Server } from 'node:http'
+import { isIPv6 } from 'node:net'
+import { checkBucket } from '../../node/main.ts'
+import { environmentName, type Variables } from '../../node/process/command-line.ts'
+import { splitHostPort } from '../../node/process/flag-values.ts'
+import type { NodeFlags } from '../../node/process/flags.ts'
+import { formatDuration } from '../../node/util/format-duration.ts'
+import { tryFetch } from '../client.ts'
+import { CliError, getErrorCode, getErrorMessage } from '../errors.ts'
+import type { CheckName } from './flags.ts'
+import { backupDirectory } from './host.ts'
+import type { Machine } from './machine.ts'
+
+const clockToleranceMs = 30_000
+const probeTimeoutMs = 2_500
+const acmeTimeoutMs = 10_000
+const listenFlags = ['http', 'admin-http', 'p2p', 'https', 'http-redirect']
+
+/** Returns `HOST:PORT` with an IP address or name, and the port of another `HOST:PORT`. */
+export function withPortOf(host: string, address = ''): string {
+  return `${isIPv6(host) ? `[${host}]` : host}:${splitHostPort(address).port}`
+}
+
+/** Returns the name for which a node with these settings serves HTTPS, or null if it does not. */
+export function findDomain({ SOUK_HTTPS, SOUK_PUBLIC_URL }: Variables): string | null {
+  return SOUK_HTTPS && SOUK_PUBLIC_URL ? new URL(SOUK_PUBLIC_URL).hostname : null
+}
+
+/** The IP addresses of the shop's domain, IPv4 first. */
+export type DomainAddresses = { readonly own: readonly string[]; readonly others: readonly string[] }
+
+/** The checks before a host is changed. It collects all problems, so that the operator can fix them in one go. */
+export class Preflight {
+  readonly #machine: Machine
+  readonly #settings: Variables
+  readonly #skipped: readonly CheckName[]
+  readonly #problems: string[] = []
+  /** They hold the node's ports during the checks, by flag, and respond with `#nonce`. */
+  readonly #servers = new Map<string, Server>()
+  readonly #nonce = randomUUID()
+
+  constructor(machine: Machine, settings: Variables, skipped: readonly CheckName[] | null) {
+    this.#machine = machine
+    this.#settings = settings
+    this.#skipped = skipped ?? []
+    machine.report('Checking this host.')
+  }
+
+  /** Records a problem, as what is wrong and what to do. That of a skipped check is only a warning. */
+  fail(check: CheckName, problem: string): void {
+    if (this.#skipped.includes(check)) this.#machine.report(`Warning: ${problem}`)
+    else this.#problems.push(`  ${check}: ${problem}`)
+  }
+
+  /** Throws a CliError with all problems, if there are any. */
+  finish(): void {
+    if (this.#problems.length === 0) return
+    const hint = 'Fix this, and repeat the command. If a check is wrong, name it in --skip-checks.'
+    throw new CliError(['nothing was changed, because a check failed:', ...this.#problems, hint].join('\n'))
+  }
+
+  /** Listens at each address of the node, except at the ports that the running node has. */
+  async holdPorts(): Promise<void> {
+    const running = this.#machine.readRunningSettings() ?? {}
+    for (const flag of listenFlags) {
+      const address = this.#settings[environmentName(flag)]
+      if (!address) continue
+      const { host, port } = splitHostPort(address)
+      if (running[environmentName(flag)]?.endsWith(`:${port}`) === true) continue
+      const server = createServer((_, response) => response.setHeader('souk-preflight', this.#nonce).end())
+      try {
+        // Without a host, Node.js falls back to IPv4 where IPv6 is off, as the node does.
+        await once(server.listen(port, host === '::' ? undefined : host), 'listening')
+        this.#servers.set(flag, server)
+      } catch (error) {
+        const problem =
+          getErrorCode(error) === 'EADDRINUSE'
+            ? `port ${port} is in use. Stop the program that \`sudo ss -ltnp sport = ${port}\` names, or`
+            : `this host can't listen at ${address} (${getErrorCode(error)});`
+        this.fail('ports', `${problem} give another --${flag}.`)
+      }
+    }
+  }
+
+  /** Returns the addresses at which others should reach a held port, given this host's IP addresses. */
+  listHeld(flag: string, hosts: readonly string[]): string[] {
+    const address = this.#settings[environmentName(flag)]
+    return this.#servers.has(flag) ? hosts.map((host) => withPortOf(host, address)) : []
+  }
+
+  /** Checks that the domain leads to this host. Call it after `holdPorts`. */
+  async checkDomain(): Promise<DomainAddresses> {
+    const domain = findDomain(this.#settings)
+    if (domain === null) return { own: [], others: [] }
+    const found = await this.#machine.resolve(domain)
+    const all = found.toSorted((one, other) => Number(isIPv6(one)) - Number(isIPv6(other)))
+    const isOwn = await Promise.all(all.map((address) => this.#isOwn(address)))
+    const own = all.filter((_, index) => isOwn[index])
+    if (all.length === 0)
+      this.fail(
+        'dns',
+        `${domain} has no public address. Add an A record for each host, and remove the name from /etc/hosts if it is there.`,
+      )
+    else if (own.length === 0)
+      this.fail(
+        'dns',
+        `${domain} points at ${all.join(', ')}, and not at this host. Add an A record for it; behind NAT, also forward ports 80 and 443.`,
+      )
+    return { own, others: all.filter((address) => !own.includes(address)) }
+  }
+
+  async #isOwn(address: string): Promise<boolean> {
+    if (this.#machine.addresses.includes(address)) return true
+    if (splitHostPort(this.#settings['SOUK_P2P_PUBLIC'] ?? '').host === address) return true
+    // Behind NAT, as in most clouds, no interface has the public address.
+    const targets = ['http-redirect', 'https'].flatMap((flag) => this.listHeld(flag, [address]))
+    if (targets.length === 0) return false
+    const response = await tryFetch(`http://${targets[0]}/`, { method: 'HEAD', timeoutMs: probeTimeoutMs })
+    return response?.headers.get('souk-preflight') === this.#nonce
+  }
+
+  /** Checks this host's clock, which is `aheadMs` ahead of that of `source`. */
+  checkClock(aheadMs: number, source: string): void {
+    if (Math.abs(aheadMs) <= clockToleranceMs) return
+    const difference = `${formatDuration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
+    this.fail(
+      'clock',
+      `this host's clock is ${difference} that of ${source}. Run \`sudo timedatectl set-ntp true\` where it is wrong.`,
+    )
+  }
+
+  /** Checks that the certificate authority responds, and compares the clock with its `Date` header. */
+  async checkAcme({ https }: NodeFlags): Promise<void> {
+    if (https === null || https.files !== null) return
+    const url = https.directoryUrl
+    try {
+      const response = await fetch(url, { signal: AbortSignal.timeout(acmeTimeoutMs) })
+      const dateMs = Date.parse(response.headers.get('date') ?? '')
+      if (!Number.isNaN(dateMs)) this.checkClock(Date.now() - dateMs, new URL(url).host)
+      if (!(await response.text()).includes('"newOrder"'))
+        throw new Error(`status ${response.status}, and no ACME directory`)
+    } catch (error) {
+      const reason = getErrorMessage((error instanceof Error && error.cause) || error)
+      this.fail(
+        'acme',
+        `${url} can't be used (${reason}). Allow outgoing HTTPS, and check the date (${new Date().toISOString()}) and --acme-url.`,
+      )
+    }
+  }
+
+  /** Checks that the node can write its backups, and for a new shop, that they would not mix with those of another. */
+  async checkBackups(flags: NodeFlags, { isNewShop }: { readonly isNewShop: boolean }): Promise<void> {
+    const to = this.#settings['SOUK_BACKUP_TO']
+    if (!to || `${to}/`.startsWith(`${backupDirectory}/`)) return
+    if (!to.startsWith('s3:'))
+      return this.fail('backup', `the service can't write to ${to}. Use an s3:// URL or ${backupDirectory}.`)
+    try {
+      if ((await checkBucket(flags)).hasShop && isNewShop)
+        this.fail(
+          'backup',
+          `${to} holds a shop. Add --restore ${to} to bring it back, or choose another prefix.`,
+        )
+    } catch (error) {
+      this.fail('backup', getErrorMessage(error))
+    }
+  }
+
+  /** Frees the ports. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const server of this.#servers.values()) {
+      const closed = once(server.close(), 'close')
+      server.closeAllConnections()
+      await closed
+    }
+  }
+}

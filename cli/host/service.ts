@@ -1,0 +1,135 @@
+/** Brings the service in line with the stored settings, and waits until the node serves. */
+
+import type { Variables } from '../../node/process/command-line.ts'
+import { canConnect, findUnreachable } from '../../node/process/enrollment.ts'
+import { deriveNodeUrl } from '../../node/process/reachable.ts'
+import type { ClusterView } from '../../node/shop/monitoring/status.ts'
+import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
+import { CliError } from '../errors.ts'
+import { waitWithProgress } from '../wait.ts'
+import type { HostCall } from './flags.ts'
+import type { Host } from './host.ts'
+import { findDomain, withPortOf } from './preflight.ts'
+import { toLocalUrl } from './settings-file.ts'
+
+/** An order takes seconds. A longer wait would only delay the error message. */
+const certificateTimeoutMs = 120_000
+/** The problems that a new member causes, and that end by themselves. */
+const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
+
+/** Returns whether a node must restart to get the settings. It needed `SOUK_EXPECT` only to bootstrap. */
+function isOutdated(running: Variables, settings: Variables): boolean {
+  const names = [...Object.keys(settings), ...Object.keys(running).filter((name) => name.startsWith('SOUK_'))]
+  return names.some((name) => name !== 'SOUK_EXPECT' && running[name] !== settings[name])
+}
+
+async function waitUntilServing(host: Host, timeoutMs: number): Promise<void> {
+  const { machine, url } = host
+  const blocker = await waitWithProgress(async () => {
+    const [ready, view] = await Promise.all([tryFetch(`${url}/readyz`), fetchClusterStatus(url)])
+    if (ready === null || view === null) {
+      const failure = machine.findFailure()
+      if (failure !== null) throw new CliError(`the node has exited. Its log ends with:\n${failure}`)
+      return 'the node is starting'
+    }
+    const { state, sentence, troubles } = view.condition
+    if (!ready.ok) {
+      const { detail = sentence } = (await ready.json()) as Problem
+      if (detail.includes('removed from the cluster'))
+        throw new CliError(`${sentence} ${view.condition.remedy}`)
+      return detail
+    }
+    if (state === 'waiting') return sentence
+    return troubles.find(({ kind }) => transientKinds.includes(kind))?.sentence ?? null
+  }, timeoutMs)
+  if (blocker !== null)
+    throw new CliError(
+      `the node is not healthy yet: ${blocker}\nIt keeps trying. See \`sudo journalctl -u souk\`, or repeat the command.`,
+    )
+}
+
+/** What came of a host command. `failure` says why the node runs but does not serve HTTPS. */
+export type Outcome = {
+  readonly view: ClusterView
+  readonly notes: readonly string[]
+  readonly failure: string | null
+}
+
+/** Waits for HTTPS, unless the certificate may be waiting for hosts that have not joined. */
+async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome, 'view'>> {
+  const { machine, settings, url } = host
+  const domain = findDomain(settings)
+  if (domain === null) return { notes: [], failure: null }
+  const address = deriveNodeUrl(settings['SOUK_HTTPS'] ?? '', '127.0.0.1:0').replace('http://', '')
+  if (!(await fetchClusterStatus(url))?.certificate?.expiresAt) {
+    const addresses = (await machine.resolve(domain)).map((one) =>
+      withPortOf(one, settings['SOUK_HTTP_REDIRECT'] ?? ':80'),
+    )
+    const missing = await findUnreachable(addresses)
+    if (missing.length > 0) {
+      const note = `HTTPS opens when all addresses of ${domain} respond. Waiting for: ${missing.join(', ')}. Join those hosts, or delete their DNS records.`
+      return { notes: [note], failure: null }
+    }
+    machine.report(`Getting the certificate for ${domain}.`)
+  }
+  const blocker = await waitWithProgress(
+    async () => {
+      if (await canConnect(address)) return null
+      return (await fetchClusterStatus(url))?.certificate?.error ?? 'waiting for the certificate'
+    },
+    Math.min(timeoutMs, certificateTimeoutMs),
+  )
+  return { notes: [], failure: blocker && `HTTPS is not open yet, and the node keeps trying: ${blocker}` }
+}
+
+/** Starts, restarts or reloads the node as its settings require, and waits until it is healthy. @throws CliError */
+export async function applySettings(host: Host, { wait, yes }: HostCall['flags']): Promise<Outcome> {
+  const { machine } = host
+  const running = machine.readRunningSettings()
+  if (running === null) machine.report('Starting the node.')
+  // Even before a restart, because the node must know a new admin token to grant it.
+  else if ((await fetchClusterStatus(toLocalUrl(running))) !== null) await machine.control('reload')
+  if (running !== null && isOutdated(running, host.settings)) {
+    machine.report('The settings are saved. Restarting the node to apply them.')
+    await machine.restart(running, host.settings, yes)
+  }
+  await machine.control('start')
+  await waitUntilServing(host, wait)
+  // With this flag, a node that has lost its disk would bootstrap an empty shop.
+  if (host.stored['SOUK_EXPECT'] === '1') await host.save({ SOUK_EXPECT: '' })
+  const { notes, failure } = await waitForHttps(host, wait)
+  const view = await fetchClusterStatus(host.url)
+  if (view === null) throw new CliError('the node has stopped responding; see `sudo journalctl -u souk`')
+  return { view, failure, notes: [...notes, ...listWarnings(host, view)] }
+}
+
+function listWarnings({ machine, settings }: Host, { condition, members }: ClusterView): string[] {
+  const troubles = condition.troubles.filter(({ kind }) => kind !== 'certificate')
+  return [
+    ...troubles.map(({ sentence, remedy }) => `${sentence} ${remedy ?? ''}`.trim()),
+    ...(members.length === 2 ? ['With two hosts, orders wait when either is down. Join a third.'] : []),
+    ...(settings['SOUK_BACKUP_TO'] ? [] : ['This host makes no backups. See `souk help configure`.']),
+    ...(machine.isClockSynchronized()
+      ? []
+      : ['No time server sets this clock. Run `sudo timedatectl set-ntp true`.']),
+  ]
+}
+
+/** Returns the result of a host command: `headline`, what needs attention, and the next steps. */
+export function toResult(
+  { view, notes, failure }: Outcome,
+  headline: string,
+  next: { text?: string; json?: object } = {},
+) {
+  const warnings = failure === null ? notes : [failure, ...notes]
+  const lines = [
+    headline,
+    ...warnings.map((warning) => `  - ${warning}`),
+    ...(next.text ? ['', next.text] : []),
+  ]
+  return {
+    json: { node: view.node, warnings, ...next.json },
+    text: lines.join('\n'),
+    exitCode: failure === null ? 0 : 1,
+  }
+}

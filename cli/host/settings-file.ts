@@ -1,0 +1,61 @@
+/** Reads and edits /etc/souk/souk.env, the `EnvironmentFile` of the service. */
+
+import { readFileSync } from 'node:fs'
+import { parseEnv } from 'node:util'
+import { UsageError, type Variables } from '../../node/process/command-line.ts'
+import { deriveNodeUrl } from '../../node/process/reachable.ts'
+import { getErrorCode } from '../errors.ts'
+
+/** The directory of the service's settings and secrets. */
+export const configDirectory = '/etc/souk'
+/** The name of the settings file in `configDirectory`. */
+export const settingsFileName = 'souk.env'
+
+const heading = '# The settings of this node. `sudo souk configure` checks and applies changes.\n'
+
+/** Returns the text of a file, or null if reading fails with one of `codes`. */
+export function readIfPresent(path: string, codes: readonly string[] = ['ENOENT']): string | null {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    if (codes.includes(getErrorCode(error) ?? '')) return null
+    throw error
+  }
+}
+
+/** Parses the text of a settings file. */
+export function parseSettings(text: string | null): Variables {
+  return { ...parseEnv(text ?? '') } as Variables
+}
+
+/** Quotes a value so that systemd and Node.js read the same. */
+function formatLine(name: string, value: string): string {
+  if (/^[\w.,:/@[\]-]+$/.test(value)) return `${name}=${value}`
+  if (!/['\n\r]/.test(value)) return `${name}='${value}'`
+  if (!/["\\\n\r]/.test(value)) return `${name}="${value}"`
+  throw new UsageError(`${name}: a setting can't hold a line break, or both kinds of quotes`)
+}
+
+/** Returns the text with the changed variables. An empty value removes one. All other lines stay. @throws UsageError */
+export function editSettings(text: string | null, changes: Variables): string {
+  const current = parseSettings(text)
+  const changed = new Map(Object.entries(changes).filter(([name, value]) => (current[name] ?? '') !== value))
+  const lines = (text ?? heading).trimEnd().split('\n')
+  const kept = lines.filter((line) => !changed.has(/^\s*(\w+)\s*=/.exec(line)?.[1] ?? ''))
+  const added = [...changed].flatMap(([name, value]) => (value === '' ? [] : [formatLine(name, value)]))
+  return `${[...kept, ...added].join('\n')}\n`
+}
+
+/** Returns the URL at which commands on this host reach a node with these settings. */
+export function toLocalUrl({ SOUK_ADMIN_HTTP, SOUK_HTTP }: Variables): string {
+  return deriveNodeUrl(SOUK_ADMIN_HTTP || SOUK_HTTP || '[::]:8080', '127.0.0.1:0')
+}
+
+/** Returns what other commands take from the service's settings: its URL and its backups. Only root can read them. */
+export function readCommandDefaults(): Variables {
+  const text = readIfPresent(`${configDirectory}/${settingsFileName}`, ['ENOENT', 'EACCES'])
+  if (text === null) return {}
+  const settings = parseSettings(text)
+  const backups = Object.entries(settings).filter(([name]) => /^SOUK_(BACKUP_TO$|S3_)/.test(name))
+  return { ...Object.fromEntries(backups), SOUK_URL: toLocalUrl(settings) }
+}

@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs'
+import type { JoinTokenResponse } from '../http/api/cluster/join-tokens.ts'
+import { formatJoinToken } from '../node/process/enrollment.ts'
+import { Keyring } from '../node/process/keyring.ts'
+import type { ClusterClient } from './client.ts'
+
+/** The API path of the join tokens. */
+export const joinTokensPath = '/api/admin/cluster/join-tokens'
+/** A token names this many members, so that it works while one is down. */
+const addressesMax = 3
+
+/** Registers a join token, and derives its secret from the cluster secret. @throws CliError */
+export async function createJoinToken(
+  client: ClusterClient,
+  secretFile: string,
+  ttlMs: number,
+): Promise<JoinTokenResponse & { readonly token: string }> {
+  const { members } = await client.fetchStatus()
+  const keyring = new Keyring(readFileSync(secretFile, 'utf8'))
+  const addresses = members.flatMap(({ alive, p2p }) => (alive ? [p2p] : [])).slice(0, addressesMax)
+  const body = JSON.stringify({ ttlSeconds: Math.ceil(ttlMs / 1_000) })
+  const record = (await (
+    await client.write(joinTokensPath, { method: 'POST', body })
+  ).json()) as JoinTokenResponse
+  return { ...record, token: formatJoinToken({ ...record, addresses }, keyring) }
+}

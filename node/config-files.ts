@@ -1,0 +1,83 @@
+/** Reads and validates the files that a node's flags name. */
+
+import { readFileSync } from 'node:fs'
+import type { Brand } from '../http/brand/brand.ts'
+import { readTheme } from '../http/brand/theme.ts'
+import { isSessionToken } from '../http/security/tokens.ts'
+import { UsageError } from './process/command-line.ts'
+import type { NodeFlags } from './process/flags.ts'
+import { readOwnCertificate } from './process/https.ts'
+import { Keyring } from './process/keyring.ts'
+import { createSmtpClient } from './process/smtp-client.ts'
+import { parseSmtpUrl } from './process/smtp-url.ts'
+import { parseStripeSecrets, type StripeSecrets } from './process/stripe.ts'
+import type { SendMail } from './shop/mail/port.ts'
+import { isSoukError } from './util/errors.ts'
+import { logLevels, type LogLevel } from './util/log-level.ts'
+
+/** Minimum length of the admin token. A shorter one could be guessed. */
+const adminTokenLengthMin = 16
+
+/** Reads the file that a flag names. Errors never include its contents, which may be secret. */
+function readFile(path: string, flag: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch (error) {
+    const { code = 'unknown error' } = error as NodeJS.ErrnoException
+    throw new UsageError(`--${flag}: ${path} can't be read (${code})`)
+  }
+}
+
+function readAdminToken(path: string): string {
+  const token = readFile(path, 'admin-token-file').trim()
+  if (token.length < adminTokenLengthMin) {
+    throw new UsageError(`--admin-token-file: ${path} holds fewer than ${adminTokenLengthMin} characters`)
+  }
+  if (isSessionToken(token)) throw new UsageError(`--admin-token-file: ${path} looks like a session token`)
+  return token
+}
+
+function readLogLevel(path: string): LogLevel {
+  const text = readFile(path, 'log-level-file').trim()
+  const level = logLevels.find((known) => known === text)
+  if (level === undefined)
+    throw new UsageError(`--log-level-file: ${path} holds none of ${logLevels.join(', ')}`)
+  return level
+}
+
+function loadTheme(directory: string): Brand {
+  try {
+    return readTheme(directory)
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    throw new UsageError(`--theme: ${directory}: ${error.message}`)
+  }
+}
+
+function loadSmtpClient({ smtpUrl, smtpUrlFile }: NodeFlags): SendMail | null {
+  const flag = smtpUrlFile === null ? 'smtp-url' : 'smtp-url-file'
+  const url = (smtpUrlFile === null ? (smtpUrl ?? '') : readFile(smtpUrlFile, flag)).trim()
+  return url === '' ? null : createSmtpClient(parseSmtpUrl(url, flag))
+}
+
+function readStripeSecrets({
+  stripeKeyFile,
+  stripeWebhookSecretFile: webhookFile,
+}: NodeFlags): StripeSecrets | null {
+  if (stripeKeyFile === null) return null
+  const webhookText = webhookFile === null ? null : readFile(webhookFile, 'stripe-webhook-secret-file')
+  return parseStripeSecrets(readFile(stripeKeyFile, 'stripe-key-file'), webhookText)
+}
+
+/** Reads the configuration that is in files, at startup and on SIGHUP. Throws if any file is unreadable or invalid. */
+export function readReloadableConfig(flags: NodeFlags) {
+  return {
+    keyring: new Keyring(readFile(flags.secretFile, 'secret-file')),
+    adminToken: readAdminToken(flags.adminTokenFile),
+    stripe: readStripeSecrets(flags),
+    logLevel: flags.logLevelFile === null ? flags.logLevel : readLogLevel(flags.logLevelFile),
+    certificate: readOwnCertificate(flags.https, readFile),
+    smtp: loadSmtpClient(flags),
+    theme: flags.themeDirectory === null ? null : loadTheme(flags.themeDirectory),
+  }
+}

@@ -1,0 +1,54 @@
+/** Which settings the hosts of a shop share, and which of them name files. */
+
+import { environmentName, type Variables } from './command-line.ts'
+import { nodeFlags } from './flags.ts'
+
+/** The flags that describe one host. The theme is replicated by the node that has it. */
+const ownFlags: readonly string[] = [
+  'name',
+  'data',
+  'shop',
+  'p2p-public',
+  'node-url',
+  'join',
+  'expect',
+  'capacity',
+  'zone',
+  'not-eligible',
+  'theme',
+  'log-level-file',
+] satisfies (keyof typeof nodeFlags)[]
+
+const sharedVariables = new Set([
+  ...Object.keys(nodeFlags)
+    .filter((flag) => !ownFlags.includes(flag))
+    .map(environmentName),
+  'NODE_EXTRA_CA_CERTS',
+])
+
+/** Returns whether a joining host gets this environment variable from a member. */
+export function isShared(variable: string): boolean {
+  return sharedVariables.has(variable)
+}
+
+/** Returns the name in /etc/souk of the file that a variable names, or null if its value is not a file. */
+export function toFileName(variable: string): string | null {
+  if (variable === 'SOUK_SECRET_FILE') return 'cluster-secret'
+  if (variable === 'NODE_EXTRA_CA_CERTS') return 'extra-ca-certs'
+  return /^SOUK_(\w+)_FILE$/.exec(variable)?.[1]?.toLowerCase().replaceAll('_', '-') ?? null
+}
+
+/** Returns the variables that pass `keep`. */
+export function filterVariables(variables: Variables, keep: (variable: string) => boolean): Variables {
+  return Object.fromEntries(Object.entries(variables).filter(([variable]) => keep(variable)))
+}
+
+/** Replaces the value of each variable that names a file, such as its path by its content. An empty one stays empty. */
+export function mapFiles(variables: Variables, replace: (value: string, name: string) => string): Variables {
+  return Object.fromEntries(
+    Object.entries(variables).map(([variable, value]) => {
+      const name = toFileName(variable)
+      return [variable, name === null || value === '' ? value : replace(value, name)]
+    }),
+  )
+}

@@ -1,0 +1,19 @@
+/** Edits of /etc/souk/souk.env. */
+
+import { expect, test } from 'vitest'
+import { editSettings, parseSettings } from '../../cli/host/settings-file.ts'
+
+test('an edit keeps the operator’s comments and variables', () => {
+  const text = '# Ask Ada.\nTZ=UTC\nSOUK_ZONE="north"\n SOUK_EXPECT = 1\nSOUK_HTTP=a:1\n'
+  expect(editSettings(text, { SOUK_ZONE: 'north', SOUK_EXPECT: '', SOUK_HTTP: '[::]:1' })).toBe(
+    '# Ask Ada.\nTZ=UTC\nSOUK_ZONE="north"\nSOUK_HTTP=[::]:1\n',
+  )
+})
+
+test.each(['a b#c', '$HOME`id`', 'say "a\\n"', "it's", ' ä '])('%j is read as it was written', (value) => {
+  expect(parseSettings(editSettings(null, { SOUK_SMTP_URL: value }))).toEqual({ SOUK_SMTP_URL: value })
+})
+
+test('a value can’t add a line', () => {
+  expect(() => editSettings(null, { SOUK_ZONE: 'a\nTZ=UTC' })).toThrow('line break')
+})

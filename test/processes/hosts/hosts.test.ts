@@ -1,0 +1,169 @@
+/** `souk init`, `join`, `configure` and `token`, with real nodes and sockets. */
+
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import { tmpdir } from 'node:os'
+import { join as joinPath } from 'node:path'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { fetchClusterStatus } from '../../../cli/client.ts'
+import type { CliCommand } from '../../../cli/command.ts'
+import { loadCommand, loadCommands } from '../../../cli/commands.ts'
+import { configure } from '../../../cli/host/configure.ts'
+import { Host } from '../../../cli/host/host.ts'
+import { init } from '../../../cli/host/init.ts'
+import { join } from '../../../cli/host/join.ts'
+import { parseCommandLine, type Variables } from '../../../node/process/command-line.ts'
+import { makeCertificate } from '../../fixtures/certificate.ts'
+import { claimBasePort } from '../../fixtures/ports.ts'
+import { until } from '../../fixtures/real-cluster.ts'
+import { linux, needs, program } from '../../harness/requirements.ts'
+import { LoopbackMachine } from './loopback-machine.ts'
+
+const flags = {
+  domain: 'shop.localhost',
+  restore: null as string | null,
+  to: null,
+  cluster: null,
+  allowIncomplete: false,
+  skipChecks: null,
+  wait: 90_000,
+  yes: false,
+}
+const requirements = needs(linux, program('openssl'))
+
+async function createHosts() {
+  const directory = mkdtempSync(joinPath(tmpdir(), 'souk-hosts-'))
+  const { port, release } = await claimBasePort()
+  onTestFinished(() => release().then(() => rmSync(directory, { recursive: true })))
+  const records = ['127.0.42.1', '127.0.42.2', '127.0.42.3']
+  const { key, certificate } = makeCertificate(directory, flags.domain)
+  const create = (address: string) => {
+    const machine = new LoopbackMachine(joinPath(directory, address), async () => records)
+    onTestFinished(() => machine.control('stop'))
+    const files = new Host(machine)
+    const listen = Object.fromEntries(
+      ['HTTP', 'HTTPS', 'HTTP_REDIRECT', 'P2P'].map((name, index) => [
+        `SOUK_${name}`,
+        `${address}:${port + index}`,
+      ]),
+    )
+    const first = { ...listen, SOUK_NAME: 'debian', SOUK_TLS_CERT_FILE: certificate, SOUK_TLS_KEY_FILE: key }
+    return {
+      machine,
+      files,
+      init: async (more: Partial<typeof flags> = {}, variables: Variables = {}) => {
+        const { json } = await init(machine, {
+          flags: { ...flags, ...more },
+          variables: { ...first, ...variables },
+        })
+        return (json as { joinToken: string }).joinToken
+      },
+      join: (token: string, variables: Variables = {}) =>
+        join(machine, token, { flags, variables: { ...listen, ...variables } }),
+      configure: (variables: Variables) => configure(machine, { flags, variables }),
+      souk: async (name: string, ...args: string[]) => {
+        const command = (await loadCommand(name)) as CliCommand
+        const variables = { ...files.settings, SOUK_URL: files.url }
+        const call = parseCommandLine(command, args, variables)
+        return (await command.run({ ...call, variables, commands: loadCommands }))?.text ?? ''
+      },
+      loseDisk: async () => {
+        await machine.control('stop')
+        rmSync(machine.dataDirectory, { recursive: true })
+      },
+    }
+  }
+  return {
+    directory,
+    port,
+    records,
+    a: create('127.0.42.1'),
+    b: create('127.0.42.2'),
+    c: create('127.0.42.3'),
+  }
+}
+
+test('init names all problems at once, and changes nothing', requirements, async () => {
+  const { a, port, records } = await createHosts()
+  const server = createServer()
+  await once(server.listen(port + 1, records.shift()), 'listening')
+  onTestFinished(() => void server.close())
+  const acme = {
+    SOUK_TLS_CERT_FILE: '',
+    SOUK_TLS_KEY_FILE: '',
+    SOUK_ACME_URL: `https://127.0.42.1:${port + 1}/`,
+  }
+  const message = await a.init({}, { ...acme, SOUK_BACKUP_TO: '/mnt/backups' }).catch(String)
+  expect(message.match(/(?<=^ {2})\w+/gm)?.toSorted()).toEqual(['acme', 'backup', 'dns', 'ports'])
+  await expect(a.init({}, { SOUK_SMTP_URL: 'mail.example' })).rejects.toThrow('--smtp-url')
+  expect([existsSync(a.machine.configDirectory), a.machine.starts]).toEqual([false, 0])
+})
+
+test('a shop grows to three hosts, and each command can be repeated', requirements, async () => {
+  const { a, b, c, directory, port } = await createHosts()
+  const smtpFile = joinPath(directory, 'smtp')
+  writeFileSync(smtpFile, 'smtp://127.0.0.1:1')
+  const revoked = await a.init({}, { SOUK_SMTP_URL_FILE: smtpFile })
+  const secret = a.files.readFile('cluster-secret')
+  const token = await a.init()
+  await a.souk('token', 'revoke', revoked)
+  await expect(b.join(revoked)).rejects.toThrow('expired or was revoked')
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 600_000 })
+  await expect(b.join(token).finally(() => vi.useRealTimers())).rejects.toThrow('ahead of that of debian')
+  await expect(b.init()).rejects.toThrow('would have two shops')
+  await expect(b.join(token, { SOUK_P2P_PUBLIC: `127.0.42.2:${port + 5}` })).rejects.toThrow(
+    "debian can't connect to this host",
+  )
+  expect(existsSync(b.machine.configDirectory)).toBe(false)
+
+  await Promise.all([b.join(token), c.join(token)])
+  expect((await c.join(revoked)).text).toContain(
+    'debian-127-0-42-3 has joined https://shop.localhost, which now has 3 hosts',
+  )
+  for (const { files, machine } of [a, b, c]) {
+    expect([files.readFile('cluster-secret'), files.readFile('smtp-url'), machine.starts]).toEqual([
+      secret,
+      'smtp://127.0.0.1:1',
+      1,
+    ])
+    expect(statSync(joinPath(machine.configDirectory, 'admin-token')).mode & 0o777).toBe(0o640)
+    expect(files.stored).not.toHaveProperty('SOUK_EXPECT')
+  }
+  await expect(a.init({ domain: 'other.localhost' })).rejects.toThrow('configure --public-url')
+  await expect(b.configure({ SOUK_CURRENCY: 'EUR' })).rejects.toThrow('only to a new shop')
+  await b.configure({ SOUK_SMTP_URL_FILE: '' })
+  expect([b.files.readFile('smtp-url'), b.machine.starts]).toEqual([null, 2])
+
+  await b.souk('status', '--wait', '1m')
+  await a.loseDisk()
+  await expect(a.init()).rejects.toThrow('this host had a shop')
+  await until(
+    'b has seen it die',
+    async () => (await fetchClusterStatus(b.files.url))?.members[0]?.alive === false,
+  )
+  const next = (await b.souk('token', 'create')).replace('sudo souk join ', '')
+  await expect(a.join(next)).rejects.toThrow('souk replace debian`')
+  await b.souk('replace', 'debian', '--yes')
+  expect((await a.join(next)).text).toMatch(/^debian has joined .+ 3 hosts/)
+})
+
+test('init restores a backup once, and never over a shop', requirements, async () => {
+  const { a, b, directory } = await createHosts()
+  const restore = joinPath(directory, 'shop.backup')
+  await a.init()
+  await a.souk('key', 'before', '--role', 'reader')
+  await a.souk('backup', restore)
+  await expect(a.init({ restore })).rejects.toThrow('--restore does not replace')
+  await a.machine.control('stop')
+
+  await expect(b.init({ restore: import.meta.filename })).rejects.toThrow('backup')
+  expect(existsSync(b.machine.configDirectory)).toBe(false)
+  await b.init({ restore })
+  await b.souk('key', 'after', '--role', 'reader')
+  const token = await b.init({ restore })
+  await expect(a.join(token)).rejects.toThrow('the data of another shop')
+  await a.loseDisk()
+  await a.join(token)
+  expect(await a.souk('key')).toMatch(/before.+\nafter/)
+})

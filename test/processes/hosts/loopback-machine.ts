@@ -1,0 +1,68 @@
+import { spawn, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { userInfo } from 'node:os'
+import { join } from 'node:path'
+import { Host } from '../../../cli/host/host.ts'
+import type { Machine } from '../../../cli/host/machine.ts'
+import type { Variables } from '../../../node/process/command-line.ts'
+import { root } from '../../repository/sources.ts'
+
+/** A host with one loopback address, whose node is a child process. `npm run test:production` uses real systemd. */
+export class LoopbackMachine implements Machine {
+  readonly configDirectory: string
+  readonly dataDirectory: string
+  /** The same on all, as on hosts from one image. */
+  readonly hostName = 'debian'
+  /** None, as behind NAT. */
+  readonly addresses = []
+  readonly owner = userInfo()
+  readonly resolve: Machine['resolve']
+  readonly reports: string[] = []
+  starts = 0
+  #node: { readonly child: ChildProcess; readonly settings: Variables } | null = null
+  #log = ''
+
+  constructor(directory: string, resolve: Machine['resolve']) {
+    this.configDirectory = join(directory, 'etc')
+    this.dataDirectory = join(directory, 'data')
+    this.resolve = resolve
+  }
+
+  isClockSynchronized(): boolean {
+    return true
+  }
+
+  readRunningSettings(): Variables | null {
+    return this.#node?.settings ?? null
+  }
+
+  async control(action: 'start' | 'stop' | 'reload'): Promise<void> {
+    if (this.#node === null) return action === 'start' ? this.#start() : undefined
+    const { child } = this.#node
+    if (action === 'reload') child.kill('SIGHUP')
+    if (action === 'stop' && child.kill('SIGKILL')) await once(child, 'exit')
+  }
+
+  #start(): void {
+    const { settings } = new Host(this)
+    const child = spawn(join(root, 'scripts/souk'), ['start'], { env: { ...process.env, ...settings } })
+    for (const output of [child.stdout, child.stderr])
+      output.on('data', (text) => (this.#log += String(text)))
+    child.on('exit', () => (this.#node = null))
+    this.#node = { child, settings }
+    this.starts += 1
+  }
+
+  findFailure(): string | null {
+    return this.#node === null ? this.#log : null
+  }
+
+  async restart(): Promise<void> {
+    await this.control('stop')
+    this.#start()
+  }
+
+  report(line: string): void {
+    this.reports.push(line)
+  }
+}

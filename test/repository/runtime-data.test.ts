@@ -83,6 +83,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/monitoring/stats-history.ts',
       'node/shop/monitoring/status.ts',
       'node/process/command-line.ts',
+      'node/process/host-settings.ts',
     ],
   }
   const allowed = new Set(Object.values(reviewed).flat())

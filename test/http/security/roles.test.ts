@@ -134,6 +134,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o--- PATCH /api/admin/cluster/members/{node}
     o--- DELETE /api/admin/cluster/members/{node}
     o--- PUT /api/admin/cluster/members/{node}/log-level
+    o--- GET /api/admin/cluster/join-tokens
+    o--- POST /api/admin/cluster/join-tokens
+    o--- DELETE /api/admin/cluster/join-tokens/{id}
     o--- GET /api/admin/log-level
     o--- PUT /api/admin/log-level"
   `)

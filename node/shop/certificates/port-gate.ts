@@ -46,7 +46,9 @@ export class PortGate {
   }
 
   async #poll(https: HttpsPorts): Promise<void> {
-    const { members, clock } = this.#options
+    const { members, clock, draining } = this.#options
+    // The HTTP server closes the ports of a node that is stopping, without the delay.
+    if (draining.ownReason() === 'stopping') return
     if (!members.selfIsMember()) return this.#set(false, 'is not a member')
     const impairment = this.#findImpairment()
     if (impairment === null) return this.#set(true, 'is ready')

@@ -57,6 +57,7 @@ const requiredEvents = [
   'power cuts that lost catalog versions',
   'power cuts that lost log writes',
   'backups taken',
+  'restores from the bucket',
   'images acknowledged',
   'removals checked for images',
   'second restores',

@@ -3,6 +3,7 @@
 import { productionLimits } from '../../node/core/log/limits.ts'
 import type { UserId } from '../../node/util/ids.ts'
 import { checkShopBooks, checkUnpaidUnits } from './checkers/book-checks.ts'
+import { BucketChecker } from './checkers/bucket-checks.ts'
 import { checkCatalogRows, checkOrderPrices } from './checkers/catalog-checks.ts'
 import { InvariantChecker } from './checkers/checkers.ts'
 import { checkCarts, checkSessions, checkTakeover } from './checkers/client-checks.ts'
@@ -27,6 +28,7 @@ import { Merchant } from './clients/merchant.ts'
 import { PrivacyOfficer } from './clients/privacy-officer.ts'
 import { SimShopper } from './clients/shopper.ts'
 import { StoreManager } from './clients/store-manager.ts'
+import { attachFaultyBucket } from './faults/bucket-faults.ts'
 import { breaksMajority, findSoleReplicas } from './faults/losses.ts'
 import { Nemesis } from './faults/nemesis.ts'
 import { Scene } from './faults/scene.ts'
@@ -112,6 +114,7 @@ class Simulation {
   readonly owner: AccountOwner
   readonly officer: PrivacyOfficer
   readonly backups: BackupClient
+  readonly bucket: BucketChecker | null
   readonly consumers: EventConsumers
   readonly mailboxes: Mailboxes
   readonly cashier: Cashier
@@ -152,6 +155,8 @@ class Simulation {
     // `BackupClient` takes the backups. With this interval, the nodes only record erasures and look for beacons.
     for (const host of this.cluster.hosts)
       host.schedule = { everyMs: Infinity, keep: 1, storage: this.scene.backupDisk }
+    const bucket = attachFaultyBucket(this.cluster)
+    this.bucket = bucket && new BucketChecker(this.cluster, this.invariants, bucket)
     const browser = new Client(this.cluster, random.fork('uploader’s requests'), this.tally)
     this.uploader = new ImageUploader(this.cluster, browser, random.fork('uploader'))
     this.scene.images = this.uploader.acknowledged
@@ -202,6 +207,7 @@ class Simulation {
     await this.#checkEventConsumers()
     await this.#checkNewOrder()
     await checkCutLink(this.scene, cluster.random.pick(this.merchant.variants))
+    await this.bucket?.check()
     await this.#restoreTwice()
     // The healed cluster must stay healthy.
     await cluster.runFor(Math.max(0, runMin.virtualMs - cluster.nowMs))
@@ -235,6 +241,7 @@ class Simulation {
       this.manager.run(shouldContinue),
       this.owner.run(shouldContinue),
       this.backups.run(shouldContinue),
+      this.bucket?.run(shouldContinue),
       this.consumers.run(shouldContinue),
       this.mailboxes.run(shouldContinue),
       this.cashier.run(shouldContinue),

@@ -9,6 +9,7 @@ import { checkBucket } from '../../../node/process/backup-target.ts'
 import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
 import { forEachConcurrently } from '../../../node/shop/backup/bucket/port.ts'
 import type { ClusterView } from '../../../node/shop/monitoring/status.ts'
+import { ignoreExpected } from '../../../node/util/errors.ts'
 import { until, withCluster, type TestCluster } from '../../fixtures/real-cluster.ts'
 import { s3Kinds, s3Program, startS3Server, type S3Server } from '../../fixtures/s3-server.ts'
 import { souk } from '../../fixtures/souk.ts'
@@ -76,7 +77,9 @@ for (const kind of s3Kinds)
         { length: 2_100 },
         (_, index) => `shops/${index % 3}/${['log', 'full'][index % 2]}/${randomBytes(8).toHex()}`,
       )
-      await forEachConcurrently(keys, (key) => bucket.put(key, Buffer.from('abc')))
+      // In its first seconds, SeaweedFS fails some concurrent uploads.
+      const put = (key: string) => bucket.put(key, Buffer.from('abc')).then(() => true, ignoreExpected)
+      await forEachConcurrently(keys, (key) => until('the object is stored', () => put(key)))
       await server.open('many-more').put(keys[0]!, Buffer.from('other'))
       const listed = await Array.fromAsync(bucket.list('shops/'))
       expect(listed.map(({ key, sizeBytes }) => `${key} ${sizeBytes}`).toSorted()).toEqual(

@@ -81,6 +81,13 @@ export class InvariantChecker implements Observer {
     return this.#committed.size
   }
 
+  /** Returns the committed log, from its first entry. */
+  listCommitted(): LogEntry[] {
+    return [...this.#committed.values()]
+      .map(({ entry }) => entry)
+      .sort((one, other) => one.index - other.index)
+  }
+
   /** Checks terms, leases and commits. Runs after every event. */
   afterEvent(): void {
     const holders: Host[] = []

@@ -252,6 +252,7 @@ export class Host {
       onFatal: (error) => this.#fatal(clock, error),
       limits,
       schedule: this.schedule,
+      continuous: network.connectBucket(this.name, clock),
     })
     const incarnation = new SimIncarnation({ clock, stores, disk, replica })
     this.incarnation = incarnation

@@ -5,6 +5,7 @@
 
 import type { ProofSigner } from '../../../node/core/network/handshake.ts'
 import type { PeerRequest } from '../../../node/core/network/messages.ts'
+import type { BucketSettings } from '../../../node/shop/backup/bucket/port.ts'
 import type { OutgoingMail, SmtpResponse } from '../../../node/shop/mail/port.ts'
 import type { OutgoingPost, PostResponse } from '../../../node/shop/webhooks/port.ts'
 import type { Logger } from '../../../node/util/clock.ts'
@@ -98,6 +99,8 @@ export class SimNetwork {
   readonly mailServer = new SimMailServer()
   /** Whether a node is configured with the mail server. */
   hasSmtp: (node: string) => boolean = () => false
+  /** Returns the bucket of a process that starts, if the cluster has one. */
+  connectBucket: (node: string, clock: SimClock) => BucketSettings | null = () => null
   readonly imageHosts = new ImageHosts()
   readonly #outside: SeededRandom
   /** Simulated DNS: maps an address with a host name to the addresses that it resolves to. */

@@ -3,6 +3,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { seed } from '../../harness/settings.ts'
 import { bookMutants } from './book-mutants.ts'
+import { bucketMutants } from './bucket-mutants.ts'
 import { cartMutants } from './cart-mutants.ts'
 import { catalogMutants } from './catalog-mutants.ts'
 import { imageMutants } from './image-mutants.ts'
@@ -20,6 +21,7 @@ const groups = {
   carts: cartMutants,
   images: imageMutants,
   security: securityMutants,
+  bucket: bucketMutants,
   timelines: timelineMutants,
 }
 

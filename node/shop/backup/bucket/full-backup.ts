@@ -1,7 +1,6 @@
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import type { SnapshotMetadata } from '../../../core/state/snapshots/copy.ts'
 import { ignoreExpected } from '../../../util/errors.ts'
-import { pause } from '../../../util/timing.ts'
 import { joinPieces } from '../file.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import type { ImageShipper } from './image-shipper.ts'
@@ -10,17 +9,6 @@ import { forEachConcurrently } from './port.ts'
 
 /** Hashing a part of this size takes about 10 ms. */
 const partSizeBytesMin = 2 * 1024 * 1024
-/** A large backup has thousands of parts, so one failed request must not start it over. */
-const retryDelaysMs = [200, 1_000]
-
-async function uploadWithRetries(context: BucketContext, stem: string, bytes: Uint8Array): Promise<string> {
-  for (const delayMs of retryDelaysMs) {
-    const key = await upload(context, stem, bytes).catch(ignoreExpected)
-    if (key !== null) return key
-    await pause(context.clock, delayMs)
-  }
-  return await upload(context, stem, bytes)
-}
 
 /** Uploads a backup file without images in parts, and then the manifest that makes it count. */
 export async function uploadFullBackup(context: BucketContext, imageShipper: ImageShipper): Promise<void> {
@@ -37,9 +25,7 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
   let sizeBytes = 0
   try {
     for await (const bytes of joinPieces(backups.takeBase(snapshot.resolve), partSizeBytesMin)) {
-      keys.push(
-        await uploadWithRetries(context, formatStem(id, 'part', { ...start, number: keys.length }), bytes),
-      )
+      keys.push(await upload(context, formatStem(id, 'part', { ...start, number: keys.length }), bytes))
       sizeBytes += bytes.byteLength
     }
   } catch (error) {
@@ -57,7 +43,7 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     changedAtMs,
     erasedIndex,
   }
-  await uploadWithRetries(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
+  await upload(context, formatStem(id, 'full', fields), await imageShipper.encodeManifest())
   metrics.add('backups_taken_total')
   logger.info({ sizeBytes, tookMs: Math.round(clock.monotonicMs() - beganMs) }, 'took a backup')
 }

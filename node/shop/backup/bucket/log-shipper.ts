@@ -4,7 +4,7 @@ import { SoukError } from '../../../util/errors.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import { tryParseJson } from '../../../util/json.ts'
 import { yieldToEventLoop } from '../../../util/timing.ts'
-import { getTimelineId, upload, type BucketContext } from './context.ts'
+import { findEndIndex, getTimelineId, upload, type BucketContext } from './context.ts'
 import { formatStem } from './keys.ts'
 import { computeEntryCrc, encodeBlock, encodeObject, readErasures } from './objects.ts'
 
@@ -26,20 +26,12 @@ export class LogShipper {
     this.#context = context
   }
 
-  /** Returns the index through which this node's log is committed and worth shipping. Housekeeping waits for a change. */
-  findEndIndex(): LogIndex {
-    const { log, shop } = this.#context.stores
-    const { index, term } = shop.applied()
-    // Just after a snapshot is installed, the log may still hold entries that were never committed.
-    return log.termAt(index) === term ? shop.lastChange().index : 0
-  }
-
   /** Returns whether the next segment can't follow the last one: there is none, or the entries after it were compacted. */
   isDetached(): boolean {
     const { progress, stores } = this.#context
     const { shippedIndex } = progress
     return (
-      shippedIndex < this.findEndIndex() && (shippedIndex === 0 || shippedIndex < stores.log.snapshotIndex())
+      shippedIndex < findEndIndex(stores) && (shippedIndex === 0 || shippedIndex < stores.log.snapshotIndex())
     )
   }
 
@@ -54,10 +46,10 @@ export class LogShipper {
   /** Uploads the changes that are committed now. */
   async ship(): Promise<void> {
     const { progress, stores, clock } = this.#context
-    const end = this.findEndIndex()
+    const end = findEndIndex(stores)
     // A segment is deleted as a whole. Ending one at the erasure keeps later entries from prolonging the erased data's stay.
     for (const through of [Math.min(stores.shop.erasedIndex(), end), end])
-      while (progress.shippedIndex < Math.min(through, this.findEndIndex()) && !this.isDetached()) {
+      while (progress.shippedIndex < Math.min(through, findEndIndex(stores)) && !this.isDetached()) {
         progress.shippingSinceMs = clock.monotonicMs()
         try {
           await this.#uploadSegment(progress.shippedIndex + 1, through)

@@ -87,11 +87,11 @@ export class BucketProgress {
   advance(shippedIndex: LogIndex, copied: Position | null): void {
     this.shippedIndex = Math.max(this.shippedIndex, shippedIndex)
     if (this.shippedIndex >= (this.#delayedCompaction?.index ?? 0)) this.#delayedCompaction = null
-    if (copied !== null && copied.index > this.#copiedIndex) this.#copied = copied
+    if (copied !== null && copied.index > this.copiedIndex) this.#copied = copied
     const run = this.#run
-    if (run !== null && run.after <= this.#copiedIndex && run.end.index > this.#copiedIndex)
+    if (run !== null && run.after <= this.copiedIndex && run.end.index > this.copiedIndex)
       this.#copied = run.end
-    this.#waiting = this.#waiting.filter(({ index }) => index > this.#copiedIndex)
+    this.#waiting = this.#waiting.filter(({ index }) => index > this.copiedIndex)
   }
 
   /** Records that this node has shipped the entries after an index. */
@@ -102,10 +102,11 @@ export class BucketProgress {
 
   /** Whether some shipped entries are not known to continue a full backup. */
   get hasGap(): boolean {
-    return this.#copiedIndex < this.shippedIndex
+    return this.copiedIndex < this.shippedIndex
   }
 
-  get #copiedIndex(): LogIndex {
+  /** The log index through which the shop can be restored, or 0. */
+  get copiedIndex(): LogIndex {
     return this.#copied?.index ?? 0
   }
 

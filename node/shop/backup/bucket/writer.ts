@@ -2,7 +2,7 @@ import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
 import { backoffMs, every } from '../../../util/timing.ts'
-import { getTimelineId, type BucketContext } from './context.ts'
+import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadFullBackup } from './full-backup.ts'
 import { ImageShipper } from './image-shipper.ts'
 import {
@@ -120,8 +120,8 @@ export class BucketWriter {
   }
 
   async #shipLog(): Promise<void> {
-    const { progress, clock } = this.#context
-    if (progress.shippedIndex >= this.#log.findEndIndex()) return
+    const { progress, clock, stores } = this.#context
+    if (progress.shippedIndex >= findEndIndex(stores)) return
     this.#shippedAtMs = clock.monotonicMs()
     await this.#log.ship()
   }

@@ -1,0 +1,170 @@
+/** What a restore from a bucket yields, and what it refuses. */
+
+import { expect, test } from 'vitest'
+import type { LogEntry } from '../../../../node/core/raft/types.ts'
+import { createKey } from '../../../../node/shop/backup/bucket/keys.ts'
+import {
+  decodeObject,
+  encodeBlock,
+  encodeObject,
+  entrySchema,
+} from '../../../../node/shop/backup/bucket/objects.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { SimBucket } from '../../../sim/machines/bucket.ts'
+import {
+  addPoster,
+  bootFromBucket,
+  findText,
+  listKeys,
+  restore,
+  sell,
+  sellAndCopy,
+  startShop,
+  waitForCopy,
+} from './bucket-shop.ts'
+
+const email = 'ada@example.test'
+const at = ({ createdAt }: OrderRecord) => ({ toMs: Date.parse(createdAt) })
+const toNumbers = (lines: readonly string[]) => lines.map((line) => line.split(' ')[0])
+
+test('--to ends at any order, within a segment and across full backups, and lists the later ones', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 3_000 })
+  const orders: OrderRecord[] = []
+  while (orders.length < 12) {
+    orders.push(await sell(cluster))
+    await cluster.runFor(700)
+  }
+  await waitForCopy(cluster)
+  for (const [position, order] of orders.entries()) {
+    const { newestOrder, lostOrders } = await restore(bucket, at(order))
+    expect([newestOrder, ...toNumbers(lostOrders)]).toEqual(
+      orders.slice(position).map(({ number }) => number),
+    )
+  }
+  await expect(restore(bucket, { toMs: 1 })).rejects.toThrow('the backups go back only to')
+})
+
+test('an entry that was sold after the full backup is not in the restored cart', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 20_000 })
+  const user = cluster.guest()
+  await cluster.add(user, cluster.primary!)
+  await cluster.poll('the cart is copied', () => listKeys(bucket, 'full').length === 2)
+  await sellAndCopy(cluster, email, user)
+  const restored = await bootFromBucket({ bucket }, 60_000)
+  expect((await restored.run(restored.primary!.api.carts.view(user))).items).toEqual([])
+})
+
+test('every object that is changed, cut short or missing is refused by name', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
+  expect(new Set(bucket.objects.keys().map((key) => key.split('/').at(-2)))).toEqual(
+    new Set(['full', 'part', 'log', 'images']),
+  )
+  for (const [key, bytes] of bucket.objects) {
+    const copy = new SimBucket(bucket.objects)
+    await copy.put(key, bytes.with(-1, bytes.at(-1)! ^ 1))
+    await expect(restore(copy)).rejects.toThrow(`${key} fails its checksum`)
+    await copy.put(key, bytes.subarray(0, -1))
+    await expect(restore(copy)).rejects.toThrow(`${key} has the wrong size`)
+    await copy.delete(key)
+    // Nothing refers to the last segment.
+    if (key === listKeys(bucket, 'log').at(-1)) continue
+    const message = await restore(copy).then(() => '', String)
+    expect(`${bucket.url}/${key}`).toMatch(
+      new RegExp(/(\S+) is missing/.exec(message)![1]!.replaceAll('*', '.*')),
+    )
+  }
+})
+
+test('--allow-incomplete gets past a damaged full backup and a missing image, and verification reads older objects too', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
+  await addPoster(cluster)
+  await sell(cluster)
+  await cluster.runFor(15_000)
+  const [older, newer] = listKeys(bucket, 'part') as [string, string]
+  const copy = new SimBucket([...bucket.objects, [older, Buffer.of(1)]])
+  expect((await restore(copy)).orders).toBe(1)
+  await expect(restore(copy, { checksAll: true })).rejects.toThrow(older)
+  for (const key of [newer, ...listKeys(bucket, 'images')]) await bucket.delete(key)
+  await expect(restore(bucket)).rejects.toThrow('--allow-incomplete')
+  const { orders, notes } = await restore(bucket, { allowIncomplete: true })
+  expect([orders, notes.filter((note) => note.startsWith('incomplete')).length]).toEqual([1, 2])
+})
+
+test.each([
+  ['order.place', 'order.of-another-release', 'restore with the release that wrote it'],
+  ['"quantity":1', '"quantity":2', 'gives other rows than the cluster had'],
+])('a release that reads %s as %s refuses the log', async (written, read, refusal) => {
+  const { cluster, bucket } = await startShop(1)
+  await sellAndCopy(cluster)
+  const key = listKeys(bucket, 'log').at(-1)!
+  await cluster.runFor(30_000)
+  await sellAndCopy(cluster)
+  const misread = (entry: LogEntry) => ({ ...entry, data: entry.data.replace(written, read) })
+  const bytes = encodeObject([
+    encodeBlock([...decodeObject(bucket.objects.get(key)!, entrySchema)].map(misread)),
+  ])
+  await bucket.delete(key)
+  await bucket.put(createKey(key.split('-').slice(0, -3).join('-'), bytes, cluster.random), bytes)
+  await expect(restore(bucket)).rejects.toThrow(refusal)
+})
+
+test.each(['nothing', 'the erasure list', 'the later log'])(
+  'going back before an erasure brings nobody back, with %s lost',
+  async (lost) => {
+    const { cluster, bucket } = await startShop(1)
+    const { api } = cluster.primary!
+    const { user } = await cluster.run(api.users.register({ email, password: 'correct horse', guest: null }))
+    const orders = [await sell(cluster, email, user.id), await sell(cluster, email)]
+    for (const { id } of orders) await cluster.run(api.orders.change(id, { to: 'shipped' }))
+    const last = await sellAndCopy(cluster)
+    const segments = listKeys(bucket, 'log').length
+    await cluster.run(api.erasures.erase(email))
+    await waitForCopy(cluster)
+    const keys = {
+      'the erasure list': listKeys(bucket, 'erased'),
+      'the later log': listKeys(bucket, 'log').slice(segments),
+    }
+    for (const key of keys[lost as keyof typeof keys] ?? []) await bucket.delete(key)
+    const { shop } = await restore(bucket, at(last))
+    expect(shop.accounts.byEmail(email)).toBeNull()
+    expect([...orders, last].map(({ id }) => shop.orders.get(id)?.contact?.name)).toEqual([
+      undefined,
+      undefined,
+      'Guest',
+    ])
+  },
+)
+
+test('the newest restore is the shop, --to reaches each history, and the old ones expire', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await addPoster(cluster)
+  const [first, undone] = [await sellAndCopy(cluster), await sellAndCopy(cluster, email)]
+  const abandoned = await sellAndCopy(await bootFromBucket({ bucket }, 30_000))
+  const current = await bootFromBucket({ bucket, everyMs: 20_000, keep: 3 }, 60_000, at(first))
+  expect((await restore(bucket)).orders).toBe(1)
+  const newest = await sellAndCopy(current)
+  expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, newestOrder: newest.number })
+  for (const order of [first, undone, abandoned]) {
+    const { newestOrder, lostOrders } = await restore(bucket, at(order))
+    expect([newestOrder, toNumbers(lostOrders)]).toEqual([order.number, [newest.number]])
+  }
+  await current.runFor(100_000)
+  expect([
+    findText(bucket, email),
+    bucket.writes.filter((write) => write.includes('/images/')).length,
+  ]).toEqual([[], 1])
+  expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 2, images: 1 })
+})
+
+test('if a rehearsal writes to the bucket beside the shop, the operator chooses', async () => {
+  const { cluster, bucket } = await startShop(1)
+  await bootFromBucket({ bucket }, 20_000)
+  await cluster.runFor(40_000)
+  await sellAndCopy(cluster)
+  await expect(restore(bucket)).rejects.toThrow('choose one with --cluster')
+  expect(
+    (await restore(bucket, { cluster: cluster.primary!.stores.shop.clusterId()!.slice(0, 8) })).orders,
+  ).toBe(1)
+})

@@ -1,0 +1,217 @@
+/** What reaches the bucket, when, and what leaves it. */
+
+import { expect, test } from 'vitest'
+import { productionLimits } from '../../../../node/core/log/limits.ts'
+import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
+import { replace, variant } from '../../../fixtures/stores.ts'
+import { SimBucket } from '../../../sim/machines/bucket.ts'
+import type { Host } from '../../../sim/machines/host.ts'
+import {
+  addPoster,
+  findText,
+  listKeys,
+  restore,
+  sell,
+  sellAndCopy,
+  startShop,
+  waitForCopy,
+} from './bucket-shop.ts'
+
+const promisedMs = 10_000
+const email = 'ada@example.test'
+
+test('the first order of a new shop can be restored after ten seconds', async () => {
+  const bucket = new SimBucket()
+  const cluster = await stockedCluster(3, { backup: { bucket } })
+  await sell(cluster)
+  await cluster.runFor(promisedMs)
+  expect([(await restore(bucket)).orders, listKeys(bucket, 'full').length]).toEqual([1, 1])
+})
+
+const mishaps: Record<string, (writer: Host, bucket: SimBucket) => unknown> = {
+  'is killed': (writer) => writer.kill(),
+  'loses power': (writer) => writer.kill({ dark: true }),
+  'is refused by the bucket': ({ name }, bucket) =>
+    (bucket.findFault = (node) => (node === name ? 'down' : null)),
+  'gets no response': ({ name }, bucket) => (bucket.findFault = (node) => (node === name ? 'hung' : null)),
+  'uploads an image slowly': (_writer, bucket) =>
+    (bucket.findFault = (_node, key) => (key.includes('/images/') ? 'hung' : null)),
+}
+
+test.each(Object.keys(mishaps))('an order is copied within ten seconds if the writer %s', async (mishap) => {
+  const { cluster, bucket } = await startShop(3)
+  await addPoster(cluster)
+  await sell(cluster)
+  expect((await restore(bucket)).orders).toBe(0)
+  mishaps[mishap]!(cluster.primary!, bucket)
+  await cluster.runFor(promisedMs)
+  expect([
+    (await restore(bucket, { allowIncomplete: true })).orders,
+    listKeys(bucket, 'full').length,
+  ]).toEqual([1, 1])
+})
+
+test('an idle shop writes nothing and stays healthy, across elections and restarts', async () => {
+  const { cluster, bucket } = await startShop(3, { everyMs: 10_000, keep: 2 })
+  await addPoster(cluster)
+  await sell(cluster)
+  await cluster.runFor(25_000)
+  const [writes, index] = [[...bucket.writes], cluster.primary!.parts.raftDriver.appliedIndex]
+  await cluster.makePrimary(cluster.hosts.find((host) => host !== cluster.primary)!)
+  await cluster.runFor(30_000)
+  for (const host of cluster.hosts) host.kill()
+  for (const host of cluster.hosts) host.start()
+  await cluster.runFor(660_000)
+  expect(bucket.writes).toEqual(writes)
+  const { condition, backup, appliedIndex } = cluster.host('n2').api.cluster.view()
+  expect([condition.state, backup?.lagMs, backup!.ageMs! > 600_000, appliedIndex > index]).toEqual([
+    'well',
+    0,
+    true,
+    true,
+  ])
+  await sellAndCopy(cluster)
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
+})
+
+test('a change of only a cart reaches the next full backup', async () => {
+  const { cluster, bucket } = await startShop(3, { everyMs: 10_000 })
+  await cluster.runFor(15_000)
+  await cluster.add(cluster.guest(), cluster.host('n2'))
+  await cluster.runFor(15_000)
+  expect((await restore(bucket)).carts).toBe(1)
+})
+
+test.each(['down', 'hung', 'full'] as const)(
+  'a bucket that is %s delays no order, shows on every node, and catches up',
+  async (fault) => {
+    const limits = { ...productionLimits, logEntriesMax: 4, logStepEntriesMax: 2 }
+    const { cluster, bucket } = await startShop(4, {}, { eligible: 3, limits })
+    bucket.findFault = () => fault
+    for (let count = 0; count < 10; count += 1) {
+      const startMs = cluster.nowMs
+      await sell(cluster)
+      expect(cluster.nowMs - startMs).toBeLessThan(200)
+      await cluster.runFor(1_500)
+    }
+    for (const { api } of cluster.hosts)
+      expect(api.cluster.view().condition.sentence).toMatch(/the newest copy is \d\d s old/)
+    bucket.findFault = () => null
+    await waitForCopy(cluster)
+    expect([(await restore(bucket)).orders, listKeys(bucket, 'full').length]).toEqual([10, 1])
+    await cluster.poll('all are healthy', () =>
+      cluster.hosts.every(({ api }) => api.cluster.view().condition.state === 'well'),
+    )
+  },
+)
+
+test('a bucket that is down does not keep erased data in the log, and gets a full backup afterward', async () => {
+  const { cluster, bucket } = await startShop(3)
+  const { api } = cluster.primary!
+  const { id, createdAt } = await sellAndCopy(cluster, email)
+  bucket.findFault = () => 'down'
+  await cluster.run(api.orders.change(id, { to: 'shipped' }))
+  await cluster.run(api.erasures.erase(email))
+  await cluster.poll('all have purged', () =>
+    cluster.hosts.every(({ stores }) => stores.local.revocations.purgedIndex() > 0),
+  )
+  await sell(cluster)
+  bucket.findFault = () => null
+  await waitForCopy(cluster)
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
+  expect(
+    (await restore(bucket, { toMs: Date.parse(createdAt) })).shop.orders.get(id)?.contact,
+  ).toBeUndefined()
+  await expect(restore(bucket, { toMs: Date.parse(createdAt) + 5_000 })).rejects.toThrow('the log has a gap')
+})
+
+test('erased data leaves the bucket of a quiet shop within keep + 2 intervals', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 20_000, keep: 5 })
+  const { api } = cluster.primary!
+  await cluster.run(api.orders.change((await sell(cluster, email)).id, { to: 'shipped' }))
+  await cluster.runFor(25_000)
+  expect(findText(bucket, email).join()).toMatch(/\/log\/.*\/part\//)
+  await cluster.run(api.erasures.erase(email))
+  await cluster.runFor(7 * 20_000)
+  expect(findText(bucket, email)).toEqual([])
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
+})
+
+test('retention keeps the newest backups with their log and images, and no foreign object is touched', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 10_000, keep: 2 })
+  await bucket.put('shops/notes.txt', Buffer.from('mine'))
+  const first = await addPoster(cluster)
+  await cluster.runFor(15_000)
+  const second = await addPoster(cluster)
+  await cluster.run(cluster.primary!.parts.imageInventory.delete(first))
+  const counts: number[] = []
+  for (let count = 0; count < 4; count += 1) {
+    await sell(cluster)
+    await cluster.runFor(11_000)
+    counts.push(listKeys(bucket, 'images').length)
+  }
+  await cluster.runFor(15_000)
+  expect(counts).toEqual([2, 1, 1, 1])
+  expect(bucket.writes.filter((write) => write.includes(second))).toHaveLength(1)
+  expect(['full', 'part', 'log'].map((kind) => listKeys(bucket, kind).length)).toEqual([2, 2, 1])
+  expect([
+    bucket.objects.has('shops/notes.txt'),
+    (await restore(bucket, { checksAll: true })).orders,
+  ]).toEqual([true, 4])
+})
+
+test.each(['log', 'part', 'full', 'images'])(
+  'objects deleted from %s/ are replaced, even by an idle shop',
+  async (kind) => {
+    const { cluster, bucket } = await startShop(1)
+    await addPoster(cluster)
+    await sellAndCopy(cluster)
+    await cluster.runFor(2_000)
+    for (const key of listKeys(bucket, kind)) await bucket.delete(key)
+    await cluster.runFor(610_000)
+    expect(await restore(bucket, { checksAll: true })).toMatchObject({ orders: 1, images: 1 })
+  },
+)
+
+test('a large backup goes in parts, and a failed part is sent again under a new key', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 20_000, keep: 1 })
+  for (let count = 0; count < 100; count += 1)
+    await cluster.changeCatalog(
+      replace(`p${count}`, {
+        description: cluster.random.bytes(30_000).toBase64(),
+        variants: [variant(`P${count}`)],
+      }),
+    )
+  let parts = 0
+  bucket.findFault = (_node, key) => (key.includes('/part/') && ++parts === 2 ? 'unanswered' : null)
+  await cluster.runFor(30_000)
+  expect([listKeys(bucket, 'part').length > 2, listKeys(bucket, 'log')]).toEqual([true, []])
+  expect((await restore(bucket, { checksAll: true })).catalogVersion).toBe(101)
+})
+
+test('another shop with the same URL writes nothing, and says why', async () => {
+  const { bucket } = await startShop(1)
+  const writes = [...bucket.writes]
+  const other = await stockedCluster(3, { seed: 2, backup: { bucket, everyMs: 1_000, keep: 1 } })
+  await addPoster(other)
+  await other.runFor(20_000)
+  expect(bucket.writes).toEqual(writes)
+  expect(other.primary!.api.cluster.view().condition.remedy).toContain('holds another shop')
+})
+
+test('a single host that starts from an old copy of its disk does not mix its log into the bucket', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const host = cluster.primary!
+  const copy = host.stores.serialize()
+  for (let count = 0; count < 3; count += 1) await sellAndCopy(cluster)
+  const writes = [...bucket.writes]
+  host.kill()
+  host.restore(copy)
+  host.start()
+  for (let count = 0; count < 8; count += 1) {
+    await cluster.runFor(5_000)
+    await sell(cluster)
+  }
+  expect(bucket.writes).toEqual(writes)
+  expect(host.api.cluster.view().backup?.error).toContain('an old copy')
+})

@@ -1,0 +1,67 @@
+/** Mutants whose bucket holds something other than a prefix of the committed log, with their scenarios. */
+
+import * as bucketContext from '../../../node/shop/backup/bucket/context.ts'
+import { attachBucket, isCopied } from '../../fixtures/buckets.ts'
+import { BucketChecker } from '../checkers/bucket-checks.ts'
+import { SimBucket } from '../machines/bucket.ts'
+import { mutate } from './mutations.ts'
+import { variant, type Mutant, type Scenario, type ScriptedSimulation } from './simulation.ts'
+
+/** Longer than the interval of segments, and than the retries of an upload. */
+const shippingMs = 6_000
+
+/** Restarts the cluster with a bucket, and waits for the first full backup. */
+async function startBackups(simulation: ScriptedSimulation) {
+  const { cluster, watch } = simulation
+  const bucket = new SimBucket()
+  attachBucket(cluster, { bucket })
+  await simulation.cutPowerAndRestart()
+  await simulation.poll('the bucket has a full backup', () => isCopied(cluster))
+  simulation.client.target = simulation.primary
+  return { bucket, checker: new BucketChecker(cluster, watch, bucket) }
+}
+
+/** A primary that reaches only the bucket appends an entry, which its successor replaces. */
+const isolatedWriter: Scenario = {
+  async run(simulation) {
+    const { checker } = await startBackups(simulation)
+    const { cluster, primary } = simulation
+    simulation.isolate(primary)
+    void simulation.shop.reprice(variant)
+    await cluster.runFor(shippingMs)
+    await checker.restore()
+    cluster.network.heal()
+    await simulation.settle()
+    await checker.check()
+  },
+}
+
+/** The bucket is down during one change, and back for the next. */
+const outage: Scenario = {
+  async run(simulation) {
+    const { bucket, checker } = await startBackups(simulation)
+    bucket.findFault = () => 'down'
+    await simulation.reprice(variant)
+    await simulation.cluster.runFor(shippingMs)
+    bucket.findFault = () => null
+    await simulation.reprice(variant)
+    await checker.check()
+  },
+}
+
+/** Mutants that break P24. */
+export const bucketMutants: readonly Mutant[] = [
+  {
+    name: 'the writer ships entries that are not committed',
+    scenario: isolatedWriter,
+    violation:
+      /P24: a restore (has entry \d+, which is not committed|.* differs from the committed log)|P24: replaying/,
+    apply: () => mutate(bucketContext, 'findEndIndex', (_find, { log }) => log.lastIndex()),
+  },
+  {
+    name: 'a failed upload counts as shipped',
+    scenario: outage,
+    violation: /P24: entry \d+ is reported as copied/,
+    apply: () => mutate(bucketContext, 'upload', (upload, ...values) => upload(...values).catch(() => '')),
+  },
+]

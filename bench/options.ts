@@ -18,13 +18,13 @@ const names = [...scenarios.keys()]
 
 /** The help text of `npm run bench`. */
 export const usage = `usage: npm run bench -- --against COMMIT [SCENARIO…]
-       npm run bench -- flash-sale
+       npm run bench -- flash-sale|backup
        npm run bench -- large
 
 Measures this tree and another side by side, and updates the tables of docs/measurements.md.
 Scenarios (default all): ${names.join(', ')}
 
-Without --against, flash-sale measures only this tree, and implies --print-only.
+Without --against, flash-sale and backup measure only this tree, and imply --print-only.
 
 large measures only this tree, on a shop with a million orders.
 Its phases: ${Object.keys(phases).join(', ')}

@@ -1,4 +1,5 @@
 import type { Scenario } from './scenario.ts'
+import { backup } from './scenarios/backup.ts'
 import { catalog } from './scenarios/catalog.ts'
 import { failover } from './scenarios/failover.ts'
 import { flashSale } from './scenarios/flash-sale.ts'
@@ -16,6 +17,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map(
   Object.entries({
     additions,
     orders,
+    backup,
     'flash-sale': flashSale,
     reads,
     rest,

@@ -128,6 +128,23 @@ groups:
           summary: 'Less than 10% of the disk of {{ $labels.instance }} is free. Free up space.'
           runbook: docs/operating.md#a-full-disk
 
+      # Not souk_backup_copy_age_seconds, which also grows while the shop is idle.
+      - alert: SoukBackupBehind
+        expr: souk_backup_lag_seconds > 10
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Changes have not reached the backup bucket for {{ $value | humanizeDuration }}. souk status says why.'
+          runbook: docs/operating.md#when-the-bucket-fails
+
+      - alert: SoukBackupFails
+        expr: souk_backup_failing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The backup bucket refuses requests or is unreachable. souk status shows the cause and the age of the newest copy.'
+          runbook: docs/operating.md#when-the-bucket-fails
+
       - alert: SoukBackupOld
         expr: souk_backup_age_seconds / souk_backup_interval_seconds > 2
         for: 5m

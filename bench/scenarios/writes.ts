@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Cluster } from '../cluster.ts'
+import type { Cluster, Load } from '../cluster.ts'
 import { getHeader } from '../http.ts'
 import { defineScenario, noise, type Bound, type Run } from '../scenario.ts'
 import { addLamp, checkCart, createGuests, createOrder, cycle, type Guest } from '../shop.ts'
@@ -59,23 +59,31 @@ export const additions = defineScenario({
     }),
 })
 
+/** Fills carts, and measures `count` orders after `warmUp` others. */
+export async function measureOrders(
+  run: Run,
+  cluster: Cluster,
+  { warmUp, count }: { warmUp: number; count: number },
+): Promise<Load> {
+  const guests = await createGuests(cluster, warmUp + count)
+  const order = async (number: number): Promise<void> => {
+    const guest = cycle(guests, number)
+    await cluster.http.expect(201, cluster.randomUrl(), '/api/orders', createOrder(guest))
+    guest.quantity = 0
+  }
+  await cluster.measure({ count: warmUp + count }, (number) => addLamp(cluster, guests, number))
+  await cluster.measure({ count: warmUp }, order)
+  const load = await cluster.measure({ count }, (number) => order(warmUp + number))
+  await settleAndCheck(run, cluster, guests)
+  return load
+}
+
 /** Orders of carts with one entry, through random nodes. */
 export const orders = defineScenario({
   cluster: { nodes: 3 },
   figures: createFigures({ perSecond: { min: 2.2 }, cpuMs: { max: 0.45 }, p99Ms: { max: 0.6 } }),
   run: (run) =>
-    run.alternate(rounds, async (cluster) => {
-      const count = run.scale(2_500)
-      const guests = await createGuests(cluster, 2 * count)
-      const order = async (number: number): Promise<void> => {
-        const guest = cycle(guests, number)
-        await cluster.http.expect(201, cluster.randomUrl(), '/api/orders', createOrder(guest))
-        guest.quantity = 0
-      }
-      await cluster.measure({ count: 2 * count }, (number) => addLamp(cluster, guests, number))
-      await cluster.measure({ count }, order)
-      const load = await cluster.measure({ count }, (number) => order(count + number))
-      await settleAndCheck(run, cluster, guests)
-      return load
-    }),
+    run.alternate(rounds, (cluster) =>
+      measureOrders(run, cluster, { warmUp: run.scale(2_500), count: run.scale(2_500) }),
+    ),
 })

@@ -1,4 +1,5 @@
 import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
+import { formatDuration } from '../../node/util/format-duration.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'
@@ -40,6 +41,13 @@ function formatCertificate({ certificate }: ClusterView): string {
   return `\nThe certificate for ${names.join(', ')} is valid until ${expiresAt?.slice(0, 10)}${renewal}.`
 }
 
+function formatBackup({ backup }: ClusterView): string {
+  if (!backup || backup.isBehind) return ''
+  if (backup.ageMs === null) return '\nNo copy in the bucket is known yet.'
+  const state = backup.lagMs === 0 ? 'nothing has changed since' : 'newer changes are on their way'
+  return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
+}
+
 function hasOnlyUnavailableData({ condition: { troubles } }: ClusterView): boolean {
   return troubles.length === 1 && troubles[0]?.kind === 'unavailable'
 }
@@ -79,6 +87,6 @@ export const command = defineCommand({
   async run({ flags }) {
     const client = ClusterClient.fromFlags(flags)
     const view = flags.wait === null ? await client.fetchStatus() : await waitUntilHealthy(client, flags.wait)
-    return { json: view, text: formatStatus(view) + formatCertificate(view) }
+    return { json: view, text: formatStatus(view) + formatCertificate(view) + formatBackup(view) }
   },
 })

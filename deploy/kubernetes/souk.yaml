@@ -69,6 +69,8 @@ spec:
       containers:
         - name: souk
           image: example.com/souk:1.0.0
+          # The bucket for continuous backup, and its key. Without this secret, the shop has no backup.
+          envFrom: [{ secretRef: { name: souk-backup, optional: true } }]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }

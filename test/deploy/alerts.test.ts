@@ -20,6 +20,7 @@ import { needs, program } from '../harness/requirements.ts'
 import { placeGuestOrder } from '../http/admin/admin-client.ts'
 import { page } from '../node/shop/payments/stripe-shop.ts'
 import { root } from '../repository/sources.ts'
+import { SimBucket } from '../sim/machines/bucket.ts'
 import type { Host } from '../sim/machines/host.ts'
 import { wallStartMs } from '../sim/machines/scheduler.ts'
 import {
@@ -44,19 +45,23 @@ const rules = groups.flatMap((group) => group.rules)
 /** Starts a shop whose first node takes scheduled backups. */
 const startWatched = async (): Promise<TestShop> => {
   const place = new BackupDisk()
+  const bucket = new SimBucket()
   const stripe = new StripeConnection()
   const shop = await stockedShop({
     nodes: 3,
     https: () => withOwnCertificate({ notAfterMs: wallStartMs + 90 * dayMs }),
     stripe: stripe.gateway,
+    backup: { bucket },
     schedules: [{ everyMs: 20_000, keep: 1, storage: place }],
   })
   await vi.waitFor(() => expect(place.files.length).toBe(1), waitMs)
+  buckets.set(shop, bucket)
   backupDisks.set(shop, place)
   stripes.set(shop, stripe)
   return shop
 }
 const backupDisks = new WeakMap<TestShop, BackupDisk>()
+const buckets = new WeakMap<TestShop, SimBucket>()
 const stripes = new WeakMap<TestShop, StripeConnection>()
 
 /** Virtual time runs twenty times as fast as real time. */
@@ -102,6 +107,11 @@ async function referToLostImage({ cluster }: TestShop): Promise<void> {
   await cluster
     .host('n1')
     .api.catalog.change([replace('poster', { images, variants: [variant('POSTER', 100)] })], 'test')
+}
+
+async function fillBucket(shop: TestShop): Promise<void> {
+  buckets.get(shop)!.findFault = () => 'full'
+  await changeCatalog(shop.cluster.host('n2'))
 }
 
 const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
@@ -159,6 +169,8 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     response.reject(new Error('enough'))
     await Promise.all(waiting)
   },
+  SoukBackupBehind: fillBucket,
+  SoukBackupFails: fillBucket,
   SoukBackupOld: (shop) => Object.assign(backupDisks.get(shop) as BackupDisk, { isFull: true }),
   SoukWebhookFails: async (shop) => {
     const { webhooks } = shop.app.node

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
 import { root } from '../repository/sources.ts'
+import { SimBucket } from '../sim/machines/bucket.ts'
 import { isTrue, select, parseSelectors, parseSeries, type Series } from './prometheus.ts'
 
 type Panel = {
@@ -16,7 +17,8 @@ const { panels } = JSON.parse(readFileSync(join(root, 'deploy/grafana.json'), 'u
 const targetLabels = new Set(['job', 'instance'])
 
 test('deploy/grafana.json uses only metrics and labels that a node exports', async () => {
-  const { app } = await stockedShop()
+  const { app } = await stockedShop({ backup: { bucket: new SimBucket() } })
+  await expect.poll(() => app.node.cluster.view().backup?.copiedAt, { timeout: 30_000 }).toBeTruthy()
   await guest(app)
   const series = parseSeries((await fetchFrom(app, '/metrics')).text)
   const unknown = panels.flatMap(({ title, targets = [] }) =>

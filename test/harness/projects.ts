@@ -55,7 +55,7 @@ const projects: readonly Project[] = [
       'node/core/homes/{balance,scale-out}.test.ts',
       'node/core/log/wrong-clocks.test.ts',
       'node/core/state/{consistency-check,damage,snapshot-crashes,snapshots}.test.ts',
-      'node/shop/backup/bucket-{restore,writer}.test.ts',
+      'node/shop/backup/bucket-writer.test.ts',
       'node/shop/carts/{complete,corruption,peers,slow-disk,stream}.test.ts',
       'node/shop/catalog/{large-products,pull}.test.ts',
       'node/shop/monitoring/{events,health-monitor}.test.ts',

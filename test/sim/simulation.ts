@@ -241,7 +241,7 @@ class Simulation {
       this.manager.run(shouldContinue),
       this.owner.run(shouldContinue),
       this.backups.run(shouldContinue),
-      this.bucket?.run(shouldContinue),
+      this.bucket?.run(shouldContinue) ?? Promise.resolve(),
       this.consumers.run(shouldContinue),
       this.mailboxes.run(shouldContinue),
       this.cashier.run(shouldContinue),

@@ -188,9 +188,9 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
       </li>`,
     )
   problems.push(...deliveryProblems(dashboard))
-  // The health line shows only the worst problem, and a host that is down would hide the renewal that it prevents.
+  // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
   for (const { kind, sentence, remedy } of condition.troubles.slice(1))
-    if (kind === 'certificate')
+    if (kind === 'certificate' || kind === 'backup-behind')
       problems.unshift(html`<li><a href="/cluster">${sentence}</a> ${remedy ?? ''}</li>`)
   // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
   const isHealthHidden = problems.length > 0 && condition.state === 'well'

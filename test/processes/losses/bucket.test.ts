@@ -1,10 +1,11 @@
 /** Continuous backup of real processes to real S3 servers. */
 
 import { randomBytes } from 'node:crypto'
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import sharp from 'sharp'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
 import { checkBucket } from '../../../node/process/backup-target.ts'
 import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
 import { forEachConcurrently } from '../../../node/shop/backup/bucket/port.ts'
@@ -15,6 +16,8 @@ import { s3Kinds, s3Program, startS3Server, type S3Server } from '../../fixtures
 import { souk } from '../../fixtures/souk.ts'
 import { temporaryDirectory } from '../../fixtures/stores.ts'
 import { needs } from '../../harness/requirements.ts'
+import { runProgram } from '../../harness/run-program.ts'
+import { root } from '../../repository/sources.ts'
 import { ApiClient } from '../api-client.ts'
 import { ApiShopper } from '../shopper.ts'
 
@@ -60,7 +63,7 @@ async function wipe(cluster: TestCluster): Promise<void> {
 }
 
 for (const kind of s3Kinds)
-  describe(kind, needs(s3Program(kind)), () => {
+  describe(`with ${kind}`, needs(s3Program(kind)), () => {
     let server: S3Server
     beforeAll(async () => void (server = await startS3Server(kind)))
     afterAll(() => server.stop())
@@ -70,6 +73,24 @@ for (const kind of s3Kinds)
       SOUK_S3_ENDPOINT: server.endpoint,
       SOUK_S3_CREDENTIALS_FILE: credentialsFile,
     })
+
+    /** Runs the container's command of a Kubernetes manifest, with the variables of the guide's secret. */
+    const runJob = (name: string, url: string, data: string) => {
+      const manifest = readFileSync(join(root, `deploy/kubernetes/${name}.yaml`), 'utf8')
+      const args = /args: (.*)/
+        .exec(manifest)![1]!
+        .replace('$(SOUK_BACKUP_TO)', url)
+        .replace('/var/lib/souk', data)
+      const secret = {
+        SOUK_BACKUP_TO: url,
+        SOUK_S3_ENDPOINT: server.endpoint,
+        AWS_ACCESS_KEY_ID: server.credentials.accessKeyId,
+        AWS_SECRET_ACCESS_KEY: server.credentials.secretAccessKey,
+      }
+      return runProgram(join(root, 'scripts/souk'), parse(args) as string[], {
+        env: { ...process.env, ...secret },
+      })
+    }
 
     test('lists more than a page of nested keys, and only those of its prefix', async () => {
       const bucket = server.open('many')
@@ -117,13 +138,13 @@ for (const kind of s3Kinds)
         for (let disasters = 0; disasters < 2; disasters += 1) {
           numbers.push(await sell(cluster, api))
           await wipe(cluster)
-          expect(await restore()).toMatchObject({ code: 0, stderr: '' })
+          expect(await runJob('restore', env.SOUK_BACKUP_TO, data)).toMatchObject({ code: 0, stderr: '' })
           await cluster.command('up')
           expect(await listNumbers(cluster, api)).toEqual(numbers.toSorted())
           expect((await fetch(cluster.url('n3', image))).status).toBe(200)
         }
         numbers.push(await sell(cluster, api))
-        const verified = await souk('backup', 'verify', '--backup-to', env.SOUK_BACKUP_TO, ...server.args)
+        const verified = await runJob('verify', env.SOUK_BACKUP_TO, data)
         expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('orders: 4') })
         expect((await listBucket(server.open('twice'))).images).toHaveLength(1)
 

@@ -1,10 +1,13 @@
 /** P24: a restore from the bucket yields a prefix of the committed log. */
 
 import { hash } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import type { LogEntry } from '../../../node/core/raft/types.ts'
 import { Applier } from '../../../node/core/state/applier.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import { select } from '../../../node/core/state/layout.ts'
 import { listBucket } from '../../../node/shop/backup/bucket/keys.ts'
+import { decodeObject, entrySchema } from '../../../node/shop/backup/bucket/objects.ts'
 import { BucketReader } from '../../../node/shop/backup/bucket/reader.ts'
 import { replayTimeline } from '../../../node/shop/bucket-replay.ts'
 import { application } from '../../../node/shop/modules.ts'
@@ -44,13 +47,15 @@ export class BucketChecker {
   readonly #cluster: Cluster
   readonly #invariants: InvariantChecker
   readonly #bucket: SimBucket
+  readonly #shipped: LogEntry[] = []
   readonly #restores: { readonly index: number; readonly hashes: Hashes }[] = []
 
   constructor(cluster: Cluster, invariants: InvariantChecker, bucket: SimBucket) {
     this.#cluster = cluster
     this.#invariants = invariants
     this.#bucket = bucket
-    bucket.onPut = (key) => {
+    bucket.onPut = (key, bytes) => {
+      if (key.includes('/log/')) this.#shipped.push(...decodeObject(bytes, entrySchema))
       if (bucket.objects.has(key)) cluster.violation(`P24: ${key} is overwritten`)
     }
   }
@@ -104,7 +109,8 @@ export class BucketChecker {
     const ignore = (): void => undefined
     const logger = { debug: ignore, info: ignore, warn: ignore, error: ignore }
     const applier = new Applier({ commands: application.commands, log, shop, logger, metrics: new Metrics() })
-    log.persist({ hardState: null, truncateFrom: null, append: this.#invariants.listCommitted() })
+    const committed = this.#invariants.listCommitted()
+    log.persist({ hardState: null, truncateFrom: null, append: committed })
     for (const { index, hashes } of this.#restores.toSorted((one, other) => one.index - other.index)) {
       while (applier.applyNext(index).length > 0);
       const expected = hashTables(reference)
@@ -114,5 +120,10 @@ export class BucketChecker {
           `P24: a restore through entry ${index} differs from the committed log in ${different.join(', ')}`,
         )
     }
+    const wrong = this.#shipped.find(
+      (entry) => !isDeepStrictEqual(entry, entrySchema.safeParse(committed[entry.index - 1]).data),
+    )
+    if (wrong !== undefined)
+      cluster.violation(`P24: entry ${wrong.index} of term ${wrong.term} was shipped, but not committed`)
   }
 }

@@ -21,11 +21,12 @@ async function startBackups(simulation: ScriptedSimulation) {
   return { bucket, checker: new BucketChecker(cluster, watch, bucket) }
 }
 
-/** A primary that reaches only the bucket appends an entry, which its successor replaces. */
+/** An isolated primary, which alone reaches the bucket, appends an entry, which its successor replaces. */
 const isolatedWriter: Scenario = {
   async run(simulation) {
-    const { checker } = await startBackups(simulation)
+    const { bucket, checker } = await startBackups(simulation)
     const { cluster, primary } = simulation
+    bucket.findFault = (node) => (node === primary.name ? null : 'down')
     simulation.isolate(primary)
     void simulation.shop.reprice(variant)
     await cluster.runFor(shippingMs)

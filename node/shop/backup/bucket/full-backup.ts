@@ -1,11 +1,12 @@
 import { getTrustedMs } from '../../../core/log/calendar.ts'
 import type { SnapshotMetadata } from '../../../core/state/snapshots/copy.ts'
-import { ignoreExpected } from '../../../util/errors.ts'
+import { SoukError, ignoreExpected } from '../../../util/errors.ts'
 import { joinPieces } from '../file.ts'
 import { getTimelineId, upload, type BucketContext } from './context.ts'
 import type { ImageShipper } from './image-shipper.ts'
 import { formatStem } from './keys.ts'
 import { forEachConcurrently } from './port.ts'
+import { uploadMsMax } from './retention.ts'
 
 /** Hashing a part of this size takes about 10 ms. */
 const partSizeBytesMin = 2 * 1024 * 1024
@@ -27,6 +28,8 @@ export async function uploadFullBackup(context: BucketContext, imageShipper: Ima
     for await (const bytes of joinPieces(backups.takeBase(snapshot.resolve), partSizeBytesMin)) {
       keys.push(await upload(context, formatStem(id, 'part', { ...start, number: keys.length }), bytes))
       sizeBytes += bytes.byteLength
+      if (clock.monotonicMs() - beganMs > uploadMsMax)
+        throw new SoukError('too-slow', 'the bucket is too slow for a full backup')
     }
   } catch (error) {
     // The parts may be what fills the bucket. If this fails too, retention deletes them.

@@ -39,6 +39,10 @@ export class ImageShipper {
     await imageInventory.load()
     if (this.#isRescanDue) this.#cursor = null
     this.#isRescanDue = false
+    if (this.#cursor === imageInventory.cursor()) return
+    progress.imagesSinceMs = clock.monotonicMs()
+    using cleanup = new DisposableStack()
+    cleanup.defer(() => void (progress.imagesSinceMs = Infinity))
     while (this.#cursor !== imageInventory.cursor()) {
       const page = imageInventory.page(this.#cursor)
       await forEachConcurrently(new Set(page.images.map(({ name }) => name)), async (name) => {

@@ -50,6 +50,8 @@ export class BucketProgress {
   cartsChangedAtMs = 0
   /** Monotonic time at which the running upload of a segment began. */
   shippingSinceMs = Infinity
+  /** Monotonic time since which images are being uploaded. */
+  imagesSinceMs = Infinity
 
   constructor(core: Core, bucket: Bucket | null) {
     this.#core = core
@@ -179,7 +181,7 @@ export class BucketProgress {
       shippedIndex: this.shippedIndex,
       copied: this.#copied,
       cartsChangedAtMs: this.cartsChangedAtMs,
-      lagMs: this.#elapsedMs(this.#waiting[0]?.sinceMs),
+      lagMs: Math.max(this.#elapsedMs(this.#waiting[0]?.sinceMs), this.#elapsedMs(this.imagesSinceMs)),
       isSlow: this.#elapsedMs(this.shippingSinceMs) > slowAfterMs,
       canWrite:
         this.#core.raftDriver.halted === null && this.#failures.keys().every((task) => task === 'retention'),

@@ -1,8 +1,13 @@
 /** Decides from a listing what can be restored, and what may be deleted. */
 
-import type { LogIndex } from '../../../util/ids.ts'
+import { dayMs, type LogIndex } from '../../../util/ids.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'
+
+/** The most segments that are kept, which bounds the writer's listing. A shop that never rests writes 43,200 a day. */
+export const segmentsMax = 50_000
+/** How long the upload of a full backup may take. Parts without a manifest are deleted after twice this time. */
+export const uploadMsMax = dayMs / 2
 
 /** A point in a shop's history. */
 export type Position = { readonly index: LogIndex; readonly atMs: number }
@@ -76,9 +81,13 @@ export function findExpired({
     ...superseded,
     // Parts without a manifest may belong to an upload in progress.
     ...own.part.filter(
-      ({ upload, index }) => supersededUploads.has(upload) || (!uploads.has(upload) && index < oldest.index),
+      ({ upload, index, atMs }) =>
+        supersededUploads.has(upload) ||
+        (!uploads.has(upload) && index <= newest.index && nowMs - atMs > 2 * uploadMsMax),
     ),
-    ...own.log.filter(({ through }) => through <= oldest.index),
+    ...own.log.filter(
+      ({ through }, position) => through <= (own.log.length - position > segmentsMax ? newest : oldest).index,
+    ),
     ...own.erased.filter(({ through }) => others.length === 0 && through <= oldest.index),
     ...replaced.flatMap(listObjects),
   ])

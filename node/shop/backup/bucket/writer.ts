@@ -17,7 +17,7 @@ import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { forEachConcurrently } from './port.ts'
 import type { Task } from './progress.ts'
-import { findDuplicateImages, findExpired, findReach, listCompleteBackups } from './retention.ts'
+import { findDuplicateImages, findExpired, findReach, listCompleteBackups, segmentsMax } from './retention.ts'
 
 const tickMs = 1_000
 /** Providers charge per request, so segments begin at every second tick at most. */
@@ -46,7 +46,7 @@ export class BucketWriter {
   readonly #images: ImageShipper
   /** `nextMs` is the monotonic time before which a task does not start, and Infinity while it runs. */
   readonly #runs = new Map<Task, { nextMs: number; failures: number }>()
-  /** What the last listing showed. `base` is the newest full backup, or null if none leads to the end of the shipped log. */
+  /** What the last listing showed. `base` is the newest full backup, or null if a new one is needed at once. */
   #listed: { readonly atMs: number; readonly base: Stored<'full'> | null } | null = null
   #unpruned: ShopListing | null = null
   /** A listing that began before this monotonic time is out of date. */
@@ -101,13 +101,13 @@ export class BucketWriter {
       },
       (error: unknown) => {
         run.nextMs = -Infinity
-        // A missing primary is reported elsewhere.
-        if (clock.isStopped || (isSoukError(error) && error.code === 'no-primary')) return
+        // A missing primary and a lagging voter are reported elsewhere.
+        if (clock.isStopped || (isSoukError(error) && ['no-primary', 'behind'].includes(error.code))) return
         run.failures += 1
         const range = { minMs: tickMs / 2, maxMs: retryDelaysMsMax[task] }
         run.nextMs = clock.monotonicMs() + backoffMs(run.failures, random.next(), range)
-        // Another voter takes over meanwhile, and its uploads need not be repeated.
-        if (task === 'full' || task === 'images') this.#outdatedAtMs = clock.monotonicMs()
+        // A listing tells whether the bucket can be reached at all, and whether another voter has taken the backup meanwhile.
+        if (task === 'full' || run.failures === 1) this.#outdatedAtMs = clock.monotonicMs()
         metrics.add('backup_errors_total')
         const reason = error instanceof Error ? error.message : String(error)
         if (progress.setFailure(task, reason))
@@ -149,7 +149,8 @@ export class BucketWriter {
     await this.#images.adopt(listing.images, atMs)
     const isIntact =
       reach !== null && reach.index >= expectedIndex && newest?.upload === own.full.at(-1)?.upload
-    this.#listed = { atMs, base: isIntact ? newest! : null }
+    const isLogTooLong = (own.log.at(-segmentsMax)?.from ?? 0) > (newest?.index ?? 0)
+    this.#listed = { atMs, base: isIntact && !isLogTooLong ? newest! : null }
     this.#unpruned = listing
   }
 

@@ -24,7 +24,7 @@ import {
 } from './bucket-shop.ts'
 
 const email = 'ada@example.test'
-const at = ({ createdAt }: OrderRecord) => ({ toMs: Date.parse(createdAt) })
+const at = ({ history }: OrderRecord) => ({ toMs: Date.parse(history.at(-1)!.at) })
 const toNumbers = (lines: readonly string[]) => lines.map((line) => line.split(' ')[0])
 
 test('--to ends at any order, within a segment and across full backups, and lists the later ones', async () => {
@@ -115,7 +115,7 @@ test.each(['nothing', 'the erasure list', 'the later log'])(
   async (lost) => {
     const { cluster, bucket } = await startShop(1)
     const { api } = cluster.primary!
-    const { user } = await cluster.run(api.users.register({ email, password: 'correct horse', guest: null }))
+    const { user } = await cluster.run(api.users.register({ email, password: 'correct horse' }))
     const orders = [await sell(cluster, email, user.id), await sell(cluster, email)]
     for (const { id } of orders) await cluster.run(api.orders.change(id, { to: 'shipped' }))
     const last = await sellAndCopy(cluster)
@@ -136,6 +136,19 @@ test.each(['nothing', 'the erasure list', 'the later log'])(
     ])
   },
 )
+
+test('an erased contact stays erased if its order was still open at that time', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const { api } = cluster.primary!
+  const [shipped, open] = [await sell(cluster, email), await sellAndCopy(cluster, email)]
+  await cluster.run(api.orders.change(shipped.id, { to: 'shipped' }))
+  await cluster.run(api.erasures.erase(email))
+  await waitForCopy(cluster)
+  const restored = await bootFromBucket({ bucket }, 30_000, at(open))
+  const { orders } = restored.primary!.stores.shop
+  expect([orders.get(shipped.id)?.status, orders.get(shipped.id)?.contact]).toEqual(['placed', undefined])
+  expect(orders.get(open.id)).toMatchObject({ erasure: 'pending', contact: { email } })
+})
 
 test('the newest restore is the shop, --to reaches each history, and the old ones expire', async () => {
   const { cluster, bucket } = await startShop(1)

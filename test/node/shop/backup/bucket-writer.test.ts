@@ -108,7 +108,8 @@ test.each(['down', 'hung', 'full'] as const)(
 test('a bucket that is down does not keep erased data in the log, and gets a full backup afterward', async () => {
   const { cluster, bucket } = await startShop(3)
   const { api } = cluster.primary!
-  const { id, createdAt } = await sellAndCopy(cluster, email)
+  const { id, history } = await sellAndCopy(cluster, email)
+  const toMs = Date.parse(history.at(-1)!.at)
   bucket.findFault = () => 'down'
   await cluster.run(api.orders.change(id, { to: 'shipped' }))
   await cluster.run(api.erasures.erase(email))
@@ -119,10 +120,8 @@ test('a bucket that is down does not keep erased data in the log, and gets a ful
   bucket.findFault = () => null
   await waitForCopy(cluster)
   expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
-  expect(
-    (await restore(bucket, { toMs: Date.parse(createdAt) })).shop.orders.get(id)?.contact,
-  ).toBeUndefined()
-  await expect(restore(bucket, { toMs: Date.parse(createdAt) + 5_000 })).rejects.toThrow('the log has a gap')
+  expect((await restore(bucket, { toMs })).shop.orders.get(id)!.contact).toBeUndefined()
+  await expect(restore(bucket, { toMs: toMs + 5_000 })).rejects.toThrow('the log has a gap')
 })
 
 test('erased data leaves the bucket of a quiet shop within keep + 2 intervals', async () => {

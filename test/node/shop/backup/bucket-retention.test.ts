@@ -1,0 +1,57 @@
+/** The rules of retention that take too long to reach in a cluster. */
+
+import { expect, test } from 'vitest'
+import { createEmptyTimeline, type StoredTimeline } from '../../../../node/shop/backup/bucket/keys.ts'
+import { findExpired, segmentsMax } from '../../../../node/shop/backup/bucket/retention.ts'
+import { dayMs, hourMs } from '../../../../node/util/ids.ts'
+import { clusterId } from '../../../fixtures/stores.ts'
+
+/** Returns a timeline with a full backup at each of these log indexes, which are also their times. */
+function createTimeline(...indexes: number[]): StoredTimeline {
+  const timeline = createEmptyTimeline({ origin: clusterId, cluster: clusterId })
+  for (const index of indexes) {
+    const common = { isWhole: true, index, atMs: index, upload: index }
+    timeline.part.push({ ...common, key: `part ${index}`, number: 0 })
+    timeline.full.push({
+      ...common,
+      key: `full ${index}`,
+      parts: 1,
+      changedIndex: index,
+      changedAtMs: index,
+      erasedIndex: 0,
+    })
+  }
+  return timeline
+}
+
+function listExpired(own: StoredTimeline, more: Partial<Parameters<typeof findExpired>[0]> = {}): string[] {
+  const input = { own, others: [], hasSibling: false, keep: 1, everyMs: hourMs, nowMs: 2 * hourMs, ...more }
+  return Array.from(findExpired(input), ({ key }) => key)
+}
+
+test('parts without a manifest stay for as long as their writer may complete them', () => {
+  const own = createTimeline(1, 2)
+  own.full.shift()
+  expect([listExpired(own), listExpired(own, { nowMs: 2 * dayMs })]).toEqual([[], ['part 1']])
+})
+
+test('a backup that lacks a part replaces no other', () => {
+  const own = createTimeline(1, 2)
+  own.part.pop()
+  expect(listExpired(own)).toEqual([])
+})
+
+test('segments beyond the limit are deleted, but none after the newest full backup', () => {
+  const own = createTimeline(1, 3)
+  for (let from = 2; from < segmentsMax + 10; from += 1)
+    own.log.push({ key: `log ${from}`, isWhole: true, from, through: from, atMs: from, lastCrc: 0 })
+  expect(listExpired(own, { keep: 2 })).toEqual(['log 2', 'log 3'])
+})
+
+test('another timeline stays while it runs, or is newer, or this one has no backup', () => {
+  const others = [createTimeline(2)]
+  expect(listExpired(createTimeline(3), { others })).toEqual(['full 2', 'part 2'])
+  expect(listExpired(createTimeline(3), { others, hasSibling: true })).toEqual([])
+  expect(listExpired(createTimeline(1), { others })).toEqual([])
+  expect(listExpired(createTimeline(), { others })).toEqual([])
+})

@@ -17,7 +17,7 @@ import { findStatements, unknownPart } from './statements.ts'
 
 /** Files that run in a snapshot or integrity thread, or while the node serves no requests. */
 const offTheEventLoop =
-  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|restore|open|integrity-thread|free-pages)\.ts$/
+  /schema\.ts$|\/snapshots\/(copy|jobs|public-rows)\.ts$|\/(recover|recovery|(bucket-)?restore|open|integrity-thread|free-pages)\.ts$/
 /** Tables with a small fixed bound on their rows. */
 const smallTables =
   /^SCAN (sqlite_schema|migrations|node|incarnations|peer_incarnations|members|removed_members|settings|outbox|catalog_versions)\b/

@@ -66,6 +66,7 @@ test('the replicated modules use Unicode tables only where another version of th
       'node/shop/orders/order-search.ts',
     ],
     'only ASCII letters are converted': [
+      'node/process/s3-credentials.ts',
       'node/process/stripe.ts',
       'node/shop/discounts/discounts-table.ts',
       'node/shop/invoices/invoices-table.ts',

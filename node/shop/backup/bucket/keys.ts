@@ -26,7 +26,7 @@ const fieldNames = {
 type Kind = keyof typeof fieldNames
 type Fields<K extends Kind> = Readonly<Record<(typeof fieldNames)[K][number], number>>
 
-/** An object of Souk's. It `isWhole` if it is listed with the size in its key. */
+/** An object of Souk's. It `isWhole` if it has the size in its key. */
 export type StoredObject = { readonly key: string; readonly isWhole: boolean }
 /** An object with the fields of its key. */
 export type Stored<K extends Kind> = StoredObject & Fields<K>
@@ -92,7 +92,10 @@ export async function listBucket(bucket: Bucket): Promise<Listing> {
       string,
       string,
     ]
-    const object = { key, isWhole: sizeBytes === Number(size) }
+    // rclone lists an upload that is in progress, but does not serve it.
+    const storedBytes = sizeBytes === Number(size) ? sizeBytes : (await bucket.get(key))?.byteLength
+    if (storedBytes === undefined) continue
+    const object = { key, isWhole: storedBytes === Number(size) }
     if (name !== undefined) {
       images.push({ ...object, origin, name })
       continue

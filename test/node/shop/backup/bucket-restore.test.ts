@@ -77,6 +77,15 @@ test('every object that is changed, cut short or missing is refused by name', as
   }
 })
 
+test('an upload that is listed but unfinished is no damage', async () => {
+  const { cluster, bucket } = await startShop(1)
+  for (let count = 0; count < 2; count += 1) await sellAndCopy(cluster)
+  const unfinished = listKeys(bucket, 'log').at(-1)!
+  await bucket.put(unfinished, Buffer.of(1))
+  bucket.get = async (key) => (key === unfinished ? null : bucket.objects.get(key)!)
+  expect((await restore(bucket, { checksAll: true })).orders).toBe(1)
+})
+
 test('--allow-incomplete gets past a damaged full backup and a missing image, and verification reads older objects too', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 10_000 })
   await addPoster(cluster)

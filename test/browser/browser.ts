@@ -5,7 +5,8 @@ import { chromium as launcher, type Browser, type BrowserContextOptions, type Pa
 import { findProgram, installCommand, type Requirement } from '../harness/requirements.ts'
 import { startSlowNetwork } from './slow-network.ts'
 
-const executablePath =
+/** The path of the browser. */
+export const executablePath =
   process.env['SOUK_CHROMIUM'] ??
   // The headless shell takes half the CPU time of the full browser.
   findProgram('chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome') ??

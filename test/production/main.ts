@@ -1,0 +1,258 @@
+/** `npm run test:production`: follows docs/production.md on three hosts, and breaks them. Each step builds on the last. */
+
+import assert from 'node:assert/strict'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { setDefaultCACertificates } from 'node:tls'
+import { formatTable } from '../../cli/terminal.ts'
+import { until } from '../fixtures/real-cluster.ts'
+import { listUnreadHeadings, readBlocks } from './guide.ts'
+import type { Host } from './host.ts'
+import { domain, startInternet } from './internet.ts'
+import { sh } from './shell.ts'
+import {
+  confirmedAtMs,
+  launchTrustingBrowser,
+  observe,
+  orderDuring,
+  prepareArrival,
+  prepareBrowsing,
+  prepareOrder,
+  shop,
+} from './shoppers.ts'
+
+const root = join(import.meta.dirname, '../..')
+const versions = ['1.0.0', '1.0.1'] as const
+const lostOrdersMsMax = 10_000
+/** Less than a node takes to stop and start. */
+const upgradeGapMsMax = 5_000
+const stepTimeoutMs = 300_000
+
+await sh('mkdir home; cp "$1/scripts/sample-catalog.csv" "$1/docs/storefront.png" home', root)
+for (const version of versions)
+  await sh(
+    `node "$1/scripts/package/main.ts" --out dist --version ${version} --compression none --no-tarball; mv dist/*.deb home`,
+    root,
+  )
+const internet = await startInternet()
+const { hosts, s3 } = internet
+const [a, b, c] = hosts
+setDefaultCACertificates([internet.root])
+const browser = await launchTrustingBrowser()
+const placeholders = {
+  amd64: await sh('dpkg --print-architecture'),
+  's3://BUCKET': s3.url,
+  'https://s3.example': s3.endpoint,
+  KEY_ID: s3.credentials.accessKeyId,
+  SECRET: s3.credentials.secretAccessKey,
+}
+const waits = [['HOST', 'PLACES AN ORDER', 'OPENS A PAGE', 'ARRIVES', 'OPENS A PAGE WITHOUT SCRIPTS']]
+let passed = 0
+
+const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`
+const onAll = <T>(task: (host: Host) => Promise<T>): Promise<T[]> => Promise.all(hosts.map(task))
+const waitUntilHealthy = () => onAll((host) => host.run('souk status --wait 1m'))
+const readService = (host: Host, property: string) => host.run(`systemctl show --value -p ${property} souk`)
+
+/** Runs a step. If it fails, saves the hosts' logs and ends the run. */
+async function step(name: string, task: () => Promise<void>): Promise<void> {
+  console.log(`\n## ${name} (at ${formatSeconds(performance.now())})`)
+  try {
+    await Promise.race([task(), sleep(stepTimeoutMs).then(() => assert.fail('the step timed out'))])
+    passed += 1
+  } catch (error) {
+    const results = join(root, 'test/results/production')
+    mkdirSync(results, { recursive: true })
+    for (const host of hosts)
+      writeFileSync(
+        join(results, `${host.name}.log`),
+        await host.run('sudo journalctl -o short-precise').catch(String),
+      )
+    console.log(error, `\nThe hosts' logs are in ${results}.\n${passed} passed, 1 failed`)
+    process.exit(1)
+  }
+}
+
+async function follow(host: Host, heading: string, values = {}): Promise<string> {
+  const script = readBlocks(heading, { ...placeholders, ...values })
+  const output = await host.run(script)
+  console.log(
+    `admin@${host.name}$ ${script}${output.replace(/^[^]*(?=Setting up souk)/, '').replaceAll(/^/gm, '    ')}`,
+  )
+  return output
+}
+
+const install = (host: Host, version: string) => follow(host, 'Install', { VERSION: version })
+const saveCredentials = (host: Host) =>
+  host.run(`echo '${readBlocks('Back up to S3', placeholders, 'ini')}' >s3-credentials`)
+
+async function joinOthers(outputOfInit: string): Promise<void> {
+  const token = /sudo souk join (\S+)/.exec(outputOfInit)?.[1]
+  assert(token !== undefined, 'init prints the command for the other hosts')
+  for (const host of [b, c]) await follow(host, 'Join the other hosts', { TOKEN: token })
+}
+
+function waitForHttps({ name, address }: Host): Promise<unknown> {
+  const request = `curl -fsS --max-time 2 --cacert root.pem --resolve ${domain}:443:${address} ${shop}/readyz`
+  return until(`${name} serves HTTPS`, () => sh(request).catch(() => null))
+}
+
+async function readRunningVersion(host: Host): Promise<string | undefined> {
+  const log = await host.run(
+    `sudo journalctl -o cat _SYSTEMD_INVOCATION_ID=${await readService(host, 'InvocationID')}`,
+  )
+  return /"version":"([^"]+)"/.exec(log)?.[1]
+}
+
+/** Returns the confirmed purchases that have no order. @throws If a purchase has two. */
+async function listLostPurchases(): Promise<string[]> {
+  const lines = await a.run('sudo souk export orders --format jsonl')
+  const emails = lines.split('\n').flatMap((line) => /"email":"([^"]+)"/.exec(line)?.[1] ?? [])
+  assert.equal(new Set(emails).size, emails.length, 'a purchase has two orders')
+  return [...confirmedAtMs.keys()].filter((email) => !emails.includes(email))
+}
+
+/** Uploads an image, which makes the node load sharp, and returns its path. */
+async function uploadImage(host: Host): Promise<string> {
+  const response = await host.run(`curl -fsS -H "Authorization: Bearer $(sudo cat /etc/souk/admin-token)" \
+    -H 'Content-Type: image/png' --data-binary @storefront.png 127.0.0.1:8080/api/admin/images`)
+  return (JSON.parse(response) as { src: string }).src
+}
+
+await step('The guide gives a shop on three hosts', async () => {
+  await onAll((host) => install(host, versions[0]))
+  assert.equal(await readService(a, 'UnitFileState'), 'disabled')
+  await joinOthers(await follow(a, 'Create the shop'))
+  await onAll(saveCredentials)
+  for (const host of hosts) await follow(host, 'Back up to S3')
+  await follow(b, 'Check the shop')
+  await onAll(waitForHttps)
+  await a.run('sudo souk import sample-catalog.csv')
+  assert.equal(await a.run(`ps -o user= ${await readService(a, 'MainPID')}`), 'souk')
+  const roundTripMs = 1_000 * Number(await a.run(`curl -s -o /dev/null -w '%{time_connect}' ${b.address}`))
+  assert(roundTripMs >= 39, `a round trip takes only ${roundTripMs} ms`)
+  assert.equal((await fetch(`http://${domain}/`)).url, `${shop}/`)
+  for (const path of ['/cluster', '/metrics', '/docs']) {
+    const { ok } = await fetch(shop + path, { redirect: 'manual' })
+    assert(!ok, `${path} is public`)
+  }
+})
+
+const failures = {
+  'not failing': () => Promise.resolve(),
+  killed: (host: Host) => host.run('sudo systemctl kill --signal=KILL souk'),
+  paused: (host: Host) => host.run('sudo systemctl kill --signal=STOP souk'),
+  unplugged: (host: Host) => host.setPlugged(false),
+}
+for (const [failure, cause] of Object.entries(failures))
+  for (const host of failure === 'not failing' ? [a] : hosts)
+    await step(`Shoppers at ${host.name} buy while it is ${failure}`, async () => {
+      // The worst case: the host is the primary, and every new connection tries it first.
+      internet.listFirst(host)
+      await host.run(`sudo souk primary ${host.name}`)
+      const shoppers = [
+        await prepareOrder(browser, host),
+        await prepareBrowsing(browser, host, true),
+        await prepareArrival(browser),
+        await prepareBrowsing(browser, host, false),
+      ]
+      await cause(host)
+      const seen = await Promise.all(shoppers.map(observe))
+      const cells = seen.map(({ waitMs, problem }) => `${formatSeconds(waitMs)}, ${problem ?? 'no error'}`)
+      waits.push([`${host.name} ${failure}`, ...cells])
+      console.log(cells.join(' | '))
+      // Without the service worker, the result is up to the browser. It is reported, and the guide states it.
+      assert.deepEqual(
+        seen.slice(0, 2).map(({ problem }) => problem),
+        [null, null],
+      )
+      if (failure !== 'paused') assert.equal(seen[2]?.problem, null)
+      await host.setPlugged(true)
+      await waitUntilHealthy()
+      await waitForHttps(host)
+      assert.deepEqual(await listLostPurchases(), [])
+    })
+
+await step('The watchdog has killed each node once', async () => {
+  const count = `sudo journalctl -u souk | grep -c 'Watchdog timeout'`
+  assert.deepEqual(await onAll((host) => host.run(count)), ['1', '1', '1'])
+})
+
+let image = ''
+await step('An upgrade leaves a node running that the others need', async () => {
+  await c.run('sudo systemctl stop souk')
+  const output = await a.run(`sudo SOUK_WAIT=3s dpkg -i souk_${versions[1]}_*.deb`)
+  assert.match(output, /c is stopped[^]*still runs the previous release/)
+  assert.equal(await readRunningVersion(a), versions[0])
+  await c.run('sudo systemctl start souk')
+  await waitUntilHealthy()
+  image = await uploadImage(a)
+  await a.run(`sudo dpkg -i souk_${versions[0]}_*.deb`)
+})
+
+await step('Three hosts that upgrade at once take turns', async () => {
+  const gapMs = await orderDuring(() => onAll((host) => install(host, versions[1])))
+  console.log(`The longest time without an order was ${formatSeconds(gapMs)}.`)
+  assert(gapMs < upgradeGapMsMax)
+  const restarts = await onAll(async (host) => {
+    assert.equal(await readRunningVersion(host), versions[1])
+    assert.equal(await host.run('ls /usr/lib/souk/releases | wc -l'), '1')
+    const read = async (event: string) => Number(await readService(host, `Active${event}TimestampMonotonic`))
+    return [await read('Exit'), await read('Enter')] as const
+  })
+  const times = restarts.toSorted(([one], [other]) => one - other).flat()
+  assert.deepEqual(
+    times,
+    times.toSorted((one, other) => one - other),
+    'two restarts overlap',
+  )
+  assert.deepEqual(await listLostPurchases(), [])
+})
+
+await step('All hosts are lost amid orders, and restored from the bucket', async () => {
+  const startMs = performance.now()
+  await orderDuring(async () => {
+    const hasOrdered = () => Math.max(...confirmedAtMs.values()) > startMs + 1.5 * lostOrdersMsMax
+    await until('orders have come for longer than may be lost', hasOrdered)
+    await onAll((host) => host.setPlugged(false))
+  })
+  const disasterMs = performance.now()
+  await onAll((host) => host.wipe())
+  await onAll(async (host) => {
+    await host.setPlugged(true)
+    await host.boot()
+    await host.run('test ! -e /var/lib/souk; test ! -e /etc/souk; rm s3-credentials')
+    await install(host, versions[1])
+  })
+  await saveCredentials(a)
+  await joinOthers(await follow(a, 'Restore after a disaster'))
+  await follow(c, 'Check the shop')
+  const lost = await listLostPurchases()
+  const lostMs = disasterMs - Math.min(disasterMs, ...lost.map((email) => confirmedAtMs.get(email) ?? 0))
+  console.log(
+    `${lost.length} of ${confirmedAtMs.size} orders were lost: those of the last ${formatSeconds(lostMs)}.`,
+  )
+  assert(lostMs <= lostOrdersMsMax)
+  await onAll(waitForHttps)
+  await sh(`curl -fsS -o /dev/null --cacert root.pem ${shop}${image}`)
+  assert.equal((await observe(await prepareOrder(browser, c))).problem, null)
+  assert.deepEqual(await listLostPurchases(), lost)
+})
+
+await step('Removing the package keeps the shop', async () => {
+  await c.run('sudo apt remove -y souk')
+  assert.equal(await readService(c, 'ActiveState'), 'inactive')
+  await install(c, versions[1])
+  await waitUntilHealthy()
+  assert.match(await c.run('sudo apt purge -y souk'), /Kept \/var\/lib\/souk/)
+  await c.run(
+    'sudo test -s /var/lib/souk/shop.db; sudo test -s /etc/souk/cluster-secret; test ! -e /usr/lib/souk',
+  )
+})
+
+await step('Every command of the guide has run', async () => assert.deepEqual(listUnreadHeadings(), []))
+console.log(
+  `\nHow long a shopper waited, and what appeared:\n${formatTable(waits)}\n\n${passed} passed, 0 failed`,
+)
+process.exit(0)

@@ -13,10 +13,22 @@ const retryableStatuses = new Set([502, 503, 504])
  * placing an order takes, even if the shopper's home server crashes meanwhile.
  */
 const attemptTimeoutMs = 15000
+/** After this time without a response, the worker checks whether the server is slow or gone. */
+const probeDelayMs = 2000
+/** Enough for a new connection, even if the browser first tries the address of a lost server. */
+const probeTimeoutMs = 1500
+/** Browsers keep six connections to an origin, and the waiting request has one. */
+const probeCount = 5
 /** The paths of slow requests. They bypass the service worker, which the browser may stop in mid-request. */
 const longPaths = /^\/admin\/(export|orders\/export|bulk|import)/
 
 const htmlHeaders = { 'Content-Type': 'text/html; charset=utf-8' }
+
+/** The node that responded last, and the check of its connections that is in progress. */
+let lastNode = null
+let probing = null
+
+const sleep = (durationMs) => new Promise((resolve) => setTimeout(resolve, durationMs))
 
 addEventListener('install', () => void skipWaiting())
 addEventListener('activate', (event) => {
@@ -60,25 +72,60 @@ async function handleFetch(event) {
 async function fetchWithRetry({ request, preloadResponse }) {
   let endMs = null
   // Navigation preload: the browser has already sent the request while the worker was starting.
-  let pending = Promise.resolve(preloadResponse)
+  let preloaded = preloadResponse
   for (let pauseMs = firstPauseMs; ; pauseMs = Math.min(2 * pauseMs, pauseMsMax)) {
-    const response = await pending
-      .then((early) => early ?? fetchWithTimeout(request.clone()))
-      .catch(() => null)
+    const response = await fetchWithFailover(request, preloaded).catch(() => null)
     if (response !== null && !retryableStatuses.has(response.status)) return response
     endMs ??= performance.now() + retryWindowMs
     const retryAfterSeconds = Number(response?.headers.get('retry-after')) || 0
     const waitMs = Math.max(pauseMs, 1000 * retryAfterSeconds)
     if (performance.now() + waitMs > endMs) return response
-    pending = new Promise((resolve) => setTimeout(resolve, waitMs))
+    preloaded = undefined
+    await sleep(waitMs)
   }
 }
 
-async function fetchWithTimeout(request) {
+/**
+ * Makes one attempt. A server that loses its power or network closes no connection, and the browser would wait for minutes.
+ * So if the server is gone, the request is sent again, and the first response wins.
+ */
+async function fetchWithFailover(request, preloaded) {
+  const first = Promise.resolve(preloaded).then((early) => early ?? fetchWithTimeout(request.clone()))
+  // On a slow network, images wait for each other. Sending them twice would make that worse.
+  if (request.mode !== 'navigate' && request.destination !== '') return await first
+  const node = lastNode
+  const whileWaiting = (promise) => Promise.race([first.then(() => null), promise])
+  const attempts = [first]
+  if ((await whileWaiting(sleep(probeDelayMs))) !== null) {
+    const nodes = await whileWaiting((probing ??= probeConnections().finally(() => (probing = null))))
+    // The cache would make the copy wait for the first request.
+    if (nodes?.includes(node) === false && canOverlap(request))
+      attempts.push(fetchWithTimeout(request.clone(), 'no-store'))
+  }
+  const response = await Promise.race(attempts)
+  lastNode = response.headers.get('souk-node') ?? lastNode
+  return response
+}
+
+/** An admin form may just be slow, and its copy would then be refused as a conflicting edit. It waits for its timeout. */
+function canOverlap({ method, url }) {
+  return method === 'GET' || !new URL(url).pathname.startsWith('/admin')
+}
+
+/** Sends a request over each idle connection, and returns the nodes that respond. The timeout closes the dead connections. */
+async function probeConnections() {
+  const options = { cache: 'no-store', signal: AbortSignal.timeout(probeTimeoutMs) }
+  const probes = await Promise.allSettled(
+    Array.from({ length: probeCount }, () => fetch('/healthz', options)),
+  )
+  return probes.flatMap(({ value }) => value?.headers.get('souk-node') ?? [])
+}
+
+async function fetchWithTimeout(request, cache = request.cache) {
   const controller = new AbortController()
   const timer = setTimeout(() => controller.abort(), attemptTimeoutMs)
   try {
-    return await fetch(request, { signal: controller.signal })
+    return await fetch(request, { cache, signal: controller.signal })
   } finally {
     clearTimeout(timer)
   }

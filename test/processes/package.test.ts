@@ -33,7 +33,7 @@ function createProject(name: string): string {
   return directory
 }
 
-async function useShop(directory: string, souk: string): Promise<void> {
+async function expectWorkingShop(directory: string, souk: string): Promise<void> {
   expect(await run(directory, souk, '--version')).toBe('9.0.0-rc.1')
   expect(await run(directory, souk, 'help')).toContain('run a node')
   const { port, release } = await claimBasePort()
@@ -71,7 +71,7 @@ async function useShop(directory: string, souk: string): Promise<void> {
   // The tax rates are checked against the address rules of their countries.
   await addSampleCheckout(new ClusterClient(url, join(directory, 'token')))
   const image = await request('/api/admin/images', readFileSync(join(root, 'docs/storefront.png')))
-  await request((JSON.parse(image) as { url: string }).url)
+  await request((JSON.parse(image) as { src: string }).src)
   await command('export', 'orders')
   await command('backup', 'shop.backup')
   await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored')
@@ -100,7 +100,7 @@ test.each([
 ])('the tarball runs a shop when %s installs it', async (name, args) => {
   const directory = createProject(name)
   await run(directory, 'npm', ...args, tarball)
-  await useShop(directory, join(directory, 'node_modules/.bin/souk'))
+  await expectWorkingShop(directory, join(directory, 'node_modules/.bin/souk'))
 })
 
 test(
@@ -112,7 +112,7 @@ test(
     expect(await run(out, 'dpkg-deb', '--field', deb, 'Version')).toBe('9.0.0~rc.1')
     expect(1_024 * Number(await run(out, 'dpkg-deb', '--field', deb, 'Installed-Size'))).toBeLessThan(244e6)
     await run(out, 'dpkg-deb', '--extract', deb, directory)
-    await useShop(directory, join(directory, 'usr/bin/souk'))
+    await expectWorkingShop(directory, join(directory, 'usr/bin/souk'))
   },
 )
 
@@ -142,9 +142,7 @@ test('a stack trace names the source file and line', async () => {
     `const { parse } = JSON; JSON.parse = (text) => text.includes('9.0.0') ? null : parse(text)`,
   )
   const line = Number(/^souk: TypeError.*\n +at version \(cli\/main\.ts:(\d+)\)/.exec(stderr)?.[1])
-  expect(readFileSync(join(root, 'cli/main.ts'), 'utf8').split('\n')[line - 1], stderr).toContain(
-    'JSON.parse',
-  )
+  expect(readFileSync(join(root, 'cli/main.ts'), 'utf8').split('\n')[line - 1]).toContain('JSON.parse')
 })
 
 test('an old Node.js gets a clear message', async () => {

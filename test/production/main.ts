@@ -78,7 +78,10 @@ async function follow(host: Host, heading: string, values = {}): Promise<string>
   const script = readBlocks(heading, { ...placeholders, ...values })
   const output = await host.run(script)
   console.log(
-    `admin@${host.name}$ ${script}${output.replace(/^[^]*(?=Setting up souk)/, '').replaceAll(/^/gm, '    ')}`,
+    `admin@${host.name}$ ${script}${output
+      .replaceAll('\r', '')
+      .replace(/^[^]*(?=Setting up souk)/, '')
+      .replaceAll(/^/gm, '    ')}`,
   )
   return output
 }
@@ -162,12 +165,9 @@ for (const [failure, cause] of Object.entries(failures))
       const cells = seen.map(({ waitMs, problem }) => `${formatSeconds(waitMs)}, ${problem ?? 'no error'}`)
       waits.push([`${host.name} ${failure}`, ...cells])
       console.log(cells.join(' | '))
-      // Without the service worker, the result is up to the browser. It is reported, and the guide states it.
-      assert.deepEqual(
-        seen.slice(0, 2).map(({ problem }) => problem),
-        [null, null],
-      )
-      if (failure !== 'paused') assert.equal(seen[2]?.problem, null)
+      // Only the service worker can leave a dead connection. The guide says what happens without it.
+      for (const { problem } of failure === 'unplugged' ? seen.slice(0, -1) : seen)
+        assert.equal(problem, null)
       await host.setPlugged(true)
       await waitUntilHealthy()
       await waitForHttps(host)

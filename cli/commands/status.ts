@@ -44,7 +44,7 @@ function formatCertificate({ certificate }: ClusterView): string {
 function formatBackup({ backup }: ClusterView): string {
   if (!backup || backup.isBehind) return ''
   if (backup.ageMs === null) return '\nNo copy in the bucket is known yet.'
-  const state = backup.lagMs === 0 ? 'nothing has changed since' : 'newer changes are on their way'
+  const state = backup.lagMs === 0 ? 'no change is waiting' : 'newer changes are on their way'
   return `\nThe newest copy in the bucket is ${formatDuration(backup.ageMs)} old; ${state}.`
 }
 

@@ -146,7 +146,12 @@ export class BucketProgress {
       const isBehind = this.#core.failureDetector.isWarmedUp()
       return this.#location === null ? null : { copiedAt: null, ageMs: null, lagMs: 0, error, isBehind }
     }
-    const { copied, lagMs, error, failingMs } = report
+    const { copied, error, failingMs } = report
+    // A report is up to two seconds old. A lag of 0 must still mean that this node has nothing newer.
+    const lagMs = Math.max(
+      report.lagMs,
+      Number(this.#core.stores.shop.lastChange().index > (copied?.index ?? 0)),
+    )
     return {
       copiedAt: copied && formatInstant(copied.atMs),
       ageMs: copied && Math.round(Math.max(lagMs, getTrustedMs(this.#core.clusterTime) - copied.atMs)),

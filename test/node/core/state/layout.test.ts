@@ -84,13 +84,13 @@ test.for<[string, (each: Declaration) => boolean, string]>([
   [
     'omits from backups',
     ({ backup }) => backup === false,
-    'catalog_versions command_results members removed_members applied cluster_id replication_mode members_version placements state_digests',
+    'catalog_versions command_results members removed_members applied last_change cluster_id replication_mode members_version placements state_digests',
   ],
   [
     'does not scrub',
     ({ scrub }) => scrub === false,
     `catalog_versions command_results idempotency_results former_variants members products
-     accounts_digest applied diverged replication_mode calendar cluster_time_ms orders_digest state_digests`,
+     accounts_digest applied last_change diverged replication_mode calendar cluster_time_ms orders_digest state_digests`,
   ],
 ])('the shop %s only these rows', ([, matches, names]) => {
   const { tables, meta } = application.layout

@@ -43,6 +43,7 @@ test.each(Object.keys(mishaps))('an order is copied within ten seconds if the wr
   await addPoster(cluster)
   await sell(cluster)
   expect((await restore(bucket)).orders).toBe(0)
+  expect(cluster.primary!.api.cluster.view().backup?.lagMs).toBeGreaterThan(0)
   mishaps[mishap]!(cluster.primary!, bucket)
   await cluster.runFor(promisedMs)
   expect([

@@ -43,7 +43,7 @@ import { Watchdog } from './process/watchdog.ts'
 import type { Certificate } from './shop/certificates/port.ts'
 import type { SendMail } from './shop/mail/port.ts'
 import { application, type ShopStores } from './shop/modules.ts'
-import type { Clock } from './util/clock.ts'
+import type { Clock, Random } from './util/clock.ts'
 import { closing } from './util/closing.ts'
 import { checkCurrencyFlag } from './util/currencies.ts'
 import { isSoukError } from './util/errors.ts'
@@ -119,8 +119,7 @@ class NodeProcess {
     this.#keyring = keyring
     this.#smtp = smtp
     this.#passwordLinks = new PasswordLinks(keyring, flags.shopUrl, () => this.#readCalendarMs())
-    const { nodeConfig, webhooksToPrivateAddresses: toPrivate } = flags
-    this.#logger = systemLogger({ level: logLevel, base: { node: nodeConfig.node } })
+    this.#logger = systemLogger({ level: logLevel, base: { node: flags.nodeConfig.node } })
     const clock = systemClock()
     const random = systemRandom()
     this.#storage = new StorageGuard(clock, this.#logger, (error, what) => this.fail(error, what))
@@ -136,8 +135,19 @@ class NodeProcess {
     this.#storage.logRepairs(this.#stores)
     const identity = this.#stores.log.identity()
     checkDirectory(flags, this.#stores)
+    this.#node = this.#createNode(clock, random, variables)
+    this.#httpApp = this.#createHttpApp(keyring, adminToken)
+    if (theme !== null) this.#httpApp.setTheme(theme)
+    const { starts } = this.#stores.log.incarnation()
+    this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
+  }
+
+  #createNode(clock: Clock, random: Random, variables: Variables): SoukNode {
+    const flags = this.#flags
+    const keyring = this.#keyring
+    const { nodeConfig, webhooksToPrivateAddresses: toPrivate } = flags
     const transport = createTransport({
-      identity,
+      identity: this.#stores.log.identity(),
       listen: flags.p2pListen,
       announce: nodeConfig.p2p,
       enroll: createEnrollmentHandler({
@@ -151,7 +161,7 @@ class NodeProcess {
       clock,
       random,
     })
-    this.#node = new SoukNode({
+    return new SoukNode({
       nodeConfig,
       clock,
       random,
@@ -177,10 +187,6 @@ class NodeProcess {
       onFatal: (error) => this.fail(error, 'this node cannot continue'),
       ...this.#backupTarget.ports,
     })
-    this.#httpApp = this.#createHttpApp(keyring, adminToken)
-    if (theme !== null) this.#httpApp.setTheme(theme)
-    const { starts } = this.#stores.log.incarnation()
-    this.#logger.info({ member: identity.memberId, starts, version, runtime: process.version }, 'starting')
   }
 
   #readCalendarMs(): number {

@@ -92,7 +92,6 @@ export function isNetworkError(error: unknown): boolean {
 /** The fields of an RFC 9457 problem document that the CLI uses. */
 export type Problem = {
   readonly status?: number
-  readonly code?: string
   readonly detail?: string
   readonly confirm?: string
   readonly consequence?: string

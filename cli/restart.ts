@@ -30,8 +30,8 @@ async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Pro
   if (response === null) return `No node responds at ${client.url}.`
   if (response.ok) return null
   const problem = await parseProblem(response)
-  if (problem.code === 'needs-confirmation')
-    throw new ConfirmationRequiredError(`${problem.detail}. To restart anyway: sudo souk restart --yes`)
+  if (problem.confirm !== undefined)
+    throw new ConfirmationRequiredError(`${problem.consequence}. To restart anyway: sudo souk restart --yes`)
   const error = toCliError(response.status, problem)
   if (response.status !== 409 && response.status < 500) throw error
   return error.message
@@ -74,9 +74,11 @@ export async function restartNode(
   const blocker = await waitWithProgress(async () => {
     if ((await tryFetch(`${restarted.url}/readyz`))?.ok === true)
       return needsLease ? await changeLease(restarted, 'DELETE') : null
-    const view = await fetchClusterStatus(restarted.url)
-    return view?.condition.troubles[0]?.sentence ?? `The node at ${restarted.url} is starting.`
+    return 'The node is starting.'
   }, timeoutMs)
-  if (blocker !== null) throw new CliError(`the node has restarted, but is not ready: ${blocker} ${logHint}`)
+  if (blocker !== null) {
+    const reason = (await fetchClusterStatus(restarted.url))?.condition.troubles[0]?.sentence ?? blocker
+    throw new CliError(`the node has restarted, but is not ready: ${reason} ${logHint}`)
+  }
   return (await restarted.fetchStatus()).node
 }

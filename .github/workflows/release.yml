@@ -47,7 +47,7 @@ jobs:
           echo "$PWD/node/bin" >>"$GITHUB_PATH"
       - run: npm ci
       - run: npm run vitest -- test/processes/package.test.ts
-      - run: npm run package -- --node "$RUNNER_TEMP/node"
+      - run: npm run package -- --compression xz --node "$RUNNER_TEMP/node"
       - name: Install the package on the oldest and newest supported systems
         run: |
           for system in debian:12 debian:stable ubuntu:22.04 ubuntu:latest; do

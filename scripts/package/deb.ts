@@ -104,6 +104,6 @@ export function writeDeb(out: string, { program, nodePrefix, version, compressio
     )
   run('chmod', '-R', 'u=rwX,go=rX', tree)
   const file = join(out, `souk_${version}_${values['ARCHITECTURE']}.deb`)
-  run('dpkg-deb', '--root-owner-group', `-Z${compression}`, '--build', tree, file)
+  run('dpkg-deb', '--root-owner-group', `-Z${compression}`, '-z6', '--build', tree, file)
   return file
 }

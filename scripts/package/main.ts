@@ -15,7 +15,7 @@ const { values: flags } = parseArgs({
     out: { type: 'string', default: join(root, 'dist') },
     node: { type: 'string', default: resolve(process.execPath, '../..') },
     version: { type: 'string', default: source.version },
-    compression: { type: 'string', default: 'xz' },
+    compression: { type: 'string', default: 'gzip' },
     tarball: { type: 'boolean', default: true },
     deb: { type: 'boolean', default: true },
   },

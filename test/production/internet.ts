@@ -31,7 +31,9 @@ export async function startInternet() {
     )
   // Pebble validates at the first address only. That host joins last, which is the hardest case.
   listFirst(hosts[2])
-  const s3 = await startS3Server('seaweedfs', { host: gateway })
+  // SeaweedFS names sockets in /tmp after its ports, which are the same in every set of hosts.
+  const wrapper = ['unshare', '--mount', 'sh', '-ec', 'mount -t tmpfs tmpfs /tmp; exec "$@"', 'sh']
+  const s3 = await startS3Server('seaweedfs', { host: gateway, wrapper })
   writeFileSync(join(directory, 'home/s3-credentials'), s3.credentialsText)
   await sh(
     `csplit --elide-empty-files --prefix trusted/ --suffix-format pebble-%d.crt "$1" /BEGIN/ '{*}'`,

@@ -126,7 +126,10 @@ async function uploadImage(host: Host): Promise<string> {
 await step('The guide gives a shop on three hosts', async () => {
   await onAll((host) => install(host, versions[0]))
   assert.equal(await readService(a, 'UnitFileState'), 'disabled')
-  await joinOthers(await follow(a, 'Create the shop'))
+  const output = await follow(a, 'Create the shop')
+  assert.match(await a.run('sudo souk restart || echo $?'), /^souk: a is the only node[^?]*--yes\n3$/)
+  await a.run('sudo souk restart --yes')
+  await joinOthers(output)
   await onAll(saveCredentials)
   for (const host of hosts) await follow(host, 'Back up to S3')
   await follow(b, 'Check the shop')

@@ -84,10 +84,16 @@ export const clusterRoutes = [
   }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
     summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
+    query: z.object({
+      confirm: z
+        .enum(['downtime'])
+        .optional()
+        .describe('Accept that orders wait, with fewer than three voters'),
+    }),
     responses: { 204: 'Acquired' },
     problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop }) => {
-      await shop.node.restartLease.acquire()
+    handler: async ({ shop, query }) => {
+      await shop.node.restartLease.acquire(query.confirm !== undefined)
       return shop.responses.empty(204)
     },
   }),

@@ -52,7 +52,7 @@ const releaseLease = command('restart.release', {
 /** The issues of the whole cluster that a restart would make worse. A failing backup, for example, is not one. */
 const redundancyIssues = new Set<HealthIssue['kind']>(['few-voters', 'few-disks', 'replicating', 'cut-link'])
 
-function checkDispensable({ node, members, condition }: ClusterView): void {
+function checkDispensable({ node, members, condition }: ClusterView, acceptsDowntime: boolean): void {
   const issue =
     condition.troubles.find(({ kind }) => condition.state === 'waiting' || redundancyIssues.has(kind)) ??
     members.flatMap((member) => (member.node === node ? [] : member.troubles))[0]
@@ -60,12 +60,13 @@ function checkDispensable({ node, members, condition }: ClusterView): void {
   const unseen = members.find(({ alive }) => !alive)
   if (unseen !== undefined) throw new SoukError('conflict', `${unseen.node} has not responded yet.`)
   const voters = members.filter(({ voter }) => voter)
-  if (voters.filter((voter) => voter.node !== node).length >= quorumSize(voters.length)) return
+  if (acceptsDowntime || voters.filter((voter) => voter.node !== node).length >= quorumSize(voters.length))
+    return
   const message =
     members.length === 1
       ? `${node} is the only node, so the shop is closed while it restarts`
       : `with fewer than three voters, orders wait while ${node} restarts`
-  throw new SoukError('needs-confirmation', message)
+  throw new SoukError('needs-confirmation', message, { confirm: 'downtime' })
 }
 
 /** The lease that serializes planned restarts. */
@@ -82,12 +83,12 @@ export const restartsModule = defineModule({
        * Acquires or renews the lease for this node, which should then stop at once.
        * @throws `conflict` if the cluster can't spare the node now; `needs-confirmation` if it is too small to ever do so.
        */
-      async acquire(): Promise<void> {
-        checkDispensable(cluster.view())
+      async acquire(acceptsDowntime = false): Promise<void> {
+        checkDispensable(cluster.view(), acceptsDowntime)
         await log.submit(acquireLease, { node })
         try {
           // The commit may have waited for an election, because a member has just failed.
-          checkDispensable(cluster.view())
+          checkDispensable(cluster.view(), acceptsDowntime)
         } catch (error) {
           await log.submit(releaseLease, { node })
           throw error

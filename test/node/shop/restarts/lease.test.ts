@@ -50,4 +50,5 @@ test.each([
 ])('a cluster of %i can spare no voter', async (nodes, message) => {
   const cluster = await startHealthy(nodes)
   expect(await cluster.run(acquire(cluster.hosts[0] as Host))).toBe(message)
+  await cluster.run((cluster.hosts[0] as Host).api.restartLease.acquire(true))
 })

@@ -29,6 +29,11 @@ export function getErrorCode(error: unknown): string | undefined {
   return typeof error.code === 'string' ? error.code : undefined
 }
 
+/** Returns whether an error's text says that the caller may not use the files of the service. */
+export function needsRoot(text: string): boolean {
+  return /EACCES|SQLITE_CANTOPEN/.test(text) && /\/(etc|var\/lib|var\/backups)\/souk/.test(text)
+}
+
 /** Returns the text and exit code for an error: the message if the error is expected, otherwise the stack trace. */
 export function describeError(error: unknown): { readonly text: string; readonly exitCode: number } {
   if (error instanceof UsageError) return { text: error.message, exitCode: exitCodes.usage }

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { parseCommandLine, toVariables, UsageError } from '../node/process/command-line.ts'
 import type { CliCommand } from './command.ts'
 import { listVariableWarnings, loadCommand, loadCommands } from './commands.ts'
-import { describeError } from './errors.ts'
+import { describeError, needsRoot } from './errors.ts'
 import { formatOverview, formatCommandHelp } from './help.ts'
 import { readCommandDefaults } from './host/settings-file.ts'
 import { print } from './terminal.ts'
@@ -59,6 +59,8 @@ try {
   const [name = ''] = args
   const isCommand = (await loadCommand(name)) !== null
   const hint = error instanceof UsageError ? `\nSee: souk help${isCommand ? ` ${name}` : ''}` : ''
-  process.stderr.write(`souk: ${text}${hint}\n`)
+  const sudo =
+    name !== 'start' && process.getuid?.() !== 0 && needsRoot(text) ? '; run it as root, with sudo' : ''
+  process.stderr.write(`souk: ${text}${sudo}${hint}\n`)
   process.exit(exitCode)
 }

@@ -11,7 +11,8 @@ function systemctl(...args: string[]): string {
   const { status, stdout, stderr, error } = spawnSync('systemctl', [...args, 'souk.service'], {
     encoding: 'utf8',
   })
-  if (status !== 0) throw new CliError(`systemctl ${args[0]} failed: ${error?.message ?? stderr.trim()}`)
+  if (status !== 0)
+    throw new CliError(`systemctl ${args[0]} failed: ${error?.message ?? stderr.split('\n')[0]} ${logHint}`)
   return stdout.trim()
 }
 
@@ -37,7 +38,8 @@ async function changeLease(client: ClusterClient, method: 'PUT' | 'DELETE'): Pro
   return error.message
 }
 
-async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<void> {
+/** Waits until the cluster can spare the client's node. @throws ConfirmationRequiredError, at once if it never can. */
+export async function waitForLease(client: ClusterClient, timeoutMs: number): Promise<void> {
   let blocker = null as string | null
   const tryAcquire = async (): Promise<boolean> => {
     const previous = blocker

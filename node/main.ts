@@ -85,7 +85,7 @@ function checkDirectory({ nodeConfig, dataDirectory }: NodeFlags, { log, shop }:
   if (log.identity().clusterId === null && isAlone && nodeConfig.expect !== 1) {
     throw new UsageError(
       `${dataDirectory} belongs to no cluster: give --join with the addresses of all nodes, and --expect N ` +
-        'to bootstrap a cluster once N nodes have connected',
+        'to bootstrap a cluster once N nodes have connected; on a host of `souk init`, run `souk join`',
     )
   }
   const refusal = checkCurrencyFlag(nodeConfig.currency, shop.currency.code())

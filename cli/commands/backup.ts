@@ -15,7 +15,10 @@ const verifyFlags = {
 } as const
 
 async function verify(source: string | null, flags: FlagValues<typeof verifyFlags>): Promise<CommandResult> {
-  if (source === null) throw new UsageError('FILE_OR_URL is missing (or SOUK_BACKUP_TO)')
+  if (source === null)
+    throw new UsageError(
+      'FILE_OR_URL is missing (or SOUK_BACKUP_TO); with sudo, it is this host’s --backup-to',
+    )
   const { createRestorePorts, verifyRestorable } = await import('../../node/main.ts')
   const facts = await verifyRestorable(source, flags, createRestorePorts())
   const exitCode = Number(facts.some((fact) => fact.startsWith('incomplete:')))

@@ -1,5 +1,6 @@
 import { restoreFlags, s3Flags } from '../../node/process/backup-flags.ts'
 import { defineCommand } from '../command.ts'
+import { inheritOwner } from '../host/ownership.ts'
 
 /** `souk restore`: inspects a backup, or restores it as the first node of a new cluster. */
 export const command = defineCommand({
@@ -23,6 +24,7 @@ export const command = defineCommand({
   async run({ flags, operands: [source = ''] }) {
     const { createRestorePorts, restoreFrom } = await import('../../node/main.ts')
     const facts = await restoreFrom(source, flags, createRestorePorts())
+    if (flags.data !== null) inheritOwner(flags.data)
     return { json: { file: source, facts }, text: facts.join('\n') }
   },
 })

@@ -1,16 +1,38 @@
-import { UsageError } from '../../node/process/command-line.ts'
+import { UsageError, type Variables } from '../../node/process/command-line.ts'
+import { splitHostPort } from '../../node/process/flag-values.ts'
+import { Keyring } from '../../node/process/keyring.ts'
+import { isSoukError } from '../../node/util/errors.ts'
 import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, Host } from './host.ts'
 import type { Machine } from './machine.ts'
-import { Preflight } from './preflight.ts'
+import { Preflight, withPortOf } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
+import { readIfPresent } from './settings-file.ts'
+
+/** Returns whether a new cluster secret has none of the host's keys. A missing or malformed file has none to lose. */
+function dropsAllKeys({ settings }: Host, secret: string): boolean {
+  try {
+    const current = new Keyring(readIfPresent(settings['SOUK_SECRET_FILE'] ?? '') ?? '')
+    return !current.verify('hello', '', new Keyring(secret).sign('hello', ''))
+  } catch (error) {
+    if (isSoukError(error)) return false
+    throw error
+  }
+}
+
+/** Returns the announced address with the port of a new `--p2p`, unless NAT maps it from another port. */
+function followPort({ SOUK_P2P = '', SOUK_P2P_PUBLIC }: Variables, p2p: string | undefined): Variables {
+  if (p2p === undefined || !SOUK_P2P_PUBLIC) return {}
+  const { host, port } = splitHostPort(SOUK_P2P_PUBLIC)
+  return port === splitHostPort(SOUK_P2P).port ? { SOUK_P2P_PUBLIC: withPortOf(host, p2p || ':9080') } : {}
+}
 
 /** Checks, saves and applies the given settings on a host that has a shop. @throws CliError or UsageError */
 export async function reconfigure(host: Host, { flags, variables }: HostCall): Promise<Outcome> {
   const { stored } = host
-  const changes = toChanges(variables)
+  const changes = { ...followPort(host.settings, variables['SOUK_P2P']), ...toChanges(variables) }
   const isChanged = (pattern: RegExp): boolean =>
     Object.entries(changes).some(([name, value]) => pattern.test(name) && value !== (stored[name] ?? ''))
   if (isChanged(/^SOUK_(CURRENCY|NAME|CAPACITY|NOT_ELIGIBLE)$/))
@@ -21,6 +43,11 @@ export async function reconfigure(host: Host, { flags, variables }: HostCall): P
     using preview = host.preview(changes)
     await using preflight = new Preflight(host.machine, preview.settings, flags.skipChecks)
     await preflight.holdPorts()
+    if (changes['SOUK_SECRET_FILE'] && dropsAllKeys(host, changes['SOUK_SECRET_FILE']))
+      preflight.fail(
+        'peers',
+        'the new cluster secret has none of the current keys, so this host would lose its peers and sessions. First give every host a file with both keys.',
+      )
     // An outage of a service that is not being changed must not block the command.
     if (isChanged(/^SOUK_PUBLIC_URL$/)) await preflight.checkDomain()
     if (isChanged(/^SOUK_(ACME_URL|TLS_)/)) await preflight.checkAcme(preview.flags)

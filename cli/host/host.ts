@@ -1,9 +1,8 @@
 import {
   chownSync,
-  lchownSync,
+  globSync,
   mkdirSync,
   mkdtempDisposableSync,
-  readdirSync,
   readFileSync,
   rmSync,
   writeFileSync,
@@ -11,7 +10,7 @@ import {
   existsSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { readReloadableConfig, peekClusterId } from '../../node/main.ts'
 import { writeAtomically } from '../../node/process/atomic-write.ts'
 import { UsageError, type Variables } from '../../node/process/command-line.ts'
@@ -23,6 +22,8 @@ import { editSettings, parseSettings, readIfPresent, settingsFileName, toLocalUr
 
 /** The only directory besides its own that the service may write to. */
 export const backupDirectory = '/var/backups/souk'
+/** The longest name of a node. */
+export const nameLengthMax = 63
 
 /** Changes to the settings, with each file's content in the place of its path. An empty value removes a setting. */
 export type Changes = Variables
@@ -30,15 +31,18 @@ export type Changes = Variables
 /** Returns the operator's flags as changes. The service has neither the operator's directory nor its environment. */
 export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv = process.env): Changes {
   const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = environment
-  const { SOUK_BACKUP_TO: backupTo, SOUK_THEME: theme } = variables
+  const { SOUK_BACKUP_TO: backupTo } = variables
   return {
     ...(id && secret && backupTo?.startsWith('s3:') === true
       ? { SOUK_S3_CREDENTIALS_FILE: `aws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n` }
       : {}),
     // An empty file must not count as a removed setting.
     ...mapFiles(variables, (path) => readFileSync(path, 'utf8') || '\n'),
-    ...(theme ? { SOUK_THEME: resolve(theme) } : {}),
   }
+}
+
+function makeReadableDirectory(path: string): void {
+  if (mkdirSync(path, { recursive: true }) !== undefined) chmodSync(path, 0o755)
 }
 
 /** The files of a host's node: its settings, its secrets and its data directory. */
@@ -65,6 +69,16 @@ export class Host {
 
   get url(): string {
     return toLocalUrl(this.settings)
+  }
+
+  /** The host's name, as a valid name of a node. */
+  get defaultName(): string {
+    return this.machine.hostName.replace(/^[\W_]+|[^\w.-]/g, '').slice(0, nameLengthMax) || 'host'
+  }
+
+  /** The shell command that sets the data aside, in backticks. */
+  get moveDataCommand(): string {
+    return `\`sudo systemctl stop souk && sudo mv ${this.dataDirectory} ${this.dataDirectory}.old-$(date +%s)\``
   }
 
   /** Returns the cluster of the data directory, or null if it has none. @throws StorageError */
@@ -94,6 +108,10 @@ export class Host {
       // The checks may have yet to find the host's address, so the name that would stand in for it is arbitrary.
       const flags = parseFlags([], settings, 'host')
       readReloadableConfig(flags)
+      if (changes['SOUK_HTTP'] === '' && flags.https !== null)
+        throw new Error(
+          '--http: the default is public and unencrypted; give an address, such as 127.0.0.1:8080',
+        )
       return { flags, settings, [Symbol.dispose]: () => directory.remove() }
     } catch (error) {
       directory.remove()
@@ -105,7 +123,8 @@ export class Host {
   async save(changes: Changes): Promise<void> {
     const { configDirectory } = this.machine
     const files = new Map<string, string>()
-    const saved = mapFiles(changes, (content, name) => {
+    const theme = changes['SOUK_THEME'] ? { SOUK_THEME: await this.#copyTheme(changes['SOUK_THEME']) } : {}
+    const saved = mapFiles({ ...changes, ...theme }, (content, name) => {
       files.set(name, content)
       return join(configDirectory, name)
     })
@@ -123,10 +142,10 @@ export class Host {
   }
 
   /** Writes a file in /etc/souk atomically. The service can read it, and only root can change it. */
-  async writeFile(name: string, content: string): Promise<void> {
+  async writeFile(name: string, content: string | Buffer): Promise<void> {
     if (this.readFile(name) === content) return
     const { configDirectory, owner } = this.machine
-    if (mkdirSync(configDirectory, { recursive: true }) !== undefined) chmodSync(configDirectory, 0o755)
+    makeReadableDirectory(configDirectory)
     const path = join(configDirectory, name)
     await writeAtomically(path, `${path}.${process.pid}.part`, async (file) => {
       await file.writeFile(content)
@@ -135,13 +154,15 @@ export class Host {
     })
   }
 
-  /** Gives the data directory to the service, after root has written to it. */
-  handOverData(): void {
-    const { uid, gid } = this.machine.owner
-    const { dataDirectory } = this
-    for (const entry of readdirSync(dataDirectory, { recursive: true, withFileTypes: true }))
-      lchownSync(join(entry.parentPath, entry.name), uid, gid)
-    chownSync(dataDirectory, uid, gid)
+  /** Copies a theme to /etc/souk, because the service can't read home directories. Returns the copy's path. */
+  async #copyTheme(source: string): Promise<string> {
+    const target = join(this.machine.configDirectory, 'theme')
+    const list = (cwd: string): string[] => globSync('{theme.json,texts.json,logo.*,logo-dark.*}', { cwd })
+    const names = list(source)
+    for (const path of [this.machine.configDirectory, target]) makeReadableDirectory(path)
+    for (const name of list(target)) if (!names.includes(name)) rmSync(join(target, name))
+    for (const name of names) await this.writeFile(join('theme', name), readFileSync(join(source, name)))
+    return target
   }
 
   #withDefaults(stored: Variables): Variables {

@@ -15,6 +15,7 @@ import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
 import { toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
+import { changeOwner } from './ownership.ts'
 import { Preflight, withPortOf } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
 
@@ -38,6 +39,8 @@ function describeRestore(host: Host, { restore, to }: InitCall['flags']): string
 function planSettings(host: Host, { flags, variables }: InitCall): Changes {
   const createSecret = (encoding: BufferEncoding): string => randomBytes(32).toString(encoding)
   const defaults = {
+    // A member keeps its name when the host gets another.
+    SOUK_NAME: host.defaultName,
     SOUK_HTTPS: '[::]:443',
     SOUK_HTTP_REDIRECT: '[::]:80',
     SOUK_HTTP: '127.0.0.1:8080',
@@ -64,15 +67,18 @@ async function checkHost(
   await preflight.holdPorts()
   const { own, others } = await preflight.checkDomain()
   const checkPeer = async (address: string): Promise<void> => {
-    if (await canConnect(withPortOf(address, flags.p2p)))
+    // A node behind a firewall, and without a certificate yet, shows only at port 80.
+    const ports = [flags.p2p, settings['SOUK_HTTPS'] ?? ':443', settings['SOUK_HTTP_REDIRECT'] ?? ':80']
+    const [isNode, ...web] = await Promise.all(ports.map((port) => canConnect(withPortOf(address, port))))
+    if (isNode)
       preflight.fail(
         'peers',
         `a node runs at ${address}, so ${domain} would have two shops. Stop it, or join it with the command that \`sudo souk token create\` prints there.`,
       )
-    else if (await canConnect(withPortOf(address, settings['SOUK_HTTPS'] ?? ':443')))
+    else if (web.includes(true))
       preflight.fail(
         'peers',
-        `${domain} also points at ${address}, where another server would get some shoppers. Stop it, or delete that DNS record.`,
+        `${domain} also points at ${address}, where another server would get some shoppers. Stop it, or delete that DNS record. If it is this shop, open ${withPortOf(address, flags.p2p)} to this host, and run \`souk join\`.`,
       )
   }
   await Promise.all([
@@ -112,7 +118,7 @@ async function createShop(host: Host, call: InitCall, hasData: boolean): Promise
   await machine.control('stop')
   if (flags.restore !== null) {
     if (!hasData) await restoreShop(host, flags, flags.restore, preview.flags)
-    host.handOverData()
+    changeOwner(host.dataDirectory, machine.owner)
   }
   await host.save({ ...changes, SOUK_P2P_PUBLIC: address })
   return await applySettings(host, flags)
@@ -125,10 +131,10 @@ async function setUp(host: Host, call: InitCall): Promise<Outcome> {
   if (flags.restore !== null && variables['SOUK_CURRENCY'])
     throw new UsageError('--currency: a restored shop keeps its currency')
   if (host.readClusterId() === null) return await createShop(host, call, false)
-  const { dataDirectory, stored } = host
+  const { stored } = host
   if (flags.restore !== null && host.readFile(restoreRecordName) !== describeRestore(host, flags))
     throw new CliError(
-      `this host has a shop, which --restore does not replace. First run \`sudo systemctl stop souk && sudo mv ${dataDirectory} ${dataDirectory}.old\` on every host`,
+      `this host has a shop, which --restore does not replace. First run ${host.moveDataCommand} on every host`,
     )
   host.machine.report('This host has a shop already, and keeps its data.')
   const publicUrl = stored['SOUK_PUBLIC_URL']

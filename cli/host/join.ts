@@ -14,12 +14,10 @@ import type { CommandResult } from '../command.ts'
 import { CliError } from '../errors.ts'
 import { reconfigure } from './configure.ts'
 import type { HostCall } from './flags.ts'
-import { toChanges, type Changes, Host } from './host.ts'
+import { nameLengthMax, toChanges, type Changes, Host } from './host.ts'
 import type { Machine } from './machine.ts'
 import { Preflight, withPortOf, type DomainAddresses } from './preflight.ts'
 import { applySettings, toResult, type Outcome } from './service.ts'
-
-const nameLengthMax = 63
 
 /** Returns this host's IP address in the members' network: that of the domain if they use those, or else as they see it. */
 function chooseAddress({ members, observedHost }: Enrollment, { own, others }: DomainAddresses): string {
@@ -68,7 +66,7 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
   await preflight.holdPorts()
   const domain = await preflight.checkDomain()
   const address = given['SOUK_P2P_PUBLIC'] || withPortOf(chooseAddress(enrollment, domain), preview.flags.p2p)
-  const name = given['SOUK_NAME'] || chooseName(enrollment, host.machine.hostName, address)
+  const name = given['SOUK_NAME'] || chooseName(enrollment, host.defaultName, address)
   const namesake = members.find(({ node, replaceable }) => node === name && !replaceable)
   if (namesake !== undefined)
     preflight.fail(
@@ -101,10 +99,10 @@ async function enroll(host: Host, token: JoinToken, { flags, variables }: HostCa
 
 async function setUp(host: Host, token: JoinToken, call: HostCall): Promise<Outcome> {
   const cluster = host.readClusterId()
-  const { dataDirectory, machine } = host
+  const { machine } = host
   if (cluster?.startsWith(token.cluster) === false)
     throw new CliError(
-      `this host has the data of another shop, or of this one before its restore. To give it up, first run \`sudo systemctl stop souk && sudo mv ${dataDirectory} ${dataDirectory}.old\``,
+      `this host has the data of another shop, or of this one before its restore or recovery. To give it up, first run ${host.moveDataCommand}`,
     )
   if (cluster !== null) {
     machine.report('This host has joined already.')

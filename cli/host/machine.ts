@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process'
 import { lookup, Resolver } from 'node:dns/promises'
-import { existsSync } from 'node:fs'
+import { existsSync, openSync } from 'node:fs'
 import { hostname, networkInterfaces } from 'node:os'
 import type { Variables } from '../../node/process/command-line.ts'
 import { ClusterClient } from '../client.ts'
@@ -78,11 +78,25 @@ function findFailure(): string | null {
 const toClient = (settings: Variables): ClusterClient =>
   new ClusterClient(toLocalUrl(settings), settings['SOUK_ADMIN_TOKEN_FILE'])
 
-/** Returns this machine. @throws CliError unless the caller is root, and systemd has the service. */
+/** Keeps other host commands out until this process ends. The lock belongs to the descriptor, so it outlives `flock`. */
+function lockHost(): void {
+  const descriptor = openSync('/run/souk-host.lock', 'w', 0o600)
+  const { status, error } = spawnSync('flock', ['--nonblock', '0'], {
+    stdio: [descriptor, 'ignore', 'inherit'],
+  })
+  if (status !== 0)
+    throw (
+      error ??
+      new CliError('another `souk init`, `join` or `configure` runs on this host; wait until it ends')
+    )
+}
+
+/** Returns this machine. @throws CliError unless the caller is root, systemd has the service, and no other host command runs. */
 export function openMachine(): Machine {
   if (!existsSync('/run/systemd/system') || showService('LoadState') !== 'loaded')
     throw new CliError('this command needs systemd and the .deb of Souk; elsewhere, run `souk start`')
   if (process.getuid?.() !== 0) throw new CliError('this command changes /etc/souk; run it with sudo')
+  lockHost()
   return {
     configDirectory,
     dataDirectory: '/var/lib/souk',

@@ -113,7 +113,9 @@ export class Preflight {
 
   async #isOwn(address: string): Promise<boolean> {
     if (this.#machine.addresses.includes(address)) return true
-    if (splitHostPort(this.#settings['SOUK_P2P_PUBLIC'] ?? '').host === address) return true
+    // A running node has the ports that the probe below needs.
+    for (const settings of [this.#settings, this.#machine.readRunningSettings()])
+      if (splitHostPort(settings?.['SOUK_P2P_PUBLIC'] ?? '').host === address) return true
     // Behind NAT, as in most clouds, no interface has the public address.
     const targets = ['http-redirect', 'https'].flatMap((flag) => this.listHeld(flag, [address]))
     if (targets.length === 0) return false

@@ -36,7 +36,9 @@ async function waitUntilServing(host: Host, timeoutMs: number): Promise<void> {
     if (!ready.ok) {
       const { detail = sentence } = (await ready.json()) as Problem
       if (detail.includes('removed from the cluster'))
-        throw new CliError(`${sentence} ${view.condition.remedy}`)
+        throw new CliError(
+          `${view.node} was removed from the shop. To join again after \`souk remove\` has ended, first run ${host.moveDataCommand}`,
+        )
       return detail
     }
     if (state === 'waiting') return sentence
@@ -67,7 +69,7 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
     )
     const missing = await findUnreachable(addresses)
     if (missing.length > 0) {
-      const note = `HTTPS opens when all addresses of ${domain} respond. Waiting for: ${missing.join(', ')}. Join those hosts, or delete their DNS records.`
+      const note = `HTTPS opens when all addresses of ${domain} respond. Waiting for: ${missing.join(', ')}. Join those hosts, open that port in their firewalls, or delete their DNS records.`
       return { notes: [note], failure: null }
     }
     machine.report(`Getting the certificate for ${domain}.`)

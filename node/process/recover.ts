@@ -260,9 +260,8 @@ export function runRecovery(stores: RecoveryStores, confirm: string | null, port
       `recovered as cluster ${clusterId}:\n${facts}${listRenumbered(stores).join('')}` +
       `New orders come after ${stores.shop.orders.newestNumber()}. Compare recent payments with your payment provider.\n` +
       'Older orders wait at /admin/orders/review until staff release them. E-mails that were waiting are not sent.\n' +
-      'Start this node as before. Every other node: empty its directory, then start it as before, with this node’s address\n' +
-      'among those of --join. An old member that comes back stops as soon as it contacts this\n' +
-      'cluster.\n'
+      'Start this node as before. Every other node: empty its directory, then run `souk join` with a new token, or start it\n' +
+      'with this node’s address in --join. An old member that comes back stops as soon as it contacts this cluster.\n'
     )
   } catch (error) {
     if (error instanceof SoukError && error.code === 'disk-full')

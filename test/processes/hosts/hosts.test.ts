@@ -1,18 +1,19 @@
 /** `souk init`, `join`, `configure` and `token`, with real nodes and sockets. */
 
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join as joinPath } from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { fetchClusterStatus } from '../../../cli/client.ts'
+import { ClusterClient, fetchClusterStatus } from '../../../cli/client.ts'
 import type { CliCommand } from '../../../cli/command.ts'
 import { loadCommand, loadCommands } from '../../../cli/commands.ts'
 import { configure } from '../../../cli/host/configure.ts'
 import { Host } from '../../../cli/host/host.ts'
 import { init } from '../../../cli/host/init.ts'
 import { join } from '../../../cli/host/join.ts'
+import { waitForLease } from '../../../cli/restart.ts'
 import { parseCommandLine, type Variables } from '../../../node/process/command-line.ts'
 import { makeCertificate } from '../../fixtures/certificate.ts'
 import { claimBasePort } from '../../fixtures/ports.ts'
@@ -48,7 +49,7 @@ async function createHosts() {
         `${address}:${port + index}`,
       ]),
     )
-    const first = { ...listen, SOUK_NAME: 'debian', SOUK_TLS_CERT_FILE: certificate, SOUK_TLS_KEY_FILE: key }
+    const first = { ...listen, SOUK_TLS_CERT_FILE: certificate, SOUK_TLS_KEY_FILE: key }
     return {
       machine,
       files,
@@ -100,6 +101,41 @@ test('init names all problems at once, and changes nothing', requirements, async
   expect([existsSync(a.machine.configDirectory), a.machine.starts]).toEqual([false, 0])
 })
 
+test('init notices a host of the domain that has only its redirect port open', requirements, async () => {
+  const { a, port, records } = await createHosts()
+  await using server = createServer((_, response) => response.end())
+  await once(server.listen(port + 2, records[1]), 'listening')
+  await expect(a.init()).rejects.toThrow('also points at 127.0.42.2')
+})
+
+test('configure keeps a single host private, reachable and able to start', requirements, async () => {
+  const { a, directory, port } = await createHosts()
+  await a.init()
+  const client = new ClusterClient(a.files.url, a.files.settings['SOUK_ADMIN_TOKEN_FILE'])
+  await expect(waitForLease(client, 10_000)).rejects.toThrow(
+    /^debian is the only node.+ restarts\. To restart anyway/,
+  )
+  await expect(a.configure({ SOUK_HTTP: '' })).rejects.toThrow('public and unencrypted')
+
+  const [secretFile, key] = [joinPath(directory, 'secret'), `k2:${'A'.repeat(44)}\n`]
+  const setSecret = (text: string) => {
+    writeFileSync(secretFile, text)
+    return a.configure({ SOUK_SECRET_FILE: secretFile })
+  }
+  await expect(setSecret(key)).rejects.toThrow('none of the current keys')
+  await setSecret(`${a.files.readFile('cluster-secret')}${key}`)
+  await setSecret(key)
+
+  const theme = joinPath(directory, 'theme')
+  mkdirSync(theme)
+  writeFileSync(joinPath(theme, 'theme.json'), '{"name": "Kiln"}')
+  await a.configure({ SOUK_THEME: theme })
+  rmSync(theme, { recursive: true })
+  await a.configure({ SOUK_P2P: `127.0.42.1:${port + 5}` })
+  expect(a.files.readFile('theme/theme.json')).toContain('Kiln')
+  expect(a.files.stored['SOUK_P2P_PUBLIC']).toBe(`127.0.42.1:${port + 5}`)
+})
+
 test('a shop grows to three hosts, and each command can be repeated', requirements, async () => {
   const { a, b, c, directory, port } = await createHosts()
   const smtpFile = joinPath(directory, 'smtp')
@@ -146,6 +182,8 @@ test('a shop grows to three hosts, and each command can be repeated', requiremen
   await expect(a.join(next)).rejects.toThrow('souk replace debian`')
   await b.souk('replace', 'debian', '--yes')
   expect((await a.join(next)).text).toMatch(/^debian has joined .+ 3 hosts/)
+  await c.souk('remove', 'debian-127-0-42-3')
+  await expect(c.join(next)).rejects.toThrow('To join again')
 })
 
 test('init restores a backup once, and never over a shop', requirements, async () => {
@@ -164,6 +202,9 @@ test('init restores a backup once, and never over a shop', requirements, async (
   const token = await b.init({ restore })
   await expect(a.join(token)).rejects.toThrow('the data of another shop')
   await a.loseDisk()
+  // The empty node has the ports, so the check can't recognize the host by listening there.
+  await a.files.save({ SOUK_JOIN: '127.0.42.3:1' })
+  await a.machine.control('start')
   await a.join(token)
   expect(await a.souk('key')).toMatch(/before.+\nafter/)
 })

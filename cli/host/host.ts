@@ -30,10 +30,12 @@ export type Changes = Variables
 
 /** Returns the operator's flags as changes. The service has neither the operator's directory nor its environment. */
 export function toChanges(variables: Variables, environment: NodeJS.ProcessEnv = process.env): Changes {
-  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = environment
-  const { SOUK_BACKUP_TO: backupTo } = variables
+  const aws = variables['SOUK_BACKUP_TO']?.startsWith('s3:') === true ? environment : {}
+  const { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret } = aws
+  const region = aws['AWS_REGION'] || aws['AWS_DEFAULT_REGION']
   return {
-    ...(id && secret && backupTo?.startsWith('s3:') === true
+    ...(region ? { SOUK_S3_REGION: region } : {}),
+    ...(id && secret
       ? { SOUK_S3_CREDENTIALS_FILE: `aws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n` }
       : {}),
     // An empty file must not count as a removed setting.

@@ -1,6 +1,7 @@
 /** Edits of /etc/souk/souk.env. */
 
 import { expect, test } from 'vitest'
+import { toChanges } from '../../cli/host/host.ts'
 import { editSettings, parseSettings } from '../../cli/host/settings-file.ts'
 
 test('an edit keeps the operator’s comments and variables', () => {
@@ -12,6 +13,15 @@ test('an edit keeps the operator’s comments and variables', () => {
 
 test.each(['a b#c', '$HOME`id`', 'say "a\\n"', "it's", ' ä '])('%j is read as it was written', (value) => {
   expect(parseSettings(editSettings(null, { SOUK_SMTP_URL: value }))).toEqual({ SOUK_SMTP_URL: value })
+})
+
+test('the operator’s AWS variables become settings only together with a bucket', () => {
+  const environment = { AWS_ACCESS_KEY_ID: 'id', AWS_SECRET_ACCESS_KEY: 'key', AWS_REGION: 'eu-north-1' }
+  expect(toChanges({}, environment)).toEqual({})
+  expect(toChanges({ SOUK_BACKUP_TO: 's3://bucket' }, environment)).toMatchObject({
+    SOUK_S3_REGION: 'eu-north-1',
+    SOUK_S3_CREDENTIALS_FILE: 'aws_access_key_id = id\naws_secret_access_key = key\n',
+  })
 })
 
 test('a value can’t add a line', () => {

@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import { memberIdSchema } from '../../util/id-schemas.ts'
+import { memberIdSchema, text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** Nodes disagree about the domain or the CA during a rolling restart, so the most recent few are all retained. */
 const entriesMax = 4
 
-const ciphertexts = z.record(z.string(), z.string())
+const ciphertexts = z.record(text(), text())
 
 const reachSchema = z.object({
   /** The addresses that answer the challenge, or the members in service if they are more, as behind a NAT without hairpinning. */
@@ -23,18 +23,18 @@ const attemptSchema = z.object({
   atMs: z.number(),
   reach: reachSchema,
   /** The most recent error. It stays while the next attempt runs. */
-  error: z.string().nullable(),
+  error: text().nullable(),
   retryAfterMs: z.number(),
   /** When the most recent validations failed. An attempt counts as one until its outcome is known. */
   failedValidationsAtMs: z.array(z.number()),
 })
 
 const entrySchema = z.object({
-  name: z.string(),
-  directoryUrl: z.string(),
+  name: text(),
+  directoryUrl: text(),
   certificate: z
     .object({
-      chain: z.string(),
+      chain: text(),
       key: ciphertexts,
       notBeforeMs: z.number(),
       notAfterMs: z.number(),
@@ -45,7 +45,7 @@ const entrySchema = z.object({
 })
 
 const stateSchema = z.object({
-  account: z.object({ key: ciphertexts, thumbprint: z.string() }).nullable(),
+  account: z.object({ key: ciphertexts, thumbprint: text() }).nullable(),
   entries: z.array(entrySchema),
 })
 

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import type { Core } from '../../core/wiring.ts'
 import { SoukError } from '../../util/errors.ts'
+import { text } from '../../util/id-schemas.ts'
 import type { Setting } from '../settings/setting.ts'
 import type { SettingsService } from '../settings/settings.ts'
 
@@ -9,12 +10,12 @@ const addressesMax = 50
 const idSizeBytes = 6
 
 const recordSchema = z.object({
-  id: z.string(),
+  id: text(),
   /** A restore or recovery begins another cluster, so it can't bring back a revoked token. */
-  cluster: z.string(),
+  cluster: text(),
   expiresAtMs: z.number(),
   /** The first IP addresses that have fetched the secrets with it. */
-  usedBy: z.array(z.string()),
+  usedBy: z.array(text()),
 })
 /** A join token as it is stored. Its secret is not: that is derived from `id` and the cluster secret. */
 export type JoinTokenRecord = Readonly<z.infer<typeof recordSchema>>

@@ -5,7 +5,7 @@ import { z } from 'zod'
 import type { LogEntry } from '../../../core/raft/types.ts'
 import { findFormatRefusal, formatVersion } from '../../../core/sqlite/format.ts'
 import { SoukError } from '../../../util/errors.ts'
-import { orderIdSchema, userIdSchema } from '../../../util/id-schemas.ts'
+import { orderIdSchema, text, userIdSchema } from '../../../util/id-schemas.ts'
 import type { LogIndex } from '../../../util/ids.ts'
 import type { AccountRows } from '../../accounts/accounts-table.ts'
 
@@ -19,7 +19,7 @@ export const entrySchema = z.object({
   index: z.int(),
   term: z.int(),
   kind: z.enum(['command', 'config', 'noop']),
-  data: z.string(),
+  data: text(),
 })
 
 /** Validates an item of an erasure list. */
@@ -47,8 +47,8 @@ export function* decodeObject<Item>(object: Uint8Array, schema: z.ZodType<Item>)
   for (let offset = 1; offset < bytes.byteLength;) {
     const start = offset + lengthSizeBytes
     offset = start + bytes.readUInt32BE(offset)
-    const text = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: blockSizeBytesMax })
-    for (const item of JSON.parse(text.toString()) as unknown[]) yield schema.parse(item)
+    const json = zstdDecompressSync(bytes.subarray(start, offset), { maxOutputLength: blockSizeBytesMax })
+    for (const item of JSON.parse(json.toString()) as unknown[]) yield schema.parse(item)
   }
 }
 

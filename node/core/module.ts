@@ -28,7 +28,10 @@ type Intersection<Union> = (Union extends unknown ? (each: Union) => void : neve
 /** A function type with the bivariant parameters of a method, so that every module is assignable to `Module`. */
 type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call']
 
-/** The services that `create` returns, by name. The core calls `start` and `stop` on each service that has them. */
+/**
+ * The services that `create` returns, by name. The core calls `start` and `stop` on each service that has them. A graceful
+ * shutdown first awaits `flushBeforeStop`, which must resolve within seconds.
+ */
 export type Services = { readonly [name: string]: object }
 
 /** One database, as a module's table classes use it. */

@@ -25,7 +25,7 @@ const transferTimeoutMs = 2_500
 /** The time allowed for the last messages to be sent before the transport stops. */
 const lingerMs = 200
 
-type BackgroundService = { start?(): void; stop?(): void }
+type BackgroundService = { start?(): void; flushBeforeStop?(): Promise<void>; stop?(): void }
 
 /** A node without its HTTP server. The simulator runs it with a fake network, a virtual clock and in-memory SQLite. */
 export class ClusterNode<Modules extends readonly Module[]> {
@@ -137,6 +137,7 @@ export class ClusterNode<Modules extends readonly Module[]> {
   async stop(): Promise<void> {
     if (this.#clock.isStopped) return
     await this.transferPrimary()
+    for (const service of this.#moduleServices) if (service.flushBeforeStop) await service.flushBeforeStop()
     this.parts.failureDetector.announceShutdown({ isStale: false })
     this.#halt()
     await this.#options.transport.stop()

@@ -23,7 +23,7 @@ export const s3Flags = {
   },
   's3-region': {
     value: 'NAME',
-    help: 'region of the bucket (default: AWS_REGION, or else us-east-1)',
+    help: 'region of the bucket (default: AWS_REGION, that of an Amazon or Backblaze endpoint, or else us-east-1)',
     schema: z.string().regex(/^[\w-]{1,64}$/, 'a name such as eu-central-1'),
     optional: true,
   },

@@ -27,7 +27,7 @@ const remedies: { readonly [code: string]: string } = {
 }
 
 type Method = 'GET' | 'PUT' | 'DELETE'
-type Reply = { readonly status: number; readonly body: Buffer }
+type Reply = { readonly status: number; readonly headers: Headers; readonly body: Buffer }
 
 /** Returns the texts of an XML document's elements, by name. */
 function parseXml(body: Buffer): Map<string, string[]> {
@@ -63,6 +63,7 @@ export class S3Bucket implements Bucket {
   readonly url: string
   readonly #base: string
   readonly #prefix: string
+  /** If it is empty, the signer takes the region from a host name that it knows, or else us-east-1. */
   readonly #region: string
   readonly #timeoutMs: number
   #credentials: S3Credentials
@@ -75,9 +76,8 @@ export class S3Bucket implements Bucket {
   ) {
     this.url = address.url
     this.#prefix = address.prefix
-    this.#region =
-      flags.s3Region ?? (process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1')
-    this.#base = locateBucket(address.name, flags.s3Endpoint, this.#region)
+    this.#region = flags.s3Region ?? (process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || '')
+    this.#base = locateBucket(address.name, flags.s3Endpoint, this.#region || 'us-east-1')
     this.#credentials = credentials
     this.#timeoutMs = timeoutMs
   }
@@ -104,11 +104,11 @@ export class S3Bucket implements Bucket {
     const query = `?list-type=2&prefix=${encodeURIComponent(this.#prefix + prefix)}`
     let continuation = ''
     for (let pages = 0; pages < listingPagesMax; pages += 1) {
-      const page = parseXml(
-        this.#check('a listing', await this.#sendWithRetries('GET', query + continuation)),
-      )
+      const body = this.#check('a listing', await this.#sendWithRetries('GET', query + continuation))
+      const page = parseXml(body)
       const [keys = [], sizes = []] = [page.get('Key'), page.get('Size')]
-      if (!page.has('ListBucketResult') || keys.length !== sizes.length)
+      // Amazon documents that a 200 may have invalid XML, and the parser accepts a document that is cut short.
+      if (!body.includes('</ListBucketResult>') || keys.length !== sizes.length)
         throw failure('sent no valid listing; check --s3-endpoint')
       for (const [position, key] of keys.entries())
         yield { key: key.slice(this.#prefix.length), sizeBytes: Number(sizes[position]) }
@@ -124,7 +124,10 @@ export class S3Bucket implements Bucket {
     if (reply.status < 300) return reply.body
     const code = readErrorCode(reply)
     const remedy = Object.hasOwn(remedies, code) ? `; ${remedies[code]}` : ''
-    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}`)
+    const region = reply.headers.get('x-amz-bucket-region') ?? ''
+    const hint =
+      remedy.endsWith('--s3-region') && /^[\w-]{1,64}$/.test(region) ? `: the bucket is in ${region}` : ''
+    throw failure(`refused ${what} (${`${reply.status} ${code}`.trim()})${remedy}${hint}`)
   }
 
   async #sendWithRetries(method: Method, path: string): Promise<Reply> {
@@ -161,7 +164,7 @@ export class S3Bucket implements Bucket {
         sizeBytes += chunk.byteLength
         if (sizeBytes > responseSizeBytesMax) throw failure('sent a response that is too large')
       }
-      return { status: response.status, body: Buffer.concat(chunks) }
+      return { status: response.status, headers: response.headers, body: Buffer.concat(chunks) }
     } catch (error) {
       if (error instanceof SoukError) throw error
       const { code = 'no connection' } = ((error as Error).cause ?? {}) as { code?: string }

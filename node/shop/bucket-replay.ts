@@ -6,6 +6,7 @@ import { Applier } from '../core/state/applier.ts'
 import { digestMismatch } from '../core/state/state-digest.ts'
 import { Emitter } from '../util/emitter.ts'
 import { SoukError } from '../util/errors.ts'
+import type { LogIndex } from '../util/ids.ts'
 import { Metrics } from '../util/metrics.ts'
 import { formatStem, type Stored, type StoredTimeline } from './backup/bucket/keys.ts'
 import { readEntryTimeMs } from './backup/bucket/log-shipper.ts'
@@ -36,7 +37,8 @@ type Replay = {
   readonly onDamage: (damage: string, intactMs?: number) => void
 }
 
-type Base = { readonly backup: Backup; readonly images: readonly ImageName[] }
+/** A full backup, which began to read the carts when the log was applied through `cartsIndex`. */
+type Base = { readonly backup: Backup; readonly images: readonly ImageName[]; readonly cartsIndex: LogIndex }
 
 /** Returns a full backup, or a text that names its damage. */
 async function download(
@@ -56,7 +58,11 @@ async function download(
     if (typeof bytes === 'string') return bytes
     file.append(bytes)
   }
-  return { backup: verifyBackup(file.open), images: [...decodeObject(manifest, imageNameSchema)] }
+  return {
+    backup: verifyBackup(file.open),
+    images: [...decodeObject(manifest, imageNameSchema)],
+    cartsIndex: own[0]!.index,
+  }
 }
 
 async function downloadBase(replay: Replay, ports: ReplayPorts): Promise<Base> {

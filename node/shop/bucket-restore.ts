@@ -146,7 +146,7 @@ class Restore {
   async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
     const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
     const onDamage = this.#onDamage.bind(this)
-    const { stores, backup, images } = await replayTimeline(
+    const { stores, backup, images, cartsIndex } = await replayTimeline(
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
     )
@@ -163,7 +163,7 @@ class Restore {
         images: await this.#restoreImages(timeline, stores, images),
       }
       if (checksAll) await this.#checkOlder(timeline)
-      finishRestore(stores, { ...backup, summary }, { ...ports, erased })
+      finishRestore(stores, { ...backup, summary }, { ...ports, erased }, cartsIndex)
       if (head !== null) eraseLikeHead(head, stores)
       const notes = [
         `carts are those of the full backup of ${formatInstant(backup.summary.atMs)}`,

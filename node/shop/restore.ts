@@ -1,11 +1,12 @@
-import { CartDocument } from '../../crdt/cart.ts'
+import { CartDocument, writerId } from '../../crdt/cart.ts'
 import { skipAhead } from '../core/cluster/timelines/timeline.ts'
 import { initialCalendar } from '../core/log/calendar.ts'
 import type { Identity } from '../core/log/store.ts'
 import { openForRestore, type RestoringStores as CoreRestoringStores } from '../core/state/restore.ts'
 import { createChunkReader, decompressBlocks } from '../core/state/snapshots/format.ts'
 import type { Random } from '../util/clock.ts'
-import type { ClusterId, OrderId, UserId } from '../util/ids.ts'
+import { isSoukError } from '../util/errors.ts'
+import type { ClusterId, LogIndex, OrderId, UserId } from '../util/ids.ts'
 import { decodeCartsPart, type Backup, type Summary } from './backup/file.ts'
 import { forkTimeline } from './backup/fork.ts'
 import type { CartCopy } from './backup/messages.ts'
@@ -61,10 +62,18 @@ export function openBackup(
   )
 }
 
-/** Adds the carts and images to the result of `openBackup`, and makes it a new cluster. */
-export function finishRestore(stores: RestoringStores, backup: Backup, ports: RestorePorts): void {
+/**
+ * Adds the carts and images to the result of `openBackup`, and makes it a new cluster. The carts are at least as new as
+ * the log entry `cartsIndex`.
+ */
+export function finishRestore(
+  stores: RestoringStores,
+  backup: Backup,
+  ports: RestorePorts,
+  cartsIndex = backup.summary.index,
+): void {
   stores.forgetCluster()
-  restoreCarts(stores, backup, ports.random)
+  restoreCarts(stores, backup, cartsIndex, ports.random)
   restoreImages(backup, ports)
   startNewTimeline(stores, backup.summary, ports)
   holdOldOrders(stores)
@@ -74,7 +83,14 @@ function* snapshotChunks({ parts }: Backup): Generator<Uint8Array> {
   for (const { kind, bytes } of parts()) if (kind === 'shop') yield bytes
 }
 
-function restoreCarts({ local }: RestoringStores, { parts }: Backup, random: Random): void {
+function restoreCarts(
+  { local, shop }: RestoringStores,
+  { parts }: Backup,
+  cartsIndex: LogIndex,
+  random: Random,
+): void {
+  const isBought = ({ user }: CartRow): boolean =>
+    shop.orders.headsAfter(user, cartsIndex, Number.MAX_SAFE_INTEGER).some(({ number }) => number !== null)
   for (const part of parts()) {
     if (part.kind !== 'carts') continue
     const copies = Map.groupBy(decodeCartsPart(part).map(toCartRow), ({ user }) => user)
@@ -82,7 +98,7 @@ function restoreCarts({ local }: RestoringStores, { parts }: Backup, random: Ran
       own.reduce((one, other) => mergeCartRows(one, other, random)),
     )
     local.transaction(() => {
-      for (const row of rows) local.carts.put(row)
+      for (const row of rows) local.carts.put(isBought(row) ? clearCartRow(row, random) : row)
     })
   }
 }
@@ -99,11 +115,29 @@ function toCartRow({ state, edits, ...copy }: CartCopy): CartRow {
   return { ...copy, sequence: 0, state: bytes(state), edits: edits.map(bytes) }
 }
 
+function loadCartRow({ state, edits = [] }: CartRow, random: Random): CartDocument {
+  return CartDocument.load(state, { clientId: Buffer.from(random.bytes(4)).readUInt32BE(0), edits })
+}
+
+/**
+ * Empties a cart that is older than its user's last order. An edit in between gave the entries other ids, so they would
+ * not count as sold.
+ */
+function clearCartRow(row: CartRow, random: Random): CartRow {
+  const document = loadCartRow(row, random)
+  try {
+    document.edit({ kind: 'clear' }, writerId(row.user, 'restore', 0))
+  } catch (error) {
+    // One document at its size limit must not prevent the restore.
+    if (isSoukError(error) && error.code === 'too-large') return row
+    throw error
+  }
+  return { ...row, hash: document.contentHash(), state: document.encode(), edits: [] }
+}
+
 /** Merges two replicas of a cart that diverged during a partition. */
 function mergeCartRows(one: CartRow, other: CartRow, random: Random): CartRow {
-  const [document, added] = [one, other].map(({ state, edits = [] }) =>
-    CartDocument.load(state, { clientId: Buffer.from(random.bytes(4)).readUInt32BE(0), edits }),
-  ) as [CartDocument, CartDocument]
+  const [document, added] = [loadCartRow(one, random), loadCartRow(other, random)]
   document.merge(added.encode())
   return {
     ...one,

@@ -3,7 +3,7 @@
 import { writeFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { parseBucketUrl, restoreFlags } from '../../../node/process/backup-flags.ts'
 import { S3Bucket, locateBucket } from '../../../node/process/s3-bucket.ts'
 import { readS3Credentials } from '../../../node/process/s3-credentials.ts'
@@ -40,6 +40,28 @@ test('an upload is sent once, with its MD5, and an error repeats nothing but the
   expect(sums).toEqual(['kAFQmDzST7DWlj99KOF/cg=='])
 })
 
+test.each([
+  [null, null, 'us-east-1'],
+  ['https://s3.eu-central-1.amazonaws.com', null, 'eu-central-1'],
+  ['https://s3.us-west-004.backblazeb2.com', null, 'us-west-004'],
+  ['https://s3.example', null, 'us-east-1'],
+  ['https://s3.example', 'fr-par', 'fr-par'],
+])('a request to %s with --s3-region %s is signed for %s', async (s3Endpoint, s3Region, region) => {
+  for (const name of ['AWS_REGION', 'AWS_DEFAULT_REGION']) vi.stubEnv(name, '')
+  using send = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response())
+  await new S3Bucket(parseBucketUrl('s3://bucket')!, { s3Endpoint, s3Region }, credentials).get('key')
+  expect(new Headers(send.mock.calls[0]![1]!.headers).get('authorization')).toContain(`/${region}/s3/`)
+})
+
+test('a redirect names the region of the bucket', async () => {
+  const bucket = await connect((_request, response) => {
+    response
+      .writeHead(301, { 'x-amz-bucket-region': 'eu-west-1' })
+      .end('<Error><Code>PermanentRedirect</Code></Error>')
+  })
+  await expect(bucket.get('key')).rejects.toThrow('check --s3-region: the bucket is in eu-west-1')
+})
+
 test('a response that stops halfway times out', async () => {
   const bucket = await connect((_request, response) => void response.write('half'), 50)
   await expect(bucket.put('key', Buffer.of(1))).rejects.toThrow('did not respond in time')
@@ -47,6 +69,7 @@ test('a response that stops halfway times out', async () => {
 
 test.each([
   ['<html>Welcome</html>', 'no valid listing'],
+  ['<ListBucketResult><IsTruncated>false</IsTruncated><Contents>', 'no valid listing'],
   ['<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>', 'does not end'],
 ])('%s is not taken for an empty bucket', async (body, error) => {
   const bucket = await connect((_request, response) => void response.end(body))

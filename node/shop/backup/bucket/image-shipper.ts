@@ -45,6 +45,7 @@ export class ImageShipper {
     cleanup.defer(() => void (progress.imagesSinceMs = Infinity))
     while (this.#cursor !== imageInventory.cursor()) {
       const page = imageInventory.page(this.#cursor)
+      const readAtMs = clock.monotonicMs()
       await forEachConcurrently(new Set(page.images.map(({ name }) => name)), async (name) => {
         // An image that no member has is listed again when it returns.
         const file = this.#seenAtMs.has(name) ? null : await images.file(name)
@@ -53,6 +54,7 @@ export class ImageShipper {
         this.#seenAtMs.set(name, clock.monotonicMs())
       })
       this.#cursor = page.cursor
+      if (page.isLast) progress.imagesSinceMs = readAtMs
       await yieldToEventLoop(clock)
       if (!progress.isWriter('images')) return
     }

@@ -50,7 +50,7 @@ export class BucketProgress {
   cartsChangedAtMs = 0
   /** Monotonic time at which the running upload of a segment began. */
   shippingSinceMs = Infinity
-  /** Monotonic time since which images are being uploaded. */
+  /** Monotonic time since which the images that are being uploaded have waited. */
   imagesSinceMs = Infinity
 
   constructor(core: Core, bucket: Bucket | null) {

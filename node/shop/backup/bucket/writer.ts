@@ -1,7 +1,7 @@
 import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
-import { backoffMs, every } from '../../../util/timing.ts'
+import { backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadFullBackup } from './full-backup.ts'
 import { ImageShipper } from './image-shipper.ts'
@@ -24,6 +24,8 @@ const tickMs = 1_000
 const segmentIntervalMsMin = 1.5 * tickMs
 /** How often the writer checks that the bucket still has everything, and applies retention. */
 const listingIntervalMsMax = 10 * 60_000
+/** How long a shutdown waits for the bucket. A shop with one host is closed meanwhile. */
+const flushTimeoutMs = 3_000
 const retryDelaysMsMax: Record<Task, number> = {
   log: 2_000,
   listing: 5_000,
@@ -66,14 +68,32 @@ export class BucketWriter {
     })
   }
 
+  /** Uploads what is waiting. Every voter ships the log, because the writer may be stopping too. */
+  async flushBeforeStop(): Promise<void> {
+    const { clock, logger, primaryTracker, progress, raftDriver } = this.#context
+    if (clock.isStopped || !primaryTracker.followsLog() || raftDriver.halted !== null) return
+    progress.update()
+    const uploads = Promise.all([this.#log.ship(), this.#isListed() ? this.#images.ship() : undefined])
+    const createError = () => new SoukError('too-slow', 'the bucket did not respond in time')
+    await withTimeout(clock, uploads, flushTimeoutMs, createError).catch((error: unknown) => {
+      if (!isSoukError(error)) throw error
+      logger.warn({ reason: error.message }, 'stopping although the bucket may lack the newest changes')
+    })
+  }
+
+  /** Returns whether this node has a current listing. */
+  #isListed(): boolean {
+    const { progress } = this.#context
+    return this.#listed !== null && this.#listed.atMs >= this.#outdatedAtMs && !progress.isFailing('listing')
+  }
+
   #startTasks(): void {
     const { progress, stores, clock, everyMs } = this.#context
     if (clock.isStopped || stores.shop.lastChange().index === 0) return
     const nowMs = clock.monotonicMs()
     if (!progress.isWriter('listing')) this.#outdatedAtMs = nowMs
     const listedAtMs = this.#listed?.atMs ?? -Infinity
-    const isListed =
-      listedAtMs >= this.#outdatedAtMs && this.#listed !== null && !progress.isFailing('listing')
+    const isListed = this.#isListed()
     const isDetached = this.#log.isDetached()
     // Another writer has skipped entries since the listing.
     const hasNewGap = progress.hasGap && this.#listed?.base !== null

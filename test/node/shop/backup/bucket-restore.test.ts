@@ -44,14 +44,17 @@ test('--to ends at any order, within a segment and across full backups, and list
   await expect(restore(bucket, { toMs: 1 })).rejects.toThrow('the backups go back only to')
 })
 
-test('an entry that was sold after the full backup is not in the restored cart', async () => {
+test('a cart that was bought after the full backup is empty, even if it was edited in between', async () => {
   const { cluster, bucket } = await startShop(1, { everyMs: 20_000 })
-  const user = cluster.guest()
-  await cluster.add(user, cluster.primary!)
-  await cluster.poll('the cart is copied', () => listKeys(bucket, 'full').length === 2)
-  await sellAndCopy(cluster, email, user)
+  const [buyer, editor, returning] = [cluster.guest(), cluster.guest(), cluster.guest()]
+  await sell(cluster, email, returning)
+  for (const user of [buyer, editor, returning]) await cluster.add(user, cluster.primary!)
+  await cluster.poll('the carts are copied', () => listKeys(bucket, 'full').length === 2)
+  await cluster.run(cluster.primary!.api.carts.change(editor, { kind: 'clear' }))
+  for (const user of [buyer, editor]) await sellAndCopy(cluster, email, user)
   const restored = await bootFromBucket({ bucket }, 60_000)
-  expect((await restored.run(restored.primary!.api.carts.view(user))).items).toEqual([])
+  const views = [buyer, editor, returning].map((user) => restored.primary!.api.carts.view(user))
+  expect((await restored.run(Promise.all(views))).map(({ items }) => items.length)).toEqual([0, 0, 1])
 })
 
 test('every object that is changed, cut short or missing is refused by name', async () => {

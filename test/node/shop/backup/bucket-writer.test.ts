@@ -52,6 +52,33 @@ test.each(Object.keys(mishaps))('an order is copied within ten seconds if the wr
   ]).toEqual([1, 1])
 })
 
+test.each([1, 3])('stopping all of %i nodes leaves the last order and image in the bucket', async (nodes) => {
+  const { cluster, bucket } = await startShop(nodes)
+  await cluster.runFor(5_000)
+  await sellAndCopy(cluster)
+  await addPoster(cluster)
+  await sell(cluster)
+  await cluster.run(Promise.all(cluster.hosts.map((host) => host.stop())))
+  expect(await restore(bucket)).toMatchObject({ orders: 2, images: 1 })
+})
+
+test('a bucket that hangs delays a stop by three seconds at most', async () => {
+  const { cluster, bucket } = await startShop(1)
+  bucket.findFault = () => 'hung'
+  await sell(cluster)
+  const startMs = cluster.nowMs
+  await cluster.run(cluster.primary!.stop())
+  expect(cluster.nowMs - startMs).toBeLessThan(3_100)
+})
+
+test('a steady stream of images is no lag while the bucket keeps up', async () => {
+  const { cluster } = await startShop(1)
+  const { api } = cluster.primary!
+  for (const endMs = cluster.nowMs + 4_000; cluster.nowMs < endMs; await cluster.runFor(10))
+    void api.images.add([{ width: 160, height: 160, bytes: cluster.random.bytes(99) }])
+  expect(api.cluster.view().backup?.lagMs).toBeLessThan(1_500)
+})
+
 test('an idle shop writes nothing and stays healthy, across elections and restarts', async () => {
   const { cluster, bucket } = await startShop(3, { everyMs: 10_000, keep: 2 })
   await addPoster(cluster)

@@ -1,0 +1,24 @@
+/** What staff see of continuous backup. */
+
+import { expect, test } from 'vitest'
+import { isCopied } from '../../fixtures/buckets.ts'
+import { until } from '../../fixtures/real-cluster.ts'
+import { startShop, stock } from '../../fixtures/shop.ts'
+import { SimBucket } from '../../sim/machines/bucket.ts'
+import { AdminClient } from './admin-client.ts'
+
+test('the dashboard shows a failing bucket with the age of its copy, also beside a worse problem', async () => {
+  const bucket = new SimBucket()
+  const { app, cluster } = await startShop({ nodes: 3, backup: { bucket } })
+  await until('the shop is copied', () => isCopied(cluster))
+  bucket.findFault = () => 'full'
+  await stock(app)
+  const clerk = await AdminClient.at(app)
+  const findWarnings = async () =>
+    (await clerk.get('/admin')).text.match(/the newest copy is \d+ s old\.<\/a> Cause: the bucket is full/g)
+  await cluster.runFor(15_000)
+  expect(await findWarnings()).toHaveLength(1)
+  cluster.host('n3').kill()
+  await until('n3 is dead', () => app.node.cluster.view().condition.sentence.includes('n3 is dead'))
+  expect(await findWarnings()).toHaveLength(1)
+})

@@ -1,7 +1,7 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import type { NodeApi } from '../../node/api.ts'
-import type { Setting } from '../../node/shop/settings/setting.ts'
+import { apiKeyUsesName, type Setting } from '../../node/shop/settings/setting.ts'
 import type { Logger } from '../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../node/util/errors.ts'
 import { keyShownAgainMs, keysMax } from '../common/limits.ts'
@@ -30,7 +30,7 @@ const registry: Setting<readonly ApiKey[]> = {
 }
 /** The day of each API key's last use, by id. It is stored apart from the keys, so their updates never conflict. */
 const uses: Setting<{ readonly [id: string]: string }> = {
-  name: 'api-key-uses',
+  name: apiKeyUsesName,
   schema: z.record(z.string(), z.string()),
   initial: {},
 }

@@ -13,7 +13,7 @@ import { readEntryTimeMs } from './backup/bucket/log-shipper.ts'
 import { decodeObject, entrySchema } from './backup/bucket/objects.ts'
 import type { BucketReader } from './backup/bucket/reader.ts'
 import { verifyBackup, type Backup, type OpenFile } from './backup/file.ts'
-import { imageNameSchema, type ImageName } from './images/image.ts'
+import { findImageNames, imageNameSchema, type ImageName } from './images/image.ts'
 import { application } from './modules.ts'
 import { openBackup, type RestorePorts, type RestoringStores } from './restore.ts'
 
@@ -154,19 +154,30 @@ async function replayLog(stores: RestoringStores, replay: Replay): Promise<void>
   onDamage(damaged.find(({ through }) => through >= from)?.damage ?? gap, atMs)
 }
 
+/** Returns the images that products and settings refer to. */
+export function listUsedImages({ shop }: RestoringStores): Set<ImageName> {
+  const names = new Set<ImageName>()
+  const settings = shop.settings.since(0, Number.MAX_SAFE_INTEGER).map(({ json }) => json)
+  for (const texts of [settings, shop.products.texts()])
+    for (const text of texts) for (const name of findImageNames(text)) names.add(name)
+  return names
+}
+
 /**
- * Creates databases with the rows that a timeline had at `toMs`. The caller closes them.
+ * Creates databases with the rows that a timeline had at `toMs`. The caller closes them. `absentImages` are those that the
+ * shop used but did not have at the full backup.
  * @throws `not-found` without an intact full backup from before that time.
  */
 export async function replayTimeline(
   replay: Replay,
   ports: ReplayPorts,
-): Promise<Base & { stores: RestoringStores }> {
+): Promise<Base & { stores: RestoringStores; absentImages: ReadonlySet<ImageName> }> {
   const base = await downloadBase(replay, ports)
   const stores = openBackup(base.backup, replay.directory, ports)
   try {
+    const absentImages = listUsedImages(stores).difference(new Set(base.images))
     await replayLog(stores, replay)
-    return { ...base, stores }
+    return { ...base, stores, absentImages }
   } catch (error) {
     stores.close(false)
     throw error

@@ -17,8 +17,8 @@ import { forEachConcurrently, type Bucket } from './backup/bucket/port.ts'
 import { BucketReader, chooseTimeline, describeTimeline } from './backup/bucket/reader.ts'
 import { findReach, listCompleteBackups } from './backup/bucket/retention.ts'
 import type { Summary } from './backup/file.ts'
-import { readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
-import { findImageNames, type ImageName } from './images/image.ts'
+import { listUsedImages, readSegments, replayTimeline, type ReplayPorts } from './bucket-replay.ts'
+import type { ImageName } from './images/image.ts'
 import { placeOrder } from './orders/commands.ts'
 import { finishRestore, type RestorePorts, type RestoringStores } from './restore.ts'
 
@@ -146,7 +146,7 @@ class Restore {
   async run(timeline: StoredTimeline, newest: StoredTimeline): Promise<BucketRestore> {
     const [reader, ports, { toMs, checksAll }] = [this.#reader, this.#ports, this.#choice]
     const onDamage = this.#onDamage.bind(this)
-    const { stores, backup, images, cartsIndex } = await replayTimeline(
+    const { stores, backup, images, absentImages, cartsIndex } = await replayTimeline(
       { reader, timeline, toMs: toMs ?? Infinity, directory: ports.directory, onDamage },
       ports,
     )
@@ -160,7 +160,7 @@ class Restore {
       const erased = await this.#listErased(timeline, stores, head)
       const summary = {
         ...summarize(stores, backup.summary),
-        images: await this.#restoreImages(timeline, stores, images),
+        images: await this.#restoreImages(timeline, stores, images, absentImages),
       }
       if (checksAll) await this.#checkOlder(timeline)
       finishRestore(stores, { ...backup, summary }, { ...ports, erased }, cartsIndex)
@@ -233,17 +233,18 @@ class Restore {
   /** Stores all images of the shop, because staff may be about to use one, and returns their number. */
   async #restoreImages(
     { origin }: StoredTimeline,
-    { shop }: RestoringStores,
+    stores: RestoringStores,
     listed: readonly ImageName[],
+    absent: ReadonlySet<ImageName>,
   ): Promise<number> {
     const copies = Map.groupBy(
       this.#listing.images.filter((image) => image.origin === origin),
       ({ name }) => name,
     )
-    const names = new Set([...listed, ...copies.keys()])
-    const settings = shop.settings.since(0, Number.MAX_SAFE_INTEGER).map(({ json }) => json)
-    for (const texts of [settings, shop.products.texts()])
-      for (const text of texts) for (const name of findImageNames(text)) names.add(name)
+    const used = listUsedImages(stores)
+    const names = new Set([...listed, ...copies.keys(), ...used.difference(absent)])
+    const { size } = used.difference(names)
+    if (size > 0) this.#notes.push(`images that are in use, and that the shop itself lacked: ${size}`)
     let count = 0
     await forEachConcurrently(names, async (name) => {
       const file = await this.#reader.read(copies.get(name) ?? [], formatImageStem(origin, name))

@@ -64,6 +64,8 @@ type Definition<Rows, Body, Value, Stored> = {
    * nodes, for a minute.
    */
   readonly isRepeatableForDay?: true
+  /** Returns true if an idle shop runs this command too, and a backup may lack it. It then is no `lastChange`. */
+  isHousekeeping?(body: Body): boolean
   /**
    * Recomputes the result of a retried command from the tables, so that it need not be stored. Returns null if the command
    * is new.

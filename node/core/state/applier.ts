@@ -2,7 +2,7 @@ import type { Environment } from '../../util/environment.ts'
 import type { LogIndex } from '../../util/ids.ts'
 import { clusterCommands, createCluster } from '../cluster/commands.ts'
 import { isDamaged } from '../log/checksums.ts'
-import type { AppliedEntry, StateMachine } from '../log/commands.ts'
+import type { AppliedEntry, CommandBody, StateMachine } from '../log/commands.ts'
 import type { AppliedState, LogRows } from '../log/rows.ts'
 import type { LogStore } from '../log/store.ts'
 import type { LogEntry, RaftConfig } from '../raft/types.ts'
@@ -108,9 +108,7 @@ export class Applier implements StateMachine {
       shop.transaction(() => {
         const done = parsed.map((one) => this.#applyOne(one, apply))
         shop.setApplied(parsed.reduce(advanceApplied, this.#applied))
-        const change = done.findLast(
-          ({ command }) => command !== null && !housekeeping.has(command.body.kind),
-        )
+        const change = done.findLast(({ command }) => command !== null && !this.#isHousekeeping(command.body))
         if (change?.command) shop.setLastChange(change.index, change.command.atMs)
         return done
       }, durability)
@@ -120,6 +118,12 @@ export class Applier implements StateMachine {
       if (!isDeterministicError(error)) throw error
       return withAll(applyOrReject)
     }
+  }
+
+  #isHousekeeping(body: CommandBody): boolean {
+    return (
+      housekeeping.has(body.kind) || this.#options.commands.get(body).isHousekeeping?.(body as never) === true
+    )
   }
 
   #applyOne({ entry: { index, term }, read }: ParsedEntry, apply: typeof applyEntry): AppliedEntry {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { command, staleRevision, succeeded } from '../../core/module.ts'
 import { text } from '../../util/id-schemas.ts'
-import { settingLengthMax } from './setting.ts'
+import { apiKeyUsesName, settingLengthMax } from './setting.ts'
 import type { SettingRows } from './settings-table.ts'
 
 /** Compare-and-set of one setting. Writing the current value succeeds, so retries are idempotent. */
@@ -16,6 +16,7 @@ export const setSetting = command('setting.set', {
     revision: z.int().min(0),
     json: text().max(settingLengthMax),
   }),
+  isHousekeeping: ({ name }) => name === apiKeyUsesName,
   apply({ settings }: SettingRows, { name, revision, json }, { index }) {
     const before = settings.get(name)
     if (before?.json === json) return succeeded({ revision: before.revision })

@@ -14,3 +14,6 @@ export type SettingValue<Value> = { readonly value: Value; readonly revision: nu
 
 /** Maximum length of a setting's JSON, in characters: enough for a logo and a few hundred texts. */
 export const settingLengthMax = 400_000
+
+/** The setting with the day of each API key's last use. It changes daily, even if the keys only read. */
+export const apiKeyUsesName = 'api-key-uses'

@@ -60,14 +60,14 @@ export class ImageShipper {
     }
   }
 
-  /** Returns the manifest of a full backup: the names of the shop's images that are in the bucket. */
+  /** Returns the manifest of a full backup: the names of the shop's images, including those that wait for their upload. */
   async encodeManifest(): Promise<Buffer> {
     const { imageInventory, clock } = this.#context
     await imageInventory.load()
     const blocks: Buffer[] = []
     const names: ImageName[] = []
-    for (const name of this.#seenAtMs.keys()) {
-      if (imageInventory.has(name)) names.push(name)
+    for (const { name } of imageInventory.all()) {
+      names.push(name)
       if (names.length < namesPerTurn) continue
       blocks.push(encodeBlock(names.splice(0)))
       await yieldToEventLoop(clock)

@@ -1,6 +1,7 @@
 /** Decides from a listing what can be restored, and what may be deleted. */
 
 import { dayMs, type LogIndex } from '../../../util/ids.ts'
+import type { TimeSlice } from '../../../util/timing.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'
 
@@ -93,10 +94,21 @@ export function findExpired({
   ])
 }
 
-/** Returns the extra copies of images, which retries and concurrent writers leave. Every writer keeps the same copy. */
-export function findDuplicateImages(images: readonly StoredImage[]): StoredImage[] {
+/** Returns the `unused` images, and the extra copies that retries and concurrent writers leave. Every writer keeps the same copy. */
+export async function findExpiredImages(
+  images: readonly StoredImage[],
+  unused: ReadonlySet<string>,
+  slice: Pick<TimeSlice, 'step'>,
+): Promise<StoredImage[]> {
   const first = new Map<string, string>()
-  for (const { name, key, isWhole } of images)
+  for (const { name, key, isWhole } of images) {
+    await slice.step()
     if (isWhole && key <= (first.get(name) ?? key)) first.set(name, key)
-  return images.filter(({ name, key }) => key !== (first.get(name) ?? key))
+  }
+  const expired: StoredImage[] = []
+  for (const image of images) {
+    await slice.step()
+    if (unused.has(image.name) || image.key !== (first.get(image.name) ?? image.key)) expired.push(image)
+  }
+  return expired
 }

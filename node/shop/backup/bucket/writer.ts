@@ -1,7 +1,7 @@
 import { clockToleranceMs, getTrustedMs } from '../../../core/log/calendar.ts'
 import { isDamaged } from '../../../core/log/checksums.ts'
 import { SoukError, isSoukError } from '../../../util/errors.ts'
-import { backoffMs, every, withTimeout } from '../../../util/timing.ts'
+import { TimeSlice, backoffMs, every, withTimeout } from '../../../util/timing.ts'
 import { findEndIndex, getTimelineId, type BucketContext } from './context.ts'
 import { uploadFullBackup } from './full-backup.ts'
 import { ImageShipper } from './image-shipper.ts'
@@ -17,7 +17,7 @@ import { LogShipper } from './log-shipper.ts'
 import { computeEntryCrc } from './objects.ts'
 import { forEachConcurrently } from './port.ts'
 import type { Task } from './progress.ts'
-import { findDuplicateImages, findExpired, findReach, listCompleteBackups, segmentsMax } from './retention.ts'
+import { findExpired, findExpiredImages, findReach, listCompleteBackups, segmentsMax } from './retention.ts'
 
 const tickMs = 1_000
 /** Providers charge per request, so segments begin at every second tick at most. */
@@ -219,7 +219,7 @@ export class BucketWriter {
   }
 
   async #prune(): Promise<void> {
-    const { bucket, clusterTime, siblings, keep, everyMs } = this.#context
+    const { bucket, clock, clusterTime, siblings, keep, everyMs } = this.#context
     const listing = this.#unpruned
     if (listing === null) return
     const { own, others, images } = listing
@@ -230,13 +230,9 @@ export class BucketWriter {
       expired.delete(manifest) ? 'old' : 'kept',
     )
     const unused = await this.#images.findUnused(old, kept)
+    const expiredImages = await findExpiredImages(images, unused, new TimeSlice(clock))
     // Manifests go first, so that an interruption leaves no backup that lacks a part.
-    for (const objects of [
-      old,
-      images.filter(({ name }) => unused.has(name)),
-      findDuplicateImages(images),
-      expired,
-    ])
+    for (const objects of [old, expiredImages, expired])
       await forEachConcurrently<StoredObject>(objects, ({ key }) => bucket.delete(key))
     if (this.#unpruned === listing) this.#unpruned = null
   }

@@ -80,6 +80,20 @@ test('every object that is changed, cut short or missing is refused by name', as
   }
 })
 
+test('an image that the shop itself lacks is no damage of the bucket, but one that was not uploaded is', async () => {
+  const { cluster, bucket } = await startShop(1, { everyMs: 5_000 })
+  bucket.findFault = (_node, key) => (key.includes('/images/') ? 'full' : null)
+  const name = await addPoster(cluster)
+  await cluster.runFor(10_000)
+  await expect(restore(bucket)).rejects.toThrow(`${name}-* is missing`)
+  await cluster.run(cluster.primary!.parts.imageInventory.delete(name))
+  await sell(cluster)
+  await cluster.runFor(10_000)
+  expect((await restore(bucket, { checksAll: true })).notes).toContain(
+    'images that are in use, and that the shop itself lacked: 1',
+  )
+})
+
 test('an upload that is listed but unfinished is no damage', async () => {
   const { cluster, bucket } = await startShop(1)
   for (let count = 0; count < 2; count += 1) await sellAndCopy(cluster)

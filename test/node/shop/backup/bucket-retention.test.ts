@@ -1,8 +1,9 @@
 /** The rules of retention that take too long to reach in a cluster. */
 
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '../../../../node/shop/backup/bucket/keys.ts'
-import { findExpired, segmentsMax } from '../../../../node/shop/backup/bucket/retention.ts'
+import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/shop/backup/bucket/retention.ts'
+import type { ImageName } from '../../../../node/shop/images/image.ts'
 import { dayMs, hourMs } from '../../../../node/util/ids.ts'
 import { clusterId } from '../../../fixtures/stores.ts'
 
@@ -54,4 +55,17 @@ test('another timeline stays while it runs, or is newer, or this one has no back
   expect(listExpired(createTimeline(3), { others, hasSibling: true })).toEqual([])
   expect(listExpired(createTimeline(1), { others })).toEqual([])
   expect(listExpired(createTimeline(), { others })).toEqual([])
+})
+
+test('one whole copy of each used image stays, and the search can pause at every image', async () => {
+  const images = ['a3', 'a1', 'a2', 'b1', 'c1'].map((key) => ({
+    key,
+    origin: clusterId,
+    name: key[0] as ImageName,
+    isWhole: key !== 'a1',
+  }))
+  const step = vi.fn<() => Promise<void>>(async () => undefined)
+  const expired = await findExpiredImages(images, new Set(['c']), { step })
+  expect(expired.map(({ key }) => key)).toEqual(['a3', 'a1', 'c1'])
+  expect(step.mock.calls.length).toBeGreaterThanOrEqual(images.length)
 })

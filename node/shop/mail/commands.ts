@@ -11,5 +11,7 @@ export const saveMailProgress = command('mail.checkpoint', {
   level: 1,
   body: createCheckpointSchema(audiences.length, failedMailsMax),
   result: z.boolean(),
+  // An e-mail that waits is checkpointed every second, and a restore discards this progress.
+  isHousekeeping: () => true,
   apply: ({ mail }: { readonly mail: ProgressTable }, checkpoint) => succeeded(mail.put(checkpoint)),
 })

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { productionLimits } from '../../../../node/core/log/limits.ts'
+import { saveMailProgress } from '../../../../node/shop/mail/commands.ts'
 import { stockedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'
 import { SimBucket } from '../../../sim/machines/bucket.ts'
@@ -100,6 +101,15 @@ test('an idle shop writes nothing and stays healthy, across elections and restar
   ])
   await sellAndCopy(cluster)
   expect((await restore(bucket, { checksAll: true })).orders).toBe(2)
+})
+
+test('the checkpoints of waiting e-mails cause no upload', async () => {
+  const { cluster, bucket } = await startShop(1)
+  const writes = [...bucket.writes]
+  const checkpoint = { revision: 0, writer: 'test', readers: [] }
+  expect(await cluster.run(cluster.primary!.parts.log.submit(saveMailProgress, checkpoint))).toBe(true)
+  await cluster.runFor(promisedMs)
+  expect(bucket.writes).toEqual(writes)
 })
 
 test('a change of only a cart reaches the next full backup', async () => {

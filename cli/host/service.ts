@@ -6,7 +6,7 @@ import { deriveNodeUrl } from '../../node/process/reachable.ts'
 import type { ClusterView } from '../../node/shop/monitoring/status.ts'
 import { fetchClusterStatus, tryFetch, type Problem } from '../client.ts'
 import { CliError } from '../errors.ts'
-import { waitWithProgress } from '../wait.ts'
+import { waitUntil, waitWithProgress } from '../wait.ts'
 import type { HostCall } from './flags.ts'
 import type { Host } from './host.ts'
 import { findDomain, withPortOf } from './preflight.ts'
@@ -14,6 +14,8 @@ import { toLocalUrl } from './settings-file.ts'
 
 /** An order takes seconds. A longer wait would only delay the error message. */
 const certificateTimeoutMs = 120_000
+/** A node opens its public ports a moment after it is ready. */
+const openTimeoutMs = 5_000
 /** The problems that a new member causes, and that end by themselves. */
 const transientKinds: readonly string[] = ['behind', 'few-voters', 'replicating']
 
@@ -62,8 +64,10 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   const { machine, settings, url } = host
   const domain = findDomain(settings)
   if (domain === null) return { notes: [], failure: null }
-  const address = deriveNodeUrl(settings['SOUK_HTTPS'] ?? '', '127.0.0.1:0').replace('http://', '')
+  const isOpen = (variable: string): Promise<boolean> =>
+    canConnect(deriveNodeUrl(settings[variable] ?? '', '127.0.0.1:0').replace('http://', ''))
   if (!(await fetchClusterStatus(url))?.certificate?.expiresAt) {
+    if (settings['SOUK_HTTP_REDIRECT']) await waitUntil(() => isOpen('SOUK_HTTP_REDIRECT'), openTimeoutMs)
     const addresses = (await machine.resolve(domain)).map((one) =>
       withPortOf(one, settings['SOUK_HTTP_REDIRECT'] ?? ':80'),
     )
@@ -76,7 +80,7 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   }
   const blocker = await waitWithProgress(
     async () => {
-      if (await canConnect(address)) return null
+      if (await isOpen('SOUK_HTTPS')) return null
       return (await fetchClusterStatus(url))?.certificate?.error ?? 'waiting for the certificate'
     },
     Math.min(timeoutMs, certificateTimeoutMs),

@@ -15,6 +15,7 @@ import { init } from '../../../cli/host/init.ts'
 import { join } from '../../../cli/host/join.ts'
 import { waitForLease } from '../../../cli/restart.ts'
 import { parseCommandLine, type Variables } from '../../../node/process/command-line.ts'
+import { canConnect } from '../../../node/process/enrollment.ts'
 import { makeCertificate } from '../../fixtures/certificate.ts'
 import { claimBasePort } from '../../fixtures/ports.ts'
 import { until } from '../../fixtures/real-cluster.ts'
@@ -205,6 +206,7 @@ test('init restores a backup once, and never over a shop', requirements, async (
   // The empty node has the ports, so the check can't recognize the host by listening there.
   await a.files.save({ SOUK_JOIN: '127.0.42.3:1' })
   await a.machine.control('start')
+  await until('the empty node listens', () => canConnect(a.files.settings['SOUK_P2P'] ?? ''))
   await a.join(token)
   expect(await a.souk('key')).toMatch(/before.+\nafter/)
 })

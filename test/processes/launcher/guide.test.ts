@@ -66,7 +66,8 @@ test("the guide's commands for a lost disk, routine operations and exports work"
     await cluster.restart('n3')
     await until('n3 has joined anew', () => output().includes('n3 rejoined with an empty disk.'))
 
-    expect(run('Backups')).toMatch(/^a backup of .+carts: 0/s)
+    expect(run('Backup files')).toMatch(/^a backup of .+carts: 0/s)
+    run('Exports')
     expect(readFileSync(join(directory, 'catalog.csv'), 'utf8')).toContain('hammered-copper-table-lamp')
     runLine('souk status --wait 1m', directory, env)
     const work = run('Everyday work')

@@ -66,16 +66,14 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
   if (domain === null) return { notes: [], failure: null }
   const isOpen = (variable: string): Promise<boolean> =>
     canConnect(deriveNodeUrl(settings[variable] ?? '', '127.0.0.1:0').replace('http://', ''))
+  const variable = settings['SOUK_HTTP_REDIRECT'] ? 'SOUK_HTTP_REDIRECT' : 'SOUK_HTTPS'
+  await waitUntil(() => isOpen(variable), openTimeoutMs)
+  const addresses = (await machine.resolve(domain)).map((one) => withPortOf(one, settings[variable]))
+  const missing = (await findUnreachable(addresses)).join(', ')
+  const remedy = 'Join those hosts, open that port in their firewalls, or delete their DNS records.'
   if (!(await fetchClusterStatus(url))?.certificate?.expiresAt) {
-    if (settings['SOUK_HTTP_REDIRECT']) await waitUntil(() => isOpen('SOUK_HTTP_REDIRECT'), openTimeoutMs)
-    const addresses = (await machine.resolve(domain)).map((one) =>
-      withPortOf(one, settings['SOUK_HTTP_REDIRECT'] ?? ':80'),
-    )
-    const missing = await findUnreachable(addresses)
-    if (missing.length > 0) {
-      const note = `HTTPS opens when all addresses of ${domain} respond. Waiting for: ${missing.join(', ')}. Join those hosts, open that port in their firewalls, or delete their DNS records.`
-      return { notes: [note], failure: null }
-    }
+    const note = `HTTPS opens when all addresses of ${domain} respond. Waiting for: ${missing}. ${remedy}`
+    if (missing !== '') return { notes: [note], failure: null }
     machine.report(`Getting the certificate for ${domain}.`)
   }
   const blocker = await waitWithProgress(
@@ -85,7 +83,10 @@ async function waitForHttps(host: Host, timeoutMs: number): Promise<Omit<Outcome
     },
     Math.min(timeoutMs, certificateTimeoutMs),
   )
-  return { notes: [], failure: blocker && `HTTPS is not open yet, and the node keeps trying: ${blocker}` }
+  return {
+    notes: missing === '' ? [] : [`Some addresses of ${domain} don't respond: ${missing}. ${remedy}`],
+    failure: blocker && `HTTPS is not open yet, and the node keeps trying: ${blocker}`,
+  }
 }
 
 /** Starts, restarts or reloads the node as its settings require, and waits until it is healthy. @throws CliError */

@@ -144,6 +144,7 @@ test('a shop grows to three hosts, and each command can be repeated', requiremen
   const revoked = await a.init({}, { SOUK_SMTP_URL_FILE: smtpFile })
   const secret = a.files.readFile('cluster-secret')
   const token = await a.init()
+  expect((await a.configure({})).text).toContain(`don't respond: 127.0.42.2:${port + 2}, 127.0.42.3:`)
   await a.souk('token', 'revoke', revoked)
   await expect(b.join(revoked)).rejects.toThrow('expired or was revoked')
   vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 600_000 })

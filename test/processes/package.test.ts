@@ -73,9 +73,10 @@ async function expectWorkingShop(directory: string, souk: string): Promise<void>
   const image = await request('/api/admin/images', readFileSync(join(root, 'docs/storefront.png')))
   await request((JSON.parse(image) as { src: string }).src)
   await command('export', 'orders')
+  // A node takes one backup at a time.
+  await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)
   await command('backup', 'shop.backup')
   await run(directory, souk, 'restore', 'shop.backup', '--data', 'restored')
-  await until('a scheduled backup exists', () => globSync('backups/*.backup', { cwd: directory }).length > 0)
   node.kill()
   expect(await once(node, 'exit')).toEqual([0, null])
   expect(log.split('\n').filter((line) => !/^$|"level":"(info|warn)"/.test(line))).toEqual([])

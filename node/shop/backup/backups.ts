@@ -62,6 +62,11 @@ export class BackupService {
     rpc.handle(backupOpenRpc, (from, { index }) => this.#open(from, index))
   }
 
+  /** Whether a result of `take` is being read. */
+  get isTaking(): boolean {
+    return this.#isTaking
+  }
+
   /**
    * Returns a backup file as a stream that is produced while it is read.
    * @throws `overloaded` if this node is already taking a backup, `no-primary` if no quorum confirms the applied index.

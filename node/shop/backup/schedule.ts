@@ -47,7 +47,7 @@ export type ScheduleSettings = {
 }
 
 type ScheduleContext = Core & {
-  readonly backups: Pick<BackupService, 'take'>
+  readonly backups: Pick<BackupService, 'take' | 'isTaking'>
   /** Null if this node takes no scheduled backups. */
   readonly schedule: ScheduleSettings | null
   /** Emitted when a user or an order is erased. */
@@ -162,6 +162,8 @@ export class BackupScheduler {
       .catch((error: unknown) => {
         // A missing primary is reported elsewhere and is no failure of this node, so retry without backoff.
         if (isSoukError(error) && error.code === 'no-primary') return
+        // Neither is an operator's backup in progress.
+        if (isSoukError(error) && error.code === 'overloaded' && this.#context.backups.isTaking) return
         this.#context.metrics.add('backups_failed_total')
         this.#failedUntilMs = this.#context.clock.monotonicMs() + failureBackoffMs
         this.#logError(error, 'a backup failed; another node takes over, or this node retries in ten minutes')

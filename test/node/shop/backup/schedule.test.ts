@@ -107,3 +107,14 @@ test(
     expect(disks.flatMap(({ files }) => files).length).toBeGreaterThan(before)
   },
 )
+
+test('a backup that is due during a manual one follows it, and is no failure', async () => {
+  const storage = new BackupDisk()
+  const cluster = await stockedCluster(1, { schedules: [{ everyMs, keep, storage }] })
+  await cluster.waitFor('the first backup exists', () => storage.files.length === 1)
+  const manual = (await cluster.run(cluster.host('n1').api.backups.take()))[Symbol.asyncIterator]()
+  await cluster.run(manual.next())
+  await cluster.runFor(1.5 * everyMs)
+  await cluster.run(manual.return!())
+  expect(await cluster.until(() => storage.files.length === 2, 5_000)).toBe(true)
+})

@@ -1,9 +1,9 @@
 /** Reads and validates the files that a node's flags name. */
 
 import { readFileSync } from 'node:fs'
-import type { Brand } from '../http/brand/brand.ts'
-import { readTheme } from '../http/brand/theme.ts'
-import { isSessionToken } from '../http/security/tokens.ts'
+import { isSessionToken } from '../http/core/auth/tokens.ts'
+import type { Brand } from '../http/core/ui/theme/brand.ts'
+import { readTheme } from '../http/core/ui/theme/theme.ts'
 import { UsageError } from './process/command-line.ts'
 import type { NodeFlags } from './process/flags.ts'
 import { readOwnCertificate } from './process/https.ts'

@@ -1,4 +1,4 @@
-import type { JoinTokenResponse } from '../../http/api/cluster/join-tokens.ts'
+import type { JoinTokenResponse } from '../../http/shop/cluster/api/join-tokens.ts'
 import { UsageError } from '../../node/process/command-line.ts'
 import { duration } from '../../node/process/flag-values.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { asAdmin, fetchFrom, stock } from '../fixtures/shop.ts'
 import { needs } from '../harness/requirements.ts'
-import { placeGuestOrder } from '../http/admin/admin-client.ts'
+import { placeGuestOrder } from '../http/admin-client.ts'
 import { findings } from './axe.ts'
 import { chromium } from './browser.ts'
 import { logInToAdmin, visitedShop } from './visited-shop.ts'

@@ -2,7 +2,8 @@
 
 import { strict as assert } from 'node:assert'
 import { test } from 'vitest'
-import { CartDocument, cartEntriesMax, requestKey, writerId, type CartEdit } from '../../crdt/cart.ts'
+import { CartDocument, cartEntriesMax, requestKey, writerId } from '../../crdt/cart.ts'
+import type { CartEdit } from '../../crdt/types.ts'
 import { isSoukError } from '../../node/util/errors.ts'
 import type { OrderId, VariantId, UserId } from '../../node/util/ids.ts'
 

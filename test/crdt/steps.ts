@@ -1,4 +1,4 @@
-import type { CartEdit } from '../../crdt/cart.ts'
+import type { CartEdit } from '../../crdt/types.ts'
 import type { VariantId } from '../../node/util/ids.ts'
 
 /** One random action of the simulation. */

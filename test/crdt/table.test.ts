@@ -5,14 +5,8 @@
 
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
-import {
-  CartDocument,
-  requestKey,
-  writerId,
-  type CartEdit,
-  type CartLine,
-  type OrderIntent,
-} from '../../crdt/cart.ts'
+import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
+import type { CartEdit, CartLine, OrderIntent } from '../../crdt/types.ts'
 import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'
 
 const user = `a${'1'.repeat(32)}` as UserId

@@ -89,8 +89,8 @@ const projects: readonly Project[] = [
     name: 'deadlines',
     globs: [
       'node/core/network/{costs,libp2p}.test.ts',
-      '{node/shop/catalog,http/common,http/storefront}/text-costs.test.ts',
-      'http/{public-ports,shared-port,common/event-streams,security/slow-clients}.test.ts',
+      '{node/shop/catalog,http/core/routes,http/shop/catalog/storefront}/text-costs.test.ts',
+      'http/core/{server/{public-ports,shared-port,slow-clients},routes/event-streams}.test.ts',
     ],
     isQuick: false,
     ...withDeadlines,

@@ -1,8 +1,8 @@
 /** E-mail addresses of real people, wherever the shop takes one. */
 
 import { expect, test } from 'vitest'
-import { emailField } from '../../http/common/request-schemas.ts'
-import { formatEmail, toMailtoUrl } from '../../http/ui/email.ts'
+import { emailField } from '../../http/core/routes/request-schemas.ts'
+import { formatEmail, toMailtoUrl } from '../../http/core/ui/email.ts'
 import { normalizeEmail, parseUserId } from '../../node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
 import { Shopper, ada } from '../fixtures/shopper.ts'

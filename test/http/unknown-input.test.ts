@@ -10,7 +10,7 @@ import {
   type TestRequest,
   type TestNode,
 } from '../fixtures/shop.ts'
-import { placeGuestOrder } from './admin/admin-client.ts'
+import { placeGuestOrder } from './admin-client.ts'
 
 type Operation = {
   readonly security?: readonly object[]

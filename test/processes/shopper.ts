@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import type { z } from 'zod'
-import type { cartResponse, orderResponse } from '../../http/common/response-schemas.ts'
+import type { cartResponse, orderResponse } from '../../http/core/routes/response-schemas.ts'
 import type { ApiResponse, ApiClient, ApiRequest } from './api-client.ts'
 
 /** A cart as the API returns it. */

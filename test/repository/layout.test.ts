@@ -106,7 +106,8 @@ describe('the checker itself', () => {
     ['node/shop/carts/a.ts', `import type { Image } from '../images/image.ts'`],
     ['http/a.ts', `import { SoukNode } from '../node/node.ts'`],
     ['http/a.ts', `import Database from 'better-sqlite3'`],
-    ['http/api/a.ts', `import { page } from '../storefront/cart/pages.ts'`],
+    ['http/core/a.ts', `import type { Page } from '../shop/carts/pages.ts'`],
+    ['http/shop/a.ts', `import { createHttp } from '../app.ts'`],
     ['cli/client.ts', `import { runNode } from '../node/main.ts'`],
     ['cli/commands/a.ts', `import { OrderService } from '../../node/shop/orders/orders.ts'`],
     ['examples/a.ts', `import type { Money } from '../node/util/money.ts'`],
@@ -138,8 +139,8 @@ describe('the checker itself', () => {
     ['examples/a.ts', `import { createTransport } from 'nodemailer'; import { readFileSync } from 'node:fs'`],
     ['node/main.ts', `import { app } from '../http/app.ts'; Date.now()`],
     ['node/process/system.ts', `export const wallMs = () => Date.now()`],
-    ['http/admin/a.tsx', `import type { NodeApi } from '../../node/api.ts'; const page = <p>Date</p>`],
-    ['http/admin/a.ts', `import { layout } from '../ui/layout.ts'`],
+    ['http/shop/a.tsx', `import type { NodeApi } from '../../node/api.ts'; const page = <p>Date</p>`],
+    ['http/shop/a.ts', `import { layout } from '../core/ui/layout.ts'`],
   ]
   test.each(permitted)('%s may: %s', (path, source) => {
     expect(check(path, source)).toEqual([])

@@ -13,22 +13,7 @@ type Layer = {
   readonly usesNode?: true
 }
 
-const httpFolders = [
-  ['', 'admin/', 'mail/', 'storefront/', 'console/', 'api/'],
-  [
-    'setup/',
-    'import-export/',
-    'addresses/',
-    'payments/',
-    'ui/',
-    'images/',
-    'brand/',
-    'collections/',
-    'i18n/',
-    'security/',
-    'common/',
-  ],
-].flat()
+const httpFolders = ['', 'shop/', 'core/', 'i18n/']
 const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@multiformats\/)/
 
 const shopExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
@@ -115,7 +100,6 @@ const knownToCli = nodeFiles(
 
 /** Files that combine their parts into one interface, which those parts refer back to. Every file in `scope` may import their types. */
 const sharedTypes: readonly { readonly files: RegExp; readonly scope: string }[] = [
-  { files: /^http\/context\.ts$/, scope: 'http/' },
   { files: nodeFiles('core/(module|application|catalog-hooks)'), scope: 'node/core/' },
   { files: nodeFiles('core/state/layout'), scope: 'node/core/state/' },
   { files: nodeFiles('core/network/(peer-table|link)'), scope: 'node/core/network/' },

@@ -65,5 +65,5 @@ test('the sample’s collections have products, and its home page shows existing
   }
   expect((await fetchFrom(app, '/api/admin/home', { ...put, json: sampleHome })).status).toBe(200)
   for (const [path] of JSON.stringify([sampleCollections, sampleHome]).matchAll(/\/drawings\/[^"]+/g))
-    expect(existsSync(new URL(`../../http/assets${path}`, import.meta.url))).toBe(true)
+    expect(existsSync(new URL(`../../http/shop/images${path}`, import.meta.url))).toBe(true)
 })

@@ -1,11 +1,5 @@
-import {
-  requestKey,
-  type CartDocument,
-  type CartLine,
-  type OrderIntent,
-  type OrderOutcome,
-  type CartEdit,
-} from '../../../crdt/cart.ts'
+import { requestKey, type CartDocument } from '../../../crdt/cart.ts'
+import type { CartLine, OrderIntent, OrderOutcome, CartEdit } from '../../../crdt/types.ts'
 import { notHome } from '../../core/homes/retry-policy.ts'
 import { Emitter } from '../../util/emitter.ts'
 import type { MemberId, OrderId, UserId, VariantId } from '../../util/ids.ts'

@@ -1,4 +1,4 @@
-import type { CartLine } from '../../../crdt/cart.ts'
+import type { CartLine } from '../../../crdt/types.ts'
 import type { Clock } from '../../util/clock.ts'
 import type { VariantId, UserId } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'

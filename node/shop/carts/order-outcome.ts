@@ -1,4 +1,5 @@
-import type { CartDocument, OrderOutcome } from '../../../crdt/cart.ts'
+import type { CartDocument } from '../../../crdt/cart.ts'
+import type { OrderOutcome } from '../../../crdt/types.ts'
 import type { OrderId, Tag } from '../../util/ids.ts'
 import type { Sale } from './sales-table.ts'
 import { findSales } from './sold-entries.ts'

@@ -1,6 +1,7 @@
 /** Finds the variant of a cart change that names it by SKU. SKUs may repeat and change, so the home server decides. */
 
-import type { CartDocument, CartEdit, RequestKey } from '../../../crdt/cart.ts'
+import type { CartDocument } from '../../../crdt/cart.ts'
+import type { CartEdit, RequestKey } from '../../../crdt/types.ts'
 import { SoukError } from '../../util/errors.ts'
 import type { Sku, VariantId } from '../../util/ids.ts'
 import type { VariantTable } from '../catalog/variants-table.ts'

@@ -1,4 +1,5 @@
-import type { CartContents, CartDocument, CartLine } from '../../../crdt/cart.ts'
+import type { CartDocument } from '../../../crdt/cart.ts'
+import type { CartContents, CartLine } from '../../../crdt/types.ts'
 import { initialCurrency } from '../../util/currencies.ts'
 import type { UserId, VariantId } from '../../util/ids.ts'
 import type { CartItemView, CartView, CartLineView } from './cart.ts'

@@ -22,7 +22,7 @@ function readBrand(settings: SettingsTable, name: string): z.infer<typeof brandS
   return brandSchema.safeParse(tryParseJson(settings.get(name)?.json ?? '{}')).data ?? {}
 }
 
-/** Reads the letterhead from the settings `theme` and `brand`, which `http/brand/` writes. The brand takes precedence. */
+/** Reads the letterhead from the settings `theme` and `brand`, which `http/` writes. The brand takes precedence. */
 export function readLetterhead(settings: SettingsTable): Letterhead {
   const [theme, brand] = [readBrand(settings, 'theme'), readBrand(settings, 'brand')]
   const texts = Object.entries({ ...theme.texts, ...brand.texts })

@@ -1,6 +1,6 @@
 /** Applies the commands that create orders. It is deterministic, and each order id gets one final result: placed or refused. */
 
-import type { IntentLine, OrderIntent } from '../../../crdt/cart.ts'
+import type { IntentLine, OrderIntent } from '../../../crdt/types.ts'
 import type { EntryPosition } from '../../core/log/commands.ts'
 import { formatInstant, type ApplyOutcome } from '../../core/log/outcome.ts'
 import { effect, succeeded } from '../../core/module.ts'

@@ -1,13 +1,7 @@
 import { hash as hashOnce } from 'node:crypto'
-import {
-  titleLengthMax,
-  type CartDocument,
-  type CartLine,
-  type IntentLine,
-  type OrderIntent,
-  type OrderOutcome,
-} from '../../../crdt/cart.ts'
+import { titleLengthMax, type CartDocument } from '../../../crdt/cart.ts'
 import { contactSchema, orderDetailFields } from '../../../crdt/order-details.ts'
+import type { CartLine, IntentLine, OrderIntent, OrderOutcome } from '../../../crdt/types.ts'
 import { formatInstant } from '../../core/log/outcome.ts'
 import { SoukError, assert } from '../../util/errors.ts'
 import { compiled, omitUndefined } from '../../util/id-schemas.ts'

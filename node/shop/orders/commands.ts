@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { OrderIntent } from '../../../crdt/cart.ts'
 import { contactSchema } from '../../../crdt/order-details.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { command } from '../../core/log/commands.ts'
 import { orderIdSchema, tagSchema, text } from '../../util/id-schemas.ts'
 import type { OrderId } from '../../util/ids.ts'

@@ -1,6 +1,7 @@
 import { z } from 'zod'
-import { titleLengthMax, type OrderIntent } from '../../../crdt/cart.ts'
+import { titleLengthMax } from '../../../crdt/cart.ts'
 import { orderDetailsSchema } from '../../../crdt/order-details.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { clientIdSchema, orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema, priceAmountMax } from '../../util/money.ts'
 import { orderLinesMax } from '../carts/cart.ts'

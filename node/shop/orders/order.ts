@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import type { OrderIntent } from '../../../crdt/cart.ts'
 import { orderDetailFields, orderDetailsSchema, type OrderDetails } from '../../../crdt/order-details.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { userEvent } from '../../core/cluster/user-events.ts'
 import { orderIdSchema, tagSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import { currencySchema } from '../../util/money.ts'

@@ -1,4 +1,4 @@
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { noHome } from '../../core/homes/retry-policy.ts'
 import type { AppliedEntry } from '../../core/log/commands.ts'
 import { collectEffects } from '../../core/module.ts'

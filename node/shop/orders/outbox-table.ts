@@ -1,4 +1,4 @@
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 

@@ -1,4 +1,4 @@
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import type { CancelTimer } from '../../util/clock.ts'
 import { SoukError, assert, isSoukError } from '../../util/errors.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'

@@ -1,4 +1,4 @@
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import type { CommandId, Tag } from '../../util/ids.ts'
 import { markLateRefusal, placeOrder, refuseOrder } from './commands.ts'
 import type { OrderRecord } from './order.ts'

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import type { QueryOptions } from '../../core/log/reads.ts'
 import { query } from '../../core/module.ts'
 import { isSoukError, type SoukError } from '../../util/errors.ts'

@@ -3,7 +3,7 @@
  * the same idempotency key. But the stored refusal needs neither the whole cart nor the contact details.
  */
 
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { omitPersonalData, type OrderRecord } from './order.ts'
 import type { OrderRows } from './orders-table.ts'
 

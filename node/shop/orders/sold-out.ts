@@ -1,7 +1,7 @@
 /** Refuses orders for sold-out variants by a linearizable read, so that a flash sale's losers cost the log nothing. */
 
 import { z } from 'zod'
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import { query } from '../../core/module.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import type { LogIndex } from '../../util/ids.ts'

@@ -1,6 +1,6 @@
 /** Limits what one client's orders can take before they are paid or shipped, against denial of inventory (OWASP OAT-021). */
 
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import type { VariantId } from '../../util/ids.ts'
 import type { Discount } from '../discounts/discount.ts'
 import { sum } from '../quotes/rounding.ts'

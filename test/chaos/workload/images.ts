@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import sharp from 'sharp'
-import type { UploadedImage } from '../../../http/images/uploads.ts'
+import type { UploadedImage } from '../../../http/shop/images/uploads.ts'
 import type { SeededRandom } from '../../sim/machines/random.ts'
 import type { ChaosCluster } from '../harness/cluster.ts'
 import { sendRequest } from './http.ts'

@@ -1,4 +1,4 @@
-import type { CartEdit } from '../../../crdt/cart.ts'
+import type { CartEdit } from '../../../crdt/types.ts'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRequest } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
-import { serializeEvent } from '../../../http/api/admin/event-serializer.ts'
-import { currentTrace } from '../../../http/common/trace.ts'
+import { currentTrace } from '../../../http/core/server/trace.ts'
+import { serializeEvent } from '../../../http/shop/events/event-serializer.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'

@@ -1,7 +1,7 @@
 /** Mutants of checkout and of the order state machine, with their scenarios. */
 
 import assert from 'node:assert/strict'
-import type { OrderIntent } from '../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../crdt/types.ts'
 import * as orderApply from '../../../node/shop/orders/apply.ts'
 import { computeOrderId } from '../../../node/shop/orders/checkout.ts'
 import type { OrderRows } from '../../../node/shop/orders/orders-table.ts'

@@ -2,7 +2,7 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../../crdt/types.ts'
 import { applyVersion } from '../../../../node/shop/catalog/apply-broadcast.ts'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { orderStepSchema } from '../../../../node/shop/orders/order.ts'

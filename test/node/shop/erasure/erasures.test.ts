@@ -1,7 +1,7 @@
 /** Erasure in simulated clusters. The tests search the raw bytes of each node's databases. */
 
 import { expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../../crdt/types.ts'
 import { computeStateDigest } from '../../../../node/core/state/state-digest.ts'
 import { placeOrder } from '../../../../node/shop/orders/commands.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'

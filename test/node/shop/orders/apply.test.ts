@@ -1,7 +1,7 @@
 /** Applying order and account commands: one result per order id, and no entry sold twice (guarantees P2 and P4). */
 
 import { describe, expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../../crdt/types.ts'
 import type { ApplyOutcome } from '../../../../node/core/log/outcome.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { UserId } from '../../../../node/util/ids.ts'

@@ -1,7 +1,7 @@
 /** The expiry of unpaid orders. */
 
 import { expect, test } from 'vitest'
-import type { OrderIntent } from '../../../../crdt/cart.ts'
+import type { OrderIntent } from '../../../../crdt/types.ts'
 import { expireOrder } from '../../../../node/shop/orders/commands.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'

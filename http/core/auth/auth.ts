@@ -1,0 +1,280 @@
+import { createHash, timingSafeEqual } from 'node:crypto'
+import type { Context } from 'hono'
+import { generateCookie, getCookie } from 'hono/cookie'
+import type { CookieOptions } from 'hono/utils/cookie'
+import type { NodeApi } from '../../../node/api.ts'
+import type { Logger } from '../../../node/util/clock.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { ThrottledLog } from '../../../node/util/throttled-log.ts'
+import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../limits.ts'
+import { getIncoming } from '../routes/input.ts'
+import type { ClientIpResolver } from '../server/client-ip.ts'
+import { WindowCounter } from '../server/rate-limits/window-counter.ts'
+import type { ApiKeys } from './api-keys.ts'
+import { parseStaffName, defaultAdminName, roles, type Role, type Staff } from './roles.ts'
+import { isSessionToken, type SessionClaims, type SessionTokens } from './tokens.ts'
+
+/** The name of the cookie that holds a shopper's session token. */
+export const sessionCookie = 'souk_session'
+/** The name of the cookie that holds the API key of a staff member who has logged in. */
+export const adminCookie = 'souk_admin'
+
+function isTls(context: Context): boolean {
+  return getIncoming(context)?.socket.encrypted === true
+}
+
+/** Decodes a staff name from a header. It is percent-encoded, because header values are Latin-1 (RFC 9110, section 5.5). */
+function decodeName(raw: string): string | undefined {
+  try {
+    return decodeURIComponent(raw)
+  } catch {
+    return undefined
+  }
+}
+
+/** The result of authenticating a request. */
+export type Credentials =
+  | { readonly kind: 'none' }
+  | { readonly kind: 'invalid' }
+  | { readonly kind: 'staff'; readonly staff: Staff }
+  | ({ readonly kind: 'session' } & AuthenticatedShopper)
+
+/** A shopper's session token with its verified claims. */
+export type Shopper = { readonly token: string; readonly claims: SessionClaims }
+/** An authenticated shopper. If `byCookie`, the token came from an HttpOnly cookie, so no response may show it. */
+export type AuthenticatedShopper = Shopper & { readonly byCookie: boolean }
+
+const safeMethods = new Set(['GET', 'HEAD', 'OPTIONS'])
+
+/** Returns the bearer token: undefined without an Authorization header, null if the header is malformed. */
+function readBearerToken(context: Context): string | null | undefined {
+  const authorization = context.req.header('authorization')
+  if (authorization === undefined) return undefined
+  return /^Bearer +(\S+) *$/i.exec(authorization)?.[1] ?? null
+}
+
+/** Returns `staff`. @throws `forbidden` if its role is not in `allowed`. */
+export function requireRole(staff: Staff, allowed: readonly Role[]): Staff {
+  if (allowed.includes(staff.role)) return staff
+  throw new SoukError(
+    'forbidden',
+    `this requires an API key with the role ${allowed.join(' or ')}; yours is ${staff.role}`,
+  )
+}
+
+function sha256(text: string): Buffer {
+  return createHash('sha256').update(text).digest()
+}
+
+type Dependencies = {
+  readonly node: NodeApi
+  readonly tokens: SessionTokens
+  readonly apiKeys: ApiKeys
+  readonly clientIps: ClientIpResolver
+  readonly publicUrl: string | null
+  readonly logger: Logger
+}
+
+/** Authenticates requests as a shopper or as staff, checks for CSRF, and creates session cookies. */
+export class Authenticator {
+  readonly #deps: Dependencies
+  #adminHash: Buffer
+  readonly #publicHost: string | null
+  readonly #guesses = new WindowCounter(adminGuessWindowMs)
+  readonly #log: ThrottledLog
+
+  constructor(deps: Dependencies, adminToken: string) {
+    this.#deps = deps
+    this.#adminHash = sha256(adminToken)
+    this.#publicHost = deps.publicUrl === null ? null : new URL(deps.publicUrl).host
+    this.#log = new ThrottledLog(deps.logger, throttledLogIntervalMs, () => performance.now())
+  }
+
+  /** Replaces the admin token. The previous token stops working immediately. */
+  setAdminToken(token: string): void {
+    this.#adminHash = sha256(token)
+  }
+
+  /**
+   * Returns the staff identity for an API key or the admin token, or null if `token` is neither. Several people may share
+   * the admin token, so `name` returns the name of the person who uses it.
+   * @throws `too-many-requests` after too many wrong tokens from this IP address, even if `token` is valid. `behind` if
+   * this node may have missed the key's revocation.
+   */
+  authenticateStaff(context: Context, token: string, name: () => string | null): Staff | null {
+    const address = this.#deps.clientIps.of(context)
+    this.#guesses.requireBelow(address, adminGuessesMax)
+    if (this.#isAdminToken(token)) return { name: name() ?? defaultAdminName, role: 'operator', ends: null }
+    const key = this.#deps.apiKeys.find(token)
+    if (key !== null) {
+      if (!this.#deps.apiKeys.isCurrent())
+        throw new SoukError(
+          'behind',
+          'this node cannot reach the primary, so it rejects API keys; use another node or the admin token',
+          {},
+          { retryAfterSeconds: 1 },
+        )
+      this.#deps.apiKeys.recordUse(key)
+      return { name: key.name, role: key.role, ends: key.ends }
+    }
+    const guess = `${address} ${sha256(token).toString('base64url')}`
+    // Count each distinct wrong token once: a client that retries a revoked token is not guessing.
+    if (this.#guesses.count(guess) === 0) this.#guesses.increment(address)
+    this.#guesses.increment(guess)
+    this.#log.log('warn', { address }, 'received invalid API keys or admin tokens')
+    return null
+  }
+
+  #isAdminToken(token: string): boolean {
+    return timingSafeEqual(sha256(token), this.#adminHash)
+  }
+
+  /** Returns a function that checks whether the request's key is still valid with the same role, for long-lived streams. */
+  createKeyCheck(context: Context): () => boolean {
+    const token = readBearerToken(context) ?? getCookie(context, adminCookie) ?? ''
+    const role = this.#deps.apiKeys.find(token)?.role
+    return () =>
+      this.#isAdminToken(token) ||
+      (role !== undefined && this.#deps.apiKeys.isCurrent() && this.#deps.apiKeys.find(token)?.role === role)
+  }
+
+  /** Returns whether the session is neither expired nor revoked. */
+  isSessionValid(claims: SessionClaims): boolean {
+    const { users, clusterTime } = this.#deps.node
+    return (
+      claims.expiresAtMs > clusterTime.nowMs() && !users.isRevoked(claims) && !users.isExpired(claims.user)
+    )
+  }
+
+  /**
+   * Authenticates a request. The Authorization header takes precedence over the cookie.
+   *
+   * @throws `forbidden` for a cross-site write that relies on the cookie (CSRF).
+   */
+  authenticate(context: Context): Credentials {
+    const token = readBearerToken(context)
+    if (token !== undefined) {
+      if (token === null) return { kind: 'invalid' }
+      if (isSessionToken(token)) return this.#authenticateSession(token, false)
+      const staff = this.authenticateStaff(context, token, () => this.#readAdminName(context))
+      return staff === null ? { kind: 'invalid' } : { kind: 'staff', staff }
+    }
+    const cookie = getCookie(context, sessionCookie)
+    if (cookie === undefined) return { kind: 'none' }
+    this.requireSameOrigin(context)
+    return this.#authenticateSession(cookie, true)
+  }
+
+  /** Like `authenticate`, but returns `invalid` where that throws a SoukError. */
+  tryAuthenticate(context: Context): Credentials {
+    try {
+      return this.authenticate(context)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      return { kind: 'invalid' }
+    }
+  }
+
+  #authenticateSession(token: string, byCookie: boolean): Credentials {
+    const claims = this.#deps.tokens.read(token)
+    if (claims === null || !this.isSessionValid(claims)) return { kind: 'invalid' }
+    if (claims.home !== null) this.#deps.node.hintHome(claims.user, claims.home)
+    return { kind: 'session', byCookie, token, claims }
+  }
+
+  /**
+   * Protects against CSRF: an unsafe request must be same-origin according to Sec-Fetch-Site or Origin. A client that sends
+   * neither header is not a browser, and passes.
+   *
+   * @throws `forbidden` for a cross-origin request.
+   */
+  requireSameOrigin(context: Context): void {
+    if (safeMethods.has(context.req.method)) return
+    const site = context.req.header('sec-fetch-site')
+    if (site === 'same-origin' || site === 'none') return
+    const origin = context.req.header('origin')
+    if (site === undefined && (origin === undefined || this.#isOwnOrigin(context, origin))) return
+    throw new SoukError('forbidden', 'cookies are not accepted in cross-site requests; send a bearer token')
+  }
+
+  #isOwnOrigin(context: Context, origin: string): boolean {
+    const host = URL.parse(origin)?.host
+    if (host === undefined || (isTls(context) && !origin.startsWith('https:'))) return false
+    // A proxy may have rewritten Host, while Origin still has the public host.
+    return host === new URL(context.req.url).host || host === this.#publicHost
+  }
+
+  /** Returns the request's shopper. @throws `unauthorized` without a valid session, `forbidden` for staff credentials. */
+  requireShopper(context: Context): AuthenticatedShopper {
+    const credentials = this.authenticate(context)
+    if (credentials.kind === 'session') return credentials
+    if (credentials.kind === 'staff')
+      throw new SoukError('forbidden', 'an API key has no cart or orders; send a session token')
+    if (credentials.kind === 'none') throw new SoukError('unauthorized', 'this requires a session token')
+    throw new SoukError('unauthorized', 'the token is no longer valid')
+  }
+
+  /**
+   * Returns the request's staff identity. Only bearer tokens count.
+   *
+   * @throws `unauthorized` without a valid key, `forbidden` for a shopper or a role that is not in `allowed`.
+   */
+  requireStaff(context: Context, allowed: readonly Role[]): Staff {
+    const credentials = this.authenticate(context)
+    if (credentials.kind === 'staff') return requireRole(credentials.staff, allowed)
+    if (credentials.kind === 'session') throw new SoukError('forbidden', 'this requires staff credentials')
+    if (credentials.kind === 'none')
+      throw new SoukError('unauthorized', 'this requires an API key or the admin token')
+    throw new SoukError('unauthorized', 'this key is unknown, revoked or expired')
+  }
+
+  /**
+   * Requires staff of any role, by bearer token or by the admin's cookie. It does not check for CSRF, so use it only for reads.
+   *
+   * @throws `unauthorized` without a valid key, `forbidden` for a shopper's bearer token.
+   */
+  requireViewer(context: Context): void {
+    if (readBearerToken(context) !== undefined) return void this.requireStaff(context, roles)
+    const token = getCookie(context, adminCookie)
+    if (token === undefined || this.authenticateStaff(context, token, () => null) === null)
+      throw new SoukError('unauthorized', 'this requires an API key or the admin token')
+  }
+
+  /** Returns the name in the Souk-Admin header, or null without one. @throws `invalid-request` if it is malformed. */
+  #readAdminName(context: Context): string | null {
+    const raw = context.req.header('souk-admin')
+    if (raw === undefined) return null
+    const name = parseStaffName(decodeName(raw))
+    if (name !== null) return name
+    throw new SoukError('invalid-request', "Souk-Admin: 1 to 60 letters, digits, spaces and .,'_@-")
+  }
+
+  /** Returns the Set-Cookie value for a session, which expires with it. A null `shopper` deletes the cookie. */
+  createSessionCookie(context: Context, shopper: Shopper | null): string {
+    const restMs = shopper === null ? 0 : shopper.claims.expiresAtMs - this.#deps.node.clusterTime.nowMs()
+    const maxAge = Math.max(0, Math.floor(restMs / 1_000))
+    const token = shopper?.token ?? ''
+    return this.#setCookie(context, sessionCookie, token, { sameSite: 'Lax', path: '/', maxAge })
+  }
+
+  /**
+   * Returns a Set-Cookie value scoped to /admin, or to the whole site at the `--https` port, where the console needs it too.
+   * Without `maxAge` (seconds), it lasts until the browser closes.
+   */
+  createAdminCookie(context: Context, name: string, value: string, maxAge?: number): string {
+    const age = maxAge === undefined ? {} : { maxAge }
+    const path = isTls(context) ? '/' : '/admin'
+    return this.#setCookie(context, name, value, { sameSite: 'Strict', path, ...age })
+  }
+
+  /** Returns the Set-Cookie values that delete an admin cookie, also one that was set while the shop was behind a proxy. */
+  deleteAdminCookie(context: Context, name: string): string[] {
+    const paths = isTls(context) ? ['/', '/admin'] : ['/admin']
+    return paths.map((path) => this.#setCookie(context, name, '', { sameSite: 'Strict', path, maxAge: 0 }))
+  }
+
+  #setCookie(context: Context, name: string, value: string, options: CookieOptions): string {
+    const secure = this.#deps.clientIps.isSecure(getIncoming(context))
+    return generateCookie(name, value, { httpOnly: true, secure, ...options })
+  }
+}

@@ -1,0 +1,147 @@
+import type { BlockList } from 'node:net'
+import type { OpenAPIHono } from '@hono/zod-openapi'
+import type { NodeApi } from '../../node/api.ts'
+import type { ProcessLog } from '../../node/util/log-level.ts'
+import type { PasswordLinks } from '../shop/accounts/password-links.ts'
+import { Collections } from '../shop/collections/collections.ts'
+import { ImageUploader } from '../shop/images/uploads.ts'
+import { ImportJobs } from '../shop/imports/jobs.ts'
+import { OrderLimiter } from '../shop/orders/order-limiter.ts'
+import { OrderLinks } from '../shop/orders/order-links.ts'
+import { Payments } from '../shop/payments/payments.ts'
+import { createPaymentPage } from '../shop/payments/provider.ts'
+import { createStripeProvider } from '../shop/payments/stripe.ts'
+import { ApiKeys } from './auth/api-keys.ts'
+import { Authenticator } from './auth/auth.ts'
+import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
+import { defaultTimeouts, type Timeouts } from './limits.ts'
+import { ChannelRegistry, StreamRegistry } from './routes/event-streams.ts'
+import { ResponseFactory } from './routes/responses.ts'
+import { BodyBuffer } from './server/body-buffer.ts'
+import { ClientIpResolver } from './server/client-ip.ts'
+import { ConnectionLimiter } from './server/connection-limiter.ts'
+import { Cors } from './server/cors.ts'
+import { LoadShedder } from './server/load-shedder.ts'
+import { RequestMetrics } from './server/metrics.ts'
+import { AttemptLimiter } from './server/rate-limits/attempt-limiter.ts'
+import { computeBudgets, type Budgets } from './server/rate-limits/budgets.ts'
+import { computeIpLimits } from './server/rate-limits/ip-limits.ts'
+import { RateLimiter } from './server/rate-limits/rate-limiter.ts'
+import { TimeSlicer } from './server/time-slicer.ts'
+import { Assets } from './ui/assets/assets.ts'
+import type { I18n } from './ui/i18n/messages.ts'
+import { Branding } from './ui/theme/branding.ts'
+
+/** The dependencies and configuration of `createHttp`. */
+export type HttpOptions = {
+  readonly node: NodeApi
+  readonly signer: TokenSigner
+  /** The admin token in plain text. Only its hash is stored. */
+  readonly adminToken: string
+  readonly logger: ProcessLog
+  /** Wall clock in milliseconds since 1970, for displayed dates. Sessions expire by cluster time. */
+  readonly now: () => number
+  readonly version: string
+  /** The shop's external base URL, equal on all nodes. Null if it is not configured. */
+  readonly publicUrl: string | null
+  /** The base of links that leave the shop. By default it is `publicUrl`, or else the node's own URL. */
+  readonly shopUrl?: string
+  readonly passwordLinks: PasswordLinks
+  /** The URL of the payment page, or null if there is none. Requires `publicUrl` for the return redirect. */
+  readonly paymentUrl?: string | null
+  /** Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted. */
+  readonly trustedProxies: BlockList
+  /** How many shoppers may share one IP address. The per-IP limits scale with it. */
+  readonly shoppersPerAddress: number
+  /** Origins that may call the store API cross-origin (CORS). */
+  readonly corsOrigins: readonly string[]
+  /** Overrides the timeouts for slow clients, in tests. */
+  readonly timeouts?: Timeouts
+  /** Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not enforced. */
+  readonly budgets?: Partial<Budgets>
+}
+
+/** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
+export type Audience = 'everybody' | 'shoppers'
+
+/** What the `--https` port shows to anonymous clients. */
+export type PublicAccess = {
+  /** The origin of the public URL, which stands in for the URLs of the nodes. */
+  readonly origin: string
+  /** The value of `--public-paths`. */
+  readonly publicPaths: readonly string[]
+}
+
+/** The services that all ports of a node share. */
+export type Services = Readonly<ReturnType<typeof createServices>>
+
+/** What every handler receives. */
+export type AppContext = Services & {
+  readonly audience: Audience
+  /** Null except at the `--https` port. */
+  readonly publicAccess: PublicAccess | null
+  readonly app: OpenAPIHono
+  /** Formats messages in the shop's current locale, with the merchant's overrides. */
+  readonly i18n: I18n
+  /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
+  readonly openApiDocument: () => object
+}
+
+/** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
+export function createServices(options: HttpOptions, corsPaths: readonly string[]) {
+  const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
+  const { timeouts = defaultTimeouts, paymentUrl = null } = options
+  const now = (): number => node.clusterTime.calendarMs()
+  const tokens = new SessionTokens(
+    signer,
+    () => node.clusterTime.nowMs(),
+    () => node.users.cluster(),
+    (user) => node.getHomeAddress(user)?.node ?? null,
+  )
+  const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
+  const orderLinks = new OrderLinks(signer, options.shopUrl ?? publicUrl ?? node.self.url, now)
+  const metrics = new RequestMetrics(node)
+  node.cluster.logLevelRequested.on((level) => (logger.level = level))
+  const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
+  const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
+  const limits = computeIpLimits(options.shoppersPerAddress)
+  const branding = new Branding(node)
+  const page = paymentUrl === null ? null : createPaymentPage(paymentUrl, orderLinks)
+  const provider = node.stripe.hasKey ? createStripeProvider(node, orderLinks, branding) : page
+  const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
+  return {
+    node,
+    logger,
+    version,
+    /** The wall clock, for displayed times. */
+    now: options.now,
+    publicUrl,
+    signer,
+    tokens,
+    apiKeys,
+    orderLinks,
+    payments: new Payments(node, orderLinks, provider),
+    clientIps,
+    cors: new Cors(options.corsOrigins, corsPaths),
+    responses: new ResponseFactory(node),
+    branding,
+    collections: new Collections(node),
+    assets: new Assets(branding),
+    auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
+    passwordLinks: options.passwordLinks,
+    streams: new StreamRegistry(limits),
+    channels: new ChannelRegistry(() => performance.now()),
+    uploads: new ImageUploader(node.images),
+    imports: new ImportJobs(node.imports, logger, options.now),
+    connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts),
+    bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
+    attempts: new AttemptLimiter(limits),
+    limiter,
+    /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
+    searches: new TimeSlicer(),
+    orderLimiter: new OrderLimiter(limiter, node.orders, signer),
+    metrics,
+    loadShedder: new LoadShedder(node, metrics, logger),
+    timeouts,
+  }
+}

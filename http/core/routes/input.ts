@@ -1,0 +1,342 @@
+/** Reads and validates queries, paths, headers and bodies. Invalid input throws a SoukError. */
+
+import { createHash } from 'node:crypto'
+import type { IncomingHttpHeaders } from 'node:http'
+import type { Context } from 'hono'
+import { z } from 'zod'
+import { SoukError } from '../../../node/util/errors.ts'
+import { fieldErrorsMax, type FieldError } from '../../../node/util/field-errors.ts'
+import {
+  isCleanText,
+  parseCommandId,
+  parseHandle,
+  parseOrderId,
+  type CommandId,
+  type Handle,
+  type OrderId,
+} from '../../../node/util/ids.ts'
+import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from '../limits.ts'
+
+/** Returns an `invalid-request` error. `errors` lists the invalid fields. */
+export function invalidRequest(detail: string, errors: readonly FieldError[] = []): SoukError {
+  return new SoukError('invalid-request', detail, errors.length === 0 ? {} : { errors })
+}
+
+/** Returns the `invalid-request` error for one field. */
+export function invalidField(path: string, message: string): SoukError {
+  return invalidRequest(`${path}: ${message}`, [{ path, message }])
+}
+
+/** A field name from the client is truncated to this length in error messages. */
+const nameLengthMax = 100
+
+const shorten = (name: string): string => name.slice(0, nameLengthMax).toWellFormed()
+
+/** Returns one error per invalid field. Unknown fields come first, because a typo also makes a field missing. */
+export function listFieldErrors({ issues }: z.ZodError): FieldError[] {
+  const unknown = issues.flatMap((issue) =>
+    issue.code === 'unrecognized_keys'
+      ? issue.keys
+          .slice(0, fieldErrorsMax)
+          .map((key) => ({ path: [...issue.path, key], message: 'unknown field' }))
+      : [],
+  )
+  return [...unknown, ...issues.filter(({ code }) => code !== 'unrecognized_keys')]
+    .slice(0, fieldErrorsMax)
+    .map(({ path, message }) => ({ path: path.map((part) => shorten(String(part))).join('.'), message }))
+}
+
+/** Parses `value`, or throws `invalid-request` with `errors: [{path, message}]`. */
+export function check<S extends z.ZodType>(schema: S, value: unknown, what: string): z.output<S> {
+  const parsed = schema.safeParse(value)
+  if (parsed.success) return parsed.data
+  const errors = listFieldErrors(parsed.error)
+  const first = errors[0]
+  const where = first === undefined || first.path === '' ? what : `${what}: ${first.path}`
+  throw invalidRequest(`${where}: ${first?.message ?? 'not valid'}`, errors)
+}
+
+/** Validates a form with the schema of a JSON body. Fields that the schema lacks, such as `next`, are ignored. */
+export function checkForm<S extends z.ZodObject>(schema: S, fields: object): z.output<S> {
+  const shared = Object.entries(fields).filter(([name]) => Object.hasOwn(schema.shape, name))
+  return check(schema, Object.fromEntries(shared), 'form')
+}
+
+/** Checks a body field that repeats a path parameter. @throws `invalid-request` if the two differ. */
+export function requireSameAsPath(field: string, inPath: string, inBody: string | undefined): void {
+  if (inBody !== undefined && inBody !== inPath) throw invalidField(field, 'does not match the path')
+}
+
+/** @throws `invalid-request` if the query repeats a parameter, or has one that is not in `known`. */
+export function requireKnownParameters(context: Context, known: readonly string[]): void {
+  const { url } = context.req
+  if (!url.includes('?')) return
+  const seen = new Set<string>()
+  for (const name of new URL(url).searchParams.keys()) {
+    if (!known.includes(name))
+      throw invalidField(
+        shorten(name),
+        `unknown query parameter; this endpoint takes ${known.join(', ') || 'none'}`,
+      )
+    if (seen.has(name)) throw invalidField(name, 'this query parameter is given more than once')
+    seen.add(name)
+  }
+}
+
+/**
+ * Rejects a conditional header that is not in `known`, because ignoring it would leave the write unprotected.
+ *
+ * @throws `invalid-request`
+ */
+export function requireKnownPreconditions(context: Context, known: readonly string[]): void {
+  for (const name of ['If-Match', 'If-None-Match'])
+    if (readHeader(context, name.toLowerCase()) !== undefined && !known.includes(name))
+      throw invalidField(name, 'this endpoint does not evaluate this header')
+}
+
+/** Parses the query, using the first value of each name. Ignores unknown names, such as tracking parameters. */
+export function readQuery<S extends z.ZodType>(context: Context, schema: S): z.output<S> {
+  return checkQuery(context.req.query(), schema)
+}
+
+/** Validates decoded query parameters. @throws `invalid-request` */
+export function checkQuery<S extends z.ZodType>(
+  query: { readonly [name: string]: string },
+  schema: S,
+): z.output<S> {
+  const message = 'not well-formed text'
+  for (const [path, value] of Object.entries(query))
+    if (!isCleanText(value)) throw invalidRequest(`query: ${path}: ${message}`, [{ path, message }])
+  return check(schema, query, 'query')
+}
+
+/** Returns the request's media type in lower case and without parameters, or an empty string. */
+export function contentType(context: Context): string {
+  const header = context.req.header('content-type') ?? ''
+  const end = header.indexOf(';')
+  return (end < 0 ? header : header.slice(0, end)).trim().toLowerCase()
+}
+
+/** Returns the request's media type. @throws `unsupported-type` if it is not in `accepted`. */
+export function requireType<T extends string>(context: Context, accepted: readonly T[]): T {
+  const given = contentType(context)
+  const type = accepted.find((candidate) => candidate === given)
+  if (type !== undefined) return type
+  const actual = given === '' ? 'no content type' : given
+  throw new SoukError('unsupported-type', `this endpoint accepts ${accepted.join(' or ')}, not ${actual}`, {
+    accepts: accepted,
+  })
+}
+
+/** Rejects compressed request bodies, which no endpoint supports (RFC 9110, section 15.5.16). */
+function rejectEncoded(context: Context): void {
+  const encoding = readHeader(context, 'content-encoding')?.trim().toLowerCase()
+  if (encoding === undefined || encoding === '' || encoding === 'identity') return
+  throw new SoukError('unsupported-type', `this endpoint accepts only uncompressed bodies, not ${encoding}`, {
+    acceptsEncodings: ['identity'],
+  })
+}
+
+function tooLarge(sizeBytesMax: number): SoukError {
+  return new SoukError('too-large', `the body may have at most ${sizeBytesMax} bytes`, { sizeBytesMax })
+}
+
+/** Maps a connection reset to `invalid-request`, so that a client's disconnect is not logged as a server error. */
+function mapConnectionReset(error: unknown): unknown {
+  const isCutOff = error instanceof Error && 'code' in error && error.code === 'ECONNRESET'
+  return isCutOff ? new SoukError('invalid-request', 'the body was cut off', {}, { cause: error }) : error
+}
+
+function checkContentLength(context: Context, sizeBytesMax: number): void {
+  if (Number(readHeader(context, 'content-length') ?? 0) > sizeBytesMax) throw tooLarge(sizeBytesMax)
+}
+
+/** Streams the request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
+export async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerator<Uint8Array> {
+  checkContentLength(context, sizeBytesMax)
+  const body = context.req.raw.body
+  if (body === null) return
+  rejectEncoded(context)
+  let sizeBytes = 0
+  try {
+    for await (const chunk of body) {
+      sizeBytes += chunk.byteLength
+      if (sizeBytes > sizeBytesMax) throw tooLarge(sizeBytesMax)
+      yield chunk
+    }
+  } catch (error) {
+    throw mapConnectionReset(error)
+  }
+}
+
+/** Reads the whole request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
+export function readBytes(context: Context, sizeBytesMax: number): Promise<Buffer> {
+  const isChunked = readHeader(context, 'transfer-encoding') !== undefined
+  return isChunked ? readChunked(context, sizeBytesMax) : readWhole(context, sizeBytesMax)
+}
+
+async function readChunked(context: Context, sizeBytesMax: number): Promise<Buffer> {
+  const chunks: Uint8Array[] = []
+  for await (const chunk of bodyChunks(context, sizeBytesMax)) chunks.push(chunk)
+  return Buffer.concat(chunks)
+}
+
+/** Reads a request body of known length in one call, which avoids the cost of creating a web stream. */
+async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
+  checkContentLength(context, sizeBytesMax)
+  try {
+    const bytes = Buffer.from(await context.req.raw.arrayBuffer())
+    if (bytes.length > sizeBytesMax) throw tooLarge(sizeBytesMax)
+    if (bytes.length > 0) rejectEncoded(context)
+    return bytes
+  } catch (error) {
+    throw mapConnectionReset(error)
+  }
+}
+
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** Decodes UTF-8. @throws `invalid-request` for a malformed sequence. */
+export function decodeText(bytes: Uint8Array, what: string): string {
+  try {
+    return utf8.decode(bytes)
+  } catch (error) {
+    throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause: error })
+  }
+}
+
+/**
+ * Parses untrusted JSON.
+ *
+ * @throws `invalid-request` for bad syntax, deep nesting, prototype keys, infinite numbers, or strings that cannot be
+ * stored.
+ */
+export function parseJson(text: string, what: string): unknown {
+  let value: unknown
+  try {
+    value = JSON.parse(text)
+  } catch (error) {
+    throw new SoukError('invalid-request', `${what} is not JSON`, {}, { cause: error })
+  }
+  const invalid = findForbidden(value, '', 0)
+  if (invalid !== null) throw invalidRequest(`${what}: ${invalid.path}: ${invalid.message}`, [invalid])
+  return value
+}
+
+/** Keys that could cause prototype pollution. */
+const forbiddenNames = new Set(['__proto__', 'constructor', 'prototype'])
+
+function findForbidden(value: unknown, path: string, depth: number): FieldError | null {
+  if (depth > jsonDepthMax) return { path, message: `deeper than ${jsonDepthMax} levels` }
+  if (typeof value === 'string') return isCleanText(value) ? null : { path, message: 'not well-formed text' }
+  if (typeof value === 'number')
+    return Number.isFinite(value) ? null : { path, message: 'the number is too large' }
+  if (typeof value !== 'object' || value === null) return null
+  for (const [name, member] of Object.entries(value)) {
+    const inner = path === '' ? name : `${path}.${name}`
+    if (forbiddenNames.has(name) || !isCleanText(name)) return { path, message: 'a key that is not allowed' }
+    const invalid = findForbidden(member, inner, depth + 1)
+    if (invalid !== null) return invalid
+  }
+  return null
+}
+
+/** Returns whether the request has neither a content type nor a body. */
+async function isBodyMissing(context: Context): Promise<boolean> {
+  return contentType(context) === '' && (await readBytes(context, jsonSizeBytesMax)).length === 0
+}
+
+/** Throws `invalid-request` if the request has neither a content type nor a body. */
+export async function requireBody(context: Context): Promise<void> {
+  if (await isBodyMissing(context)) throw invalidRequest('the body is missing')
+}
+
+const noFields = z.strictObject({})
+
+/** Accepts an empty body or `{}`, which many clients send. @throws `invalid-request` for any other body. */
+export async function requireNoBody(context: Context): Promise<void> {
+  const bytes = await readBytes(context, jsonSizeBytesMax)
+  if (bytes.length === 0) return
+  const what = 'this endpoint takes no body'
+  if (!contentType(context).endsWith('json')) throw invalidRequest(what)
+  check(noFields, parseJson(decodeText(bytes, 'the body'), 'the body'), what)
+}
+
+type JsonOptions = {
+  readonly types?: readonly string[]
+  readonly sizeBytesMax?: number
+  /** Whether the request may omit its body, which then counts as `{}`. */
+  readonly isOptional?: boolean
+}
+
+/** Reads and validates a JSON body. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+export async function readJson<S extends z.ZodType>(
+  context: Context,
+  schema: S,
+  { types = ['application/json'], sizeBytesMax = jsonSizeBytesMax, isOptional = false }: JsonOptions = {},
+): Promise<z.output<S>> {
+  if (!types.includes(contentType(context))) {
+    if (!isOptional) await requireBody(context)
+    else if (await isBodyMissing(context)) return check(schema, {}, 'body')
+    requireType(context, types)
+  }
+  const bytes = await readBytes(context, sizeBytesMax)
+  return check(schema, parseJson(decodeText(bytes, 'the body'), 'the body'), 'body')
+}
+
+/** Returns the command id `KIND:SHA-256(content)`. Every node computes the same id, so the log deduplicates a retry. */
+export function computeCommandId(kind: string, content: readonly unknown[]): CommandId {
+  return parseCommandId(`${kind}:${createHash('sha256').update(JSON.stringify(content)).digest('hex')}`)
+}
+
+const keyPattern = new RegExp(`^[\\x21-\\x7e]{1,${idempotencyKeyLengthMax}}$`)
+
+/** Returns the Idempotency-Key header, or undefined without one. @throws `invalid-request` if it is malformed. */
+export function idempotencyKey(context: Context): string | undefined {
+  const key = readHeader(context, 'idempotency-key')
+  if (key === undefined || keyPattern.test(key)) return key
+  throw invalidRequest(`Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`, [
+    { path: 'Idempotency-Key', message: 'not a valid idempotency key' },
+  ])
+}
+
+/** Parses the path parameter `name`. @throws `not-found` if it is malformed. */
+export function pathId<T>(context: Context, name: string, parse: (raw: unknown) => T, what: string): T {
+  try {
+    return parse(context.req.param(name))
+  } catch (error) {
+    throw new SoukError('not-found', `there is no such ${what}`, {}, { cause: error })
+  }
+}
+
+/** Returns the product handle in the path. @throws `not-found` if it is malformed. */
+export function pathHandle(context: Context): Handle {
+  return pathId(context, 'handle', parseHandle, 'product')
+}
+
+/** Returns the order id in the path. @throws `not-found` if it is malformed. */
+export function pathOrder(context: Context): OrderId {
+  return pathId(context, 'id', parseOrderId, 'order')
+}
+
+/**
+ * Returns a header from Node's parsed request, which is faster than Hono's Headers. `name` must be in lower case. Don't use
+ * it for Authorization or Content-Type: Node drops their duplicates, which must make the request invalid.
+ */
+export function readHeader(context: Context, name: string): string | undefined {
+  const incoming = getIncoming(context)
+  if (incoming === undefined) return context.req.header(name)
+  const value = incoming.headers[name]
+  return Array.isArray(value) ? value.join(', ') : value
+}
+
+/** The parts of Node's request that identify the client. */
+export type Incoming = {
+  readonly headers: IncomingHttpHeaders
+  readonly socket: { readonly remoteAddress?: string | undefined; readonly encrypted?: boolean }
+}
+
+/** Returns the Node request behind a Hono context, or undefined for an in-process request. */
+export function getIncoming(context: Context): Incoming | undefined {
+  return (context.env as { incoming?: Incoming } | undefined)?.incoming
+}

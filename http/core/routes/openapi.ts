@@ -1,0 +1,206 @@
+/** Generates the OpenAPI 3.1 document from the schemas that validate the requests. */
+
+import { z, type RouteConfig } from '@hono/zod-openapi'
+import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
+import { refusalFields } from '../../shop/quotes/schemas.ts'
+import { sessionCookie } from '../auth/auth.ts'
+import type { AppContext } from '../context.ts'
+import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
+import { problemKinds } from './problems.ts'
+import { moneyResponse, cartResponse, orderResponse, variantFields } from './response-schemas.ts'
+
+const problemResponse = z
+  .looseObject({
+    type: z.enum(errorCodes.map((code) => `/problems/${code}` as const)),
+    title: z.string(),
+    status: z.int(),
+    detail: z.string(),
+    errors: z
+      .array(z.object({ path: z.string(), message: z.string() }))
+      .optional()
+      .describe('invalid-request: the errors by field'),
+    changes: z
+      .array(z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }))
+      .optional()
+      .describe('price-changed, not-for-sale'),
+    variants: z
+      .array(z.string())
+      .optional()
+      .describe('conflict: the ids of the variants that have an ambiguous SKU'),
+    conflicts: z
+      .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
+      .optional()
+      .describe('precondition-failed: the current stock of the variants whose expectation failed'),
+    cart: cartResponse.optional().describe('cart-changed: the current cart'),
+    order: z
+      .union([z.string(), orderResponse])
+      .optional()
+      .describe('already-sold: the id of the order with these items; conflict: the order'),
+    max: z
+      .int()
+      .optional()
+      .describe(
+        'conflict: the limit of the field in `errors`, in units or minor units; unpaid-limit: the value of `limit`',
+      ),
+    ...refusalFields,
+  })
+  .openapi('Problem')
+
+const responseHeaders = z.object({
+  'Souk-Node': z.string().describe('The node that responded'),
+  'Souk-Catalog-Version': z.int().describe('The node’s catalog version'),
+})
+
+const shopperResponseHeaders = responseHeaders.extend({
+  'Souk-Home': z.string().optional().openapi({
+    description: 'The name and URL of the user’s home server',
+    example: 'n2 http://10.0.0.2:8080',
+  }),
+})
+
+const requestHeaders = z.object({
+  'Souk-Catalog-Version': z
+    .string()
+    .regex(/^\d+$/)
+    .optional()
+    .describe('Wait for this catalog version, or respond with 503 `behind`'),
+})
+
+type EndpointMetadata = Omit<Endpoint, 'respond'>
+
+const security = {
+  anybody: [],
+  shopper: ['session', 'cookie'],
+  administrator: ['administrator'],
+  'shopper or administrator': ['session', 'cookie', 'administrator'],
+} as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
+
+/** Returns an endpoint's OpenAPI security alternatives. Staff roles are listed as scopes, as OpenAPI 3.1 allows. */
+function toSecurity({ caller, roles }: EndpointMetadata): { [scheme: string]: string[] }[] {
+  return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
+    name === 'administrator' ? roles.map((role) => ({ [name]: [role] })) : [{ [name]: [] }],
+  )
+}
+
+/** Returns an id such as `getApiProductsHandle`, which client generators use as the function name. */
+function toOperationId({ method, path }: EndpointMetadata): string {
+  const words = path.match(/[A-Za-z]+/g) ?? []
+  return method + words.map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('')
+}
+
+function pathParameters(path: string): { params?: z.ZodObject } {
+  const names = [...path.matchAll(/\{(\w+)\}/g)].map(([, name = '']) => name)
+  return names.length === 0
+    ? {}
+    : { params: z.object(Object.fromEntries(names.map((name) => [name, z.string()]))) }
+}
+
+function toContent(media: Media): { [type: string]: { schema: z.ZodType } } {
+  return Object.fromEntries(Object.entries(media).map(([type, schema]) => [type, { schema }]))
+}
+
+function requestBody(endpoint: EndpointMetadata): Pick<NonNullable<RouteConfig['request']>, 'body'> {
+  const { body, bodyTypes = ['application/json'], isBodyOptional = false } = endpoint
+  if (body === undefined) return {}
+  const media = Object.fromEntries(bodyTypes.map((type) => [type, body]))
+  return { body: { required: !isBodyOptional, content: toContent(media) } }
+}
+
+function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
+  return security[caller].includes('session' as never) ? shopperResponseHeaders : responseHeaders
+}
+
+function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
+  const response = (body: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
+    if (typeof body === 'string') return { description: body, headers }
+    const media = body instanceof z.ZodType ? { 'application/json': body } : body
+    return { description: endpoint.summary, headers, content: toContent(media) }
+  }
+  return Object.fromEntries(
+    Object.entries(endpoint.responses).map(([status, body]) => [status, response(body)]),
+  )
+}
+
+/** The errors that any endpoint can return. */
+const commonProblems = ['invalid-request', 'behind', 'internal', 'overloaded', 'too-many-requests'] as const
+
+/** Returns the error responses by status. */
+function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
+  const codes = new Set<ErrorCode>([...commonProblems, ...(endpoint.problems ?? [])])
+  if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
+  if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
+  const byStatus = Map.groupBy(codes, (code) => problemKinds[code].status)
+  const response = (names: readonly ErrorCode[]): RouteConfig['responses'][string] => ({
+    description: names.map((name) => `${name}: ${problemKinds[name].title}`).join('; '),
+    headers: getResponseHeaders(endpoint),
+    content: { 'application/problem+json': { schema: problemResponse } },
+  })
+  return Object.fromEntries([...byStatus].map(([status, names]) => [status, response(names)]))
+}
+
+/** Adds an endpoint to the document. */
+function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
+  const { method, path, summary, query, headers } = endpoint
+  shop.app.openAPIRegistry.registerPath({
+    method,
+    path,
+    operationId: toOperationId(endpoint),
+    summary,
+    tags: [tag],
+    security: toSecurity(endpoint),
+    request: {
+      ...pathParameters(path),
+      ...(query === undefined ? {} : { query }),
+      headers: requestHeaders.extend(headers?.shape ?? {}),
+      ...requestBody(endpoint),
+    },
+    responses: { ...successes(endpoint), ...failures(endpoint) },
+  })
+}
+
+/** Adds an HTML page to the document. */
+function registerPage(shop: AppContext, path: string, summary: string): void {
+  const page = {
+    method: 'get',
+    caller: 'anybody',
+    roles: [],
+    responses: { 200: { 'text/html': z.string() } },
+  } as const
+  const problems = path.includes('{') ? (['not-found'] as const) : []
+  registerEndpoint(shop, 'system', { ...page, path, summary, problems })
+}
+
+const description =
+  'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
+
+/**
+ * Returns the OpenAPI document of `endpoints`, which are grouped by tag. Call it at most once per app, because it fills the
+ * app's registry.
+ */
+export function buildOpenApiDocument(
+  shop: AppContext,
+  endpoints: ReadonlyMap<string, readonly EndpointMetadata[]>,
+): object {
+  for (const [tag, tagged] of endpoints) for (const endpoint of tagged) registerEndpoint(shop, tag, endpoint)
+  const registry = shop.app.openAPIRegistry
+  const bearer = { type: 'http', scheme: 'bearer' } as const
+  registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })
+  registry.registerComponent('securitySchemes', 'administrator', {
+    ...bearer,
+    description: 'An API key with one of the listed roles, or the admin token',
+  })
+  registry.registerComponent('securitySchemes', 'cookie', {
+    type: 'apiKey',
+    in: 'cookie',
+    name: sessionCookie,
+    description: 'Set with every new session. Writes accept it only from the same origin',
+  })
+  registerPage(shop, '/docs', 'Show this document as a page')
+  registerPage(shop, '/problems/{name}', 'Explain a problem type')
+  return shop.app.getOpenAPI31Document({
+    openapi: '3.1.0',
+    info: { title: 'Souk', version: shop.version, description },
+    servers: [...(shop.publicUrl === null ? [] : [{ url: shop.publicUrl }]), { url: '/' }],
+  })
+}

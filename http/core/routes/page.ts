@@ -1,0 +1,225 @@
+/** Defines and serves HTML pages. Every page and form works without JavaScript. */
+
+import { setTimeout } from 'node:timers/promises'
+import type { Context } from 'hono'
+import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { isCleanText, isGuest } from '../../../node/util/ids.ts'
+import type { Shopper } from '../auth/auth.ts'
+import type { Permission } from '../auth/roles.ts'
+import type { AppContext } from '../context.ts'
+import { jsonSizeBytesMax } from '../limits.ts'
+import { formatEmail } from '../ui/email.ts'
+import { adminLayout } from '../ui/layouts/admin-layout.ts'
+import { render, type Profile, type View } from '../ui/layouts/layout.ts'
+import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
+import { shopperProblemView, staffProblemView } from '../ui/problem-view.ts'
+import { isForOperators } from './audience.ts'
+import { reportError } from './error-responses.ts'
+import { withHomeHeader } from './home-header.ts'
+import { decodeText, invalidRequest, readBytes, requireType, getIncoming } from './input.ts'
+import { type Problem } from './problems.ts'
+import { serve } from './serve.ts'
+
+/** What a page's handler returns: a view to render in the layout, or a finished response. */
+export type PageResult = View | Response | Promise<View | Response>
+/** The route of an HTML page or form. */
+export type Page = {
+  readonly method: 'get' | 'post'
+  readonly path: string
+  /** The permission that a staff member needs. Absent for a public page. */
+  readonly permission?: Permission | undefined
+  readonly respond: (shop: AppContext, context: Context) => Promise<Response>
+}
+
+/** Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies the layout. */
+export function createPageBuilder<Visit>(
+  wrap: (shop: AppContext, context: Context, handler: (visit: Visit) => PageResult) => Promise<Response>,
+  permission?: Permission,
+) {
+  const method =
+    (name: Page['method']) =>
+    (path: string, handler: (visit: Visit) => PageResult): Page => ({
+      method: name,
+      path,
+      permission,
+      respond: (shop, context) => wrap(shop, context, handler),
+    })
+  return { get: method('get'), post: method('post') }
+}
+
+/** The argument of a storefront page's handler. `shopper` is null without a session. */
+export type Visit = { readonly shop: AppContext; readonly context: Context; readonly shopper: Shopper | null }
+
+/** Defines storefront pages, with a CSRF check and an optional session. */
+export const visitors = createPageBuilder<Visit>(async (shop, context, handler) => {
+  shop.auth.requireSameOrigin(context)
+  const credentials = shop.auth.authenticate(context)
+  const shopper = credentials.kind === 'session' ? credentials : null
+  return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
+})
+
+/**
+ * Defines the console and API reference pages, which need no login. They use the admin layout, or the storefront layout on
+ * a port that serves only shoppers.
+ */
+export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, context, handler) => {
+  const result = await handler({ shop, context })
+  if (result instanceof Response) return result
+  const { path } = context.req
+  const layout = shop.audience === 'everybody' ? adminLayout(shop, { path }) : storefrontLayout(shop)
+  return await render(shop, result, layout)
+})
+
+/** Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body. */
+export function movedPage(method: Page['method'], path: string, target: string): Page {
+  return {
+    method,
+    path,
+    respond: async ({ responses }, { req }) =>
+      responses.empty(308, { Location: target + new URL(req.url).search }),
+  }
+}
+
+/**
+ * Renders a view in the storefront layout, or passes a response through. For a shopper, adds the `Souk-Home` header, which
+ * names their home server.
+ */
+export async function renderStorefront(
+  shop: AppContext,
+  shopper: Shopper | null,
+  result: View | Response,
+): Promise<Response> {
+  const response =
+    result instanceof Response
+      ? result
+      : await render(
+          shop,
+          result,
+          storefrontLayout(shop, await loadAccountName(shop, shopper, result), result),
+        )
+  return shopper === null ? response : withHomeHeader(shop, shopper.claims.user, response)
+}
+
+/** Returns the result of `work`, or null if it fails with a SoukError or times out. */
+export async function bestEffort<T>(work: Promise<T>, timeoutMs = 500): Promise<T | null> {
+  return await Promise.race([work.catch(ignoreExpected), setTimeout(timeoutMs, null, { ref: false })])
+}
+
+/** Returns whether the visitor is logged in to an account, and so is neither anonymous nor a guest. */
+export function hasAccount(shopper: Shopper | null): shopper is Shopper {
+  return shopper !== null && !isGuest(shopper.claims.user)
+}
+
+/** How long a page waits for the shopper's name before its header shows a generic account label instead. */
+const nameWaitMs = 150
+
+/** Reads the account's profile from a voter. It is empty for a guest, and if it does not load in time. */
+export async function loadProfile(
+  { node }: AppContext,
+  shopper: Shopper,
+  timeoutMs?: number,
+): Promise<Profile> {
+  if (!hasAccount(shopper)) return {}
+  const { name, email } = (await bestEffort(node.users.describe(shopper.claims.user), timeoutMs))?.user ?? {}
+  return {
+    ...(name === undefined ? {} : { name }),
+    ...(email === undefined ? {} : { email: formatEmail(email) }),
+  }
+}
+
+async function loadAccountName(
+  shop: AppContext,
+  shopper: Shopper | null,
+  view: View,
+): Promise<string | null> {
+  if (!hasAccount(shopper)) return null
+  const { name, email } = view.profile ?? (await loadProfile(shop, shopper, nameWaitMs))
+  return name ?? email ?? shop.i18n.t('account.title')
+}
+
+const securityHeaders = {
+  // This policy forbids inline scripts and styles, to limit cross-site scripting.
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; font-src 'self'; img-src 'self' data: https: http:; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Origin-Agent-Cluster': '?1',
+  // With `no-referrer`, browsers send `Origin: null`, which can fail the CSRF check. Only a read-only page sets it.
+  'Referrer-Policy': 'same-origin',
+  'X-Content-Type-Options': 'nosniff',
+  'X-DNS-Prefetch-Control': 'off',
+  'X-Download-Options': 'noopen',
+  'X-Frame-Options': 'DENY',
+  'X-Permitted-Cross-Domain-Policies': 'none',
+  'X-XSS-Protection': '0',
+}
+
+/** Adds the security headers that the handler has not set itself. */
+function withSecurityHeaders(shop: AppContext, context: Context, response: Response): Response {
+  for (const [name, value] of Object.entries(securityHeaders))
+    if (!response.headers.has(name)) response.headers.set(name, value)
+  if (shop.clientIps.isSecure(getIncoming(context)))
+    response.headers.set('Strict-Transport-Security', 'max-age=15552000')
+  return response
+}
+
+/** Returns whether the client accepts HTML, and so gets errors as pages instead of JSON. */
+export function wantsPage(context: Context): boolean {
+  return (context.req.header('accept') ?? '').includes('text/html')
+}
+
+/** Renders a problem as an error page, in the admin or the storefront layout. */
+export async function problemPage(shop: AppContext, context: Context, problem: Problem): Promise<Response> {
+  const isForStaff = shop.audience === 'everybody' && isForOperators(context.req.path)
+  const response = isForStaff
+    ? await render(shop, staffProblemView(problem), adminLayout(shop))
+    : await render(shop, shopperProblemView(problem, shop.i18n), storefrontLayout(shop))
+  const credentials = shop.auth.tryAuthenticate(context)
+  if (credentials.kind === 'session') withHomeHeader(shop, credentials.claims.user, response)
+  return withSecurityHeaders(shop, context, response)
+}
+
+/** Registers a page's route, with security headers and error pages. */
+export function servePage(shop: AppContext, { method, path, respond }: Page): void {
+  serve(shop, method, path, async (context) => {
+    try {
+      return withSecurityHeaders(shop, context, await respond(shop, context))
+    } catch (error) {
+      if (!wantsPage(context)) throw error
+      return await problemPage(shop, context, reportError(shop, context, error))
+    }
+  })
+}
+
+/** Returns a 303 redirect that sets the given cookies. */
+export function seeOther(shop: AppContext, location: string, ...cookies: string[]): Response {
+  const response = shop.responses.empty(303, { Location: location, 'Cache-Control': 'no-store' })
+  for (const cookie of cookies) response.headers.append('Set-Cookie', cookie)
+  return response
+}
+
+/** Reads a multipart form. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+export async function readMultipart(context: Context, sizeBytesMax: number): Promise<FormData> {
+  requireType(context, ['multipart/form-data'])
+  const bytes = await readBytes(context, sizeBytesMax)
+  const headers = { 'content-type': context.req.header('content-type') ?? '' }
+  return await new Response(new Uint8Array(bytes), { headers }).formData().catch((cause: unknown) => {
+    throw new SoukError('invalid-request', 'the form could not be parsed', {}, { cause })
+  })
+}
+
+/**
+ * Reads a URL-encoded form. CR LF becomes LF, because browsers count it as one character for `maxlength`.
+ *
+ * @throws `unsupported-type`, `too-large` or `invalid-request`.
+ */
+export async function readForm(
+  context: Context,
+  sizeBytesMax = jsonSizeBytesMax,
+): Promise<Record<string, string>> {
+  requireType(context, ['application/x-www-form-urlencoded'])
+  const text = decodeText(await readBytes(context, sizeBytesMax), 'the form')
+  const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
+  if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form contains invalid characters')
+  return fields
+}

@@ -1,0 +1,97 @@
+import type { Context } from 'hono'
+import type { NodeApi } from '../../../node/api.ts'
+import { isWorthCompressing, markCompressible } from '../server/compression.ts'
+import type { Problem } from './problems.ts'
+
+type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
+/** Response headers by name. */
+export type HeaderList = Record<string, string>
+
+const fileTypes = { csv: 'text/csv; charset=utf-8', jsonl: 'application/jsonl' } as const
+/** The format of an export file. */
+export type FileFormat = keyof typeof fileTypes
+/** Smaller pieces of a download are joined into chunks of at least this length. */
+const chunkLengthMin = 16 * 1024
+
+async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Array> {
+  let waiting = ''
+  for await (const text of texts) {
+    waiting += text
+    if (waiting.length < chunkLengthMin) continue
+    yield Buffer.from(waiting)
+    waiting = ''
+  }
+  if (waiting !== '') yield Buffer.from(waiting)
+}
+
+/**
+ * Creates responses with the headers Souk-Node and Souk-Catalog-Version. A Hono middleware could add the headers too, but
+ * it would take longer than a catalog query.
+ */
+export class ResponseFactory {
+  readonly #node: NodeApi
+
+  constructor(node: NodeApi) {
+    this.#node = node
+  }
+
+  raw(body: Body | null, status: number, headers: HeaderList): Response {
+    headers['Souk-Node'] = this.#node.self.node
+    headers['Souk-Catalog-Version'] = String(this.#node.catalog.version())
+    return new Response(body, { status, headers })
+  }
+
+  /** Creates a text response. A large one is marked for compression, unless it has an ETag, which is per encoding. */
+  #text(text: string, status: number, headers: HeaderList): Response {
+    if ('ETag' in headers || !isWorthCompressing(text)) return this.raw(text, status, headers)
+    headers['Vary'] = 'Accept-Encoding'
+    return markCompressible(this.raw(text, status, headers), text)
+  }
+
+  json(value: unknown, status = 200, headers: HeaderList = {}): Response {
+    return this.jsonText(JSON.stringify(value), status, headers)
+  }
+
+  /** Like `json`, for JSON that is already serialized. */
+  jsonText(text: string, status = 200, headers: HeaderList = {}): Response {
+    headers['Content-Type'] = 'application/json'
+    headers['Cache-Control'] ??= 'no-store'
+    return this.#text(text, status, headers)
+  }
+
+  html(text: string, status = 200, headers: HeaderList = {}): Response {
+    headers['Content-Type'] = 'text/html; charset=utf-8'
+    headers['Cache-Control'] ??= 'no-store'
+    return this.#text(text, status, headers)
+  }
+
+  file(
+    context: Context,
+    name: string,
+    format: FileFormat,
+    texts: AsyncIterable<string>,
+    more: HeaderList = {},
+  ): Response {
+    const headers = { 'Content-Type': fileTypes[format], ...more }
+    return this.download(context, `${name}.${format}`, toChunks(texts), headers)
+  }
+
+  /** Streams an attachment with backpressure. If `chunks` throws, the connection is aborted. */
+  download(context: Context, name: string, chunks: AsyncIterable<Uint8Array>, more: HeaderList): Response {
+    const headers = {
+      'Content-Disposition': `attachment; filename="${name}"`,
+      'Cache-Control': 'no-store',
+      ...more,
+    }
+    return this.raw(context.req.method === 'HEAD' ? null : ReadableStream.from(chunks), 200, headers)
+  }
+
+  empty(status: 204 | 303 | 304 | 308, headers: HeaderList = {}): Response {
+    return this.raw(null, status, headers)
+  }
+
+  problem({ body, status, headers }: Problem): Response {
+    const all = { ...headers, 'Content-Type': 'application/problem+json', 'Cache-Control': 'no-store' }
+    return this.raw(JSON.stringify(body), status, all)
+  }
+}

@@ -1,0 +1,116 @@
+/** Monotonic reads (Souk-Catalog-Version) and optimistic concurrency control (If-Match). */
+
+import type { Context } from 'hono'
+import { z } from 'zod'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../context.ts'
+import { invalidField, readHeader } from './input.ts'
+
+type SettingRequest = { shop: AppContext; context: Context; body: { revision?: number | undefined } }
+
+/** The `headers` of an endpoint that evaluates If-Match. */
+export const ifMatchHeader = z.object({
+  'If-Match': z.string().optional().describe('The `ETag` that you last read'),
+})
+
+/** The `headers` and `problems` of an endpoint that replaces a resource if If-Match holds. */
+export const replaceSpec = {
+  headers: ifMatchHeader,
+  problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+} as const
+
+/** The `revision` in the JSON of a setting. */
+export const revisionField = z
+  .int()
+  .min(0)
+  .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
+
+/** A revision that no resource has. */
+const unmatchedRevision = Number.MAX_SAFE_INTEGER
+
+/** Returns the ETag header for a revision. */
+export function toEtagHeader(revision: number | string): { ETag: string } {
+  return { ETag: `"${revision}"` }
+}
+
+/** Returns the number in `If-Match: "7"`, or null for `*` or no header. Any other ETag yields a number that never matches. */
+export function readIfMatch(context: Context): number | null {
+  const tag = context.req.header('if-match')?.trim() ?? '*'
+  return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? unmatchedRevision)
+}
+
+/**
+ * Calls `write` with the revision of a setting that the request requires, by If-Match or by `revision` in its body. If it has
+ * both, both must hold. `If-Match: *` alone replaces any revision.
+ * @throws `invalid-request` if the request has neither, and what `write` throws.
+ */
+export async function writeIfMatch<Value, Result>(
+  { shop, context, body }: SettingRequest,
+  setting: Setting<Value>,
+  write: (revision: number) => Promise<Result>,
+): Promise<Result> {
+  const matched = readIfMatch(context)
+  const required = body.revision ?? matched
+  if (required !== null) return await write((matched ?? required) === required ? required : unmatchedRevision)
+  if (readHeader(context, 'if-match') === undefined)
+    throw invalidField('revision', 'required without an If-Match header')
+  const { settings } = shop.node
+  return await settings.readModifyWrite(
+    () => settings.read(setting),
+    ({ revision }) => write(revision),
+  )
+}
+
+/** Writes `value` to a setting like `writeIfMatch`, and responds with the request's body and the new revision. */
+export async function replaceSetting<Value>(
+  request: SettingRequest,
+  setting: Setting<Value>,
+  value: Value,
+): Promise<Response> {
+  const { node, responses } = request.shop
+  const revision = await writeIfMatch(request, setting, (seen) => node.settings.write(setting, value, seen))
+  return responses.json({ ...request.body, revision }, 200, toEtagHeader(revision))
+}
+
+/**
+ * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
+ * or recovery. An ETag from before a restore therefore never matches a different change after it.
+ */
+export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
+  return String(node.timelineOffset() + history.length)
+}
+
+/** Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has. */
+export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
+  if (shown === null || shown === undefined) return undefined
+  const revision = shown - node.timelineOffset()
+  return revision < 0 ? unmatchedRevision : revision
+}
+
+/** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */
+export async function requireVersion(shop: AppContext, version: number): Promise<void> {
+  if (await waitForVersion(shop, version)) return
+  const catalogVersion = shop.node.catalog.version()
+  throw new SoukError('behind', `this node is at catalog version ${catalogVersion}, not at ${version}`, {
+    catalogVersion,
+  })
+}
+
+/** Waits briefly for a catalog version. Returns false on a timeout, or if the version cannot exist. */
+export async function waitForVersion(shop: AppContext, version: number): Promise<boolean> {
+  if (!Number.isSafeInteger(version)) return false
+  try {
+    return await shop.node.catalog.waitForVersion(version)
+  } catch (error) {
+    if (isSoukError(error) && error.code === 'invalid-request') return false
+    throw error
+  }
+}
+
+/** Returns whether If-None-Match matches `etag`, by weak comparison (RFC 9110, section 13.1.2). */
+export function isUnchanged(context: Context, etag: string): boolean {
+  const tags = readHeader(context, 'if-none-match')?.split(',') ?? []
+  return tags.some((tag) => tag.trim() === '*' || tag.trim().replace(/^W\//, '') === etag)
+}

@@ -1,0 +1,119 @@
+import { isIPv4, isIPv6, type BlockList } from 'node:net'
+import type { Context } from 'hono'
+import ipaddr from 'ipaddr.js'
+import type { Logger } from '../../../node/util/clock.ts'
+import type { TokenSigner } from '../auth/tokens.ts'
+import { getIncoming, type Incoming } from '../routes/input.ts'
+
+type ClientOptions = {
+  /** X-Forwarded-For and X-Forwarded-Proto are accepted only from these proxies. */
+  readonly trustedProxies: BlockList
+  readonly isPublicUrlSecure: boolean
+}
+
+const unknownAddress = 'unknown'
+/** The length of a client's id in base64url: 96 bits. */
+const clientIdLength = 16
+
+/** Private IP ranges. Only their requests trigger the untrusted-proxy warning, so internet clients cannot. */
+const privateRanges = ['loopback', 'private', 'uniqueLocal']
+
+/** Returns the canonical form of an IP address, with IPv4-mapped addresses as IPv4. Null if `text` is not an IP address. */
+function canonicalize(text: string): string | null {
+  if (isIPv4(text)) return text
+  // Strip the IPv6 zone id, because ipaddr.js rejects some of them, such as `%br-1`.
+  return isIPv6(text) ? ipaddr.process(text.replace(/%.*/, '')).toString() : null
+}
+
+/** Parses an entry of X-Forwarded-For. Some proxies append the port. */
+function parseForwardedEntry(entry: string): string | null {
+  const text = entry.trim()
+  const [, address = text] = /^\[(.+)\](?::\d+)?$/.exec(text) ?? /^([\d.]+):\d+$/.exec(text) ?? []
+  return canonicalize(address)
+}
+
+function includes(list: BlockList, address: string): boolean {
+  return list.check(address, isIPv4(address) ? 'ipv4' : 'ipv6')
+}
+
+/** Maps an IPv6 address to its /56 prefix, which one household often owns. An IPv4 address is returned unchanged. */
+function toNetwork(address: string): string {
+  if (!address.includes(':')) return address
+  const [first = 0, second = 0, third = 0, fourth = 0] = ipaddr.IPv6.parse(address).parts
+  return `${[first, second, third, fourth & 0xff00].map((part) => part.toString(16)).join(':')}::/56`
+}
+
+/**
+ * Returns the id under which the log counts what a client gets for free. Sessions, accounts and e-mail addresses cost nothing, so
+ * it is a keyed hash of the address from `ClientIpResolver`. IPv6 counts by /48, which tunnel brokers give away.
+ */
+export function computeClientId(signer: TokenSigner, network: string): string {
+  const site = network.replace(/[^:]+::\/56$/, ':/48')
+  // Nodes may list their keys in any order.
+  return signer.sign('client', site).toSorted()[0]!.slice(0, clientIdLength)
+}
+
+/** Determines a client's IP address and scheme, also behind trusted proxies. */
+export class ClientIpResolver {
+  readonly #options: ClientOptions
+  readonly #logger: Logger
+  #hasWarned = false
+
+  constructor(options: ClientOptions, logger: Logger) {
+    this.#options = options
+    this.#logger = logger
+  }
+
+  /** Returns the client's IPv4 address or IPv6 /56 prefix. */
+  resolve(incoming: Incoming | undefined): string {
+    const direct = canonicalize(incoming?.socket.remoteAddress ?? '')
+    if (incoming === undefined || direct === null) return unknownAddress
+    const chain = incoming.headers['x-forwarded-for']
+    if (chain === undefined) return toNetwork(direct)
+    if (this.isProxy(direct)) return toNetwork(this.#lastUntrusted(String(chain), direct))
+    this.#warn(direct)
+    return toNetwork(direct)
+  }
+
+  /** Like `resolve`, for a request that has reached a handler. */
+  of(context: Context): string {
+    return this.resolve(getIncoming(context))
+  }
+
+  isProxy(address: string | undefined): boolean {
+    const known = canonicalize(address ?? '')
+    return known !== null && includes(this.#options.trustedProxies, known)
+  }
+
+  /** Returns whether the client uses HTTPS, according to the socket, a trusted proxy, or else the public URL. */
+  isSecure(incoming: Incoming | undefined): boolean {
+    if (incoming?.socket.encrypted === true) return true
+    if (incoming !== undefined && this.isProxy(incoming.socket.remoteAddress)) {
+      // Use the first entry, from the outermost proxy. Forging it affects only the Secure flag of the forger's cookie.
+      const [scheme = ''] = String(incoming.headers['x-forwarded-proto'] ?? '').split(',', 1)
+      if (/^\s*https?\s*$/i.test(scheme)) return scheme.trim().toLowerCase() === 'https'
+    }
+    return this.#options.isPublicUrlSecure
+  }
+
+  /** Returns the rightmost untrusted address in X-Forwarded-For. Entries to its left could be forged by the client. */
+  #lastUntrusted(chain: string, direct: string): string {
+    let client = direct
+    for (const entry of chain.split(',').reverse()) {
+      const address = parseForwardedEntry(entry)
+      if (address === null) break
+      client = address
+      if (!includes(this.#options.trustedProxies, address)) break
+    }
+    return client
+  }
+
+  #warn(direct: string): void {
+    if (this.#hasWarned || !privateRanges.includes(ipaddr.parse(direct).range())) return
+    this.#hasWarned = true
+    this.#logger.warn(
+      { address: direct },
+      'requests arrive through a proxy that is not in --trusted-proxy; all its clients count as one IP address',
+    )
+  }
+}

@@ -1,0 +1,78 @@
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { NodeApi } from '../../../node/api.ts'
+import type { Logger } from '../../../node/util/clock.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { ThrottledLog } from '../../../node/util/throttled-log.ts'
+import { requestsInFlightMax, tickBudgetMs, tickRequestsMin, throttledLogIntervalMs } from '../limits.ts'
+import type { RequestMetrics } from './metrics.ts'
+import { StaticError, type StaticErrorContext } from './static-errors.ts'
+
+/** The paths that load shedding never rejects, because operators need them during an overload. */
+const exemptPaths =
+  /^\/(healthz|readyz|metrics|cluster|api\/cluster(\/events|\/history)?|(api\/)?admin\/(cluster\/[^?]*|log-level|login|log-on))(\?|$)/
+
+const overloaded = new StaticError(
+  new SoukError('overloaded', 'this server is overloaded; nothing was changed'),
+  'Try again in a moment.',
+)
+
+/** Sheds load: rejects excess requests with 503 `overloaded`, so that the accepted requests stay fast. */
+export class LoadShedder {
+  readonly #context: StaticErrorContext
+  readonly #log: ThrottledLog
+  readonly #nowMs: () => number
+  #isInTick = false
+  #tickBeganMs = 0
+  #requestsInTick = 0
+  #inFlight = 0
+
+  /** `nowMs` is monotonic. */
+  constructor(node: NodeApi, metrics: RequestMetrics, logger: Logger, nowMs = () => performance.now()) {
+    this.#context = { node, metrics }
+    this.#log = new ThrottledLog(logger, throttledLogIntervalMs, nowMs)
+    this.#nowMs = nowMs
+  }
+
+  /** The number of requests whose response has not begun. */
+  get inFlight(): number {
+    return this.#inFlight
+  }
+
+  /**
+   * Returns whether to reject the request. Call it once per request, before any other work. Each event loop tick reads all
+   * requests that arrived during the previous tick, serves them for `tickBudgetMs`, and sheds the rest.
+   */
+  shouldShed(url: string): boolean {
+    if (!this.#isInTick) this.#beginTick()
+    this.#requestsInTick += 1
+    const isLate = this.#requestsInTick > tickRequestsMin && this.#nowMs() - this.#tickBeganMs > tickBudgetMs
+    return (isLate || this.#inFlight >= requestsInFlightMax) && !exemptPaths.test(url)
+  }
+
+  #beginTick(): void {
+    this.#isInTick = true
+    this.#requestsInTick = 0
+    this.#tickBeganMs = this.#nowMs()
+    // Mark the end of the tick with `setImmediate`, which runs after all ready sockets have been read.
+    setImmediate(() => (this.#isInTick = false))
+  }
+
+  /** Counts a request as in flight until `response` settles. */
+  async count<T>(response: Promise<T>): Promise<T> {
+    this.#inFlight += 1
+    try {
+      return await response
+    } finally {
+      this.#inFlight -= 1
+    }
+  }
+
+  reject(request: IncomingMessage, response: ServerResponse): void {
+    overloaded.send(this.#context, request, response)
+    this.#log.log(
+      'warn',
+      { inFlight: this.#inFlight },
+      'shedding load: more requests arrive than this node can serve (503 overloaded)',
+    )
+  }
+}

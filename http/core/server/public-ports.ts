@@ -1,0 +1,172 @@
+/** The ports with which a node serves the Internet without a proxy: `--https` and `--http-redirect`. */
+
+import { constants } from 'node:crypto'
+import { once } from 'node:events'
+import type { RequestListener } from 'node:http'
+import { createServer as createHttpsServer, type Server as HttpsServer } from 'node:https'
+import { createServer as createListener, type Socket } from 'node:net'
+import type { SecureContextOptions } from 'node:tls'
+import { ThrottledLog } from '../../../node/util/throttled-log.ts'
+import type { AppContext, PublicAccess } from '../context.ts'
+import { throttledLogIntervalMs } from '../limits.ts'
+import { createHttpServer, rejectAll, type Fence } from './server.ts'
+import type { Address } from './shared-port.ts'
+
+/** The configuration of the public ports. */
+export type PublicPortOptions = PublicAccess & {
+  readonly address: Address
+  readonly redirect: Address | null
+}
+
+type PublicAddresses = {
+  readonly https: readonly Address[]
+  readonly redirect: readonly Address[]
+  readonly origin: string
+}
+
+type Served = ReturnType<typeof createHttpServer>
+type KeyPair = { readonly chain: string; readonly key: string }
+
+const challengePath = '/.well-known/acme-challenge/'
+
+function toTlsOptions({ chain, key }: KeyPair): SecureContextOptions {
+  // Renegotiation would let a client repeat handshakes without the rate limit.
+  return { cert: chain, key, minVersion: 'TLSv1.2', secureOptions: constants.SSL_OP_NO_RENEGOTIATION }
+}
+
+/** Closes a new connection if its IP address has started too many TLS handshakes. */
+function limitHandshakes({ clientIps, limiter }: AppContext, log: ThrottledLog, socket: Socket): void {
+  if (clientIps.isProxy(socket.remoteAddress)) return
+  const client = { address: clientIps.resolve({ headers: {}, socket }) }
+  if (limiter.waitMs('handshakes', client) === 0) return limiter.charge('handshakes', client, 1)
+  log.log('warn', client, 'rejected connections: their IP address starts too many TLS handshakes')
+  socket.destroy()
+}
+
+function createTlsServer(shop: AppContext, log: ThrottledLog, certificate: KeyPair): Served {
+  const tls = { ...toTlsOptions(certificate), handshakeTimeout: shop.timeouts.headersMs }
+  return createHttpServer(shop, {
+    create: (options) =>
+      createHttpsServer({ ...options, ...tls })
+        .on('connection', (socket) => limitHandshakes(shop, log, socket as Socket))
+        .on('secureConnection', (socket) => shop.connections.watchOutput(socket))
+        // Without a handshake, the response to a client error could never be sent.
+        .prependListener('tlsClientError', (_error, socket) => socket.destroy()),
+  })
+}
+
+/** Returns the handler of port 80. It ignores the Host header, so it can't be made to redirect elsewhere. */
+function createRedirector({ node }: AppContext, origin: string): RequestListener {
+  return ({ url = '' }, response) => {
+    const send = (status: number, headers: object, body = ''): void => {
+      response.writeHead(status, { ...headers, 'Content-Length': body.length, Connection: 'close' }).end(body)
+    }
+    if (!url.startsWith(challengePath))
+      return send(308, { Location: origin + (/^\/[!-~]*$/.test(url) ? url : '/') })
+    const answer = node.certificates.answerChallenge(url.slice(challengePath.length))
+    const headers = {
+      'Content-Type': 'text/plain',
+      'Cache-Control': 'no-store',
+      'X-Content-Type-Options': 'nosniff',
+    }
+    send(answer === null ? 404 : 200, headers, answer ?? '')
+  }
+}
+
+/** Opens and closes the public ports as the node's `portGate` says. HTTPS also waits for a certificate. */
+export class PublicPorts {
+  readonly #shop: AppContext
+  readonly #addresses: PublicAddresses
+  readonly #log: ThrottledLog
+  readonly #open = new Map<Address, Served>()
+  /** The servers that no longer listen, until their requests have finished. */
+  readonly #closing = new Map<Served, Promise<unknown>>()
+  #chain: string | null = null
+  #isStopped = false
+
+  constructor(shop: AppContext, addresses: PublicAddresses) {
+    this.#shop = shop
+    this.#addresses = addresses
+    this.#log = new ThrottledLog(shop.logger, throttledLogIntervalMs, () => performance.now())
+  }
+
+  /** Checks that the ports can be bound, and opens them later. @throws The system's error, such as EADDRINUSE. */
+  async start(): Promise<void> {
+    const { https, redirect } = this.#addresses
+    for (const address of [...https, ...redirect]) {
+      const listener = createListener()
+      await once(listener.listen(address), 'listening')
+      listener.close()
+    }
+    this.#shop.node.portGate.checked.on(() => this.#update())
+    this.#shop.node.settings.onChange(() => this.#update())
+  }
+
+  /** Begins a graceful shutdown. The last node in service keeps its ports open until `close`. */
+  leave(): void {
+    if (!this.#isStopped && this.#shop.node.portGate.hasPeerInService()) void this.close()
+    this.#isStopped = true
+    for (const { shutdown } of this.#open.values()) shutdown.leave()
+  }
+
+  /** Aborts the requests in flight, and closes the ports for good. */
+  fence(fence: Fence): void {
+    void this.close()
+    for (const { server } of this.#closing.keys()) rejectAll(this.#shop, server, fence)
+  }
+
+  /** Closes the ports for good. Resolves when the requests in flight have finished. */
+  async close(): Promise<void> {
+    this.#isStopped = true
+    for (const address of this.#open.keys()) this.#release(address)
+    await Promise.all(this.#closing.values())
+  }
+
+  #update(): void {
+    if (this.#isStopped) return
+    const shop = this.#shop
+    const { https, redirect, origin } = this.#addresses
+    const { isOpen } = shop.node.portGate
+    const certificate = shop.node.certificates.current()
+    if (certificate !== null && certificate.chain !== this.#chain) this.#useCertificate(certificate)
+    for (const address of redirect)
+      if (isOpen)
+        this.#bind(address, () => createHttpServer(shop, { handle: createRedirector(shop, origin) }))
+      else this.#release(address)
+    for (const address of https)
+      if (isOpen && certificate !== null)
+        this.#bind(address, () => createTlsServer(shop, this.#log, certificate))
+      else this.#release(address)
+  }
+
+  /** Serves new connections with `certificate`. Open connections stay. */
+  #useCertificate(certificate: KeyPair): void {
+    const { logger, node } = this.#shop
+    this.#chain = certificate.chain
+    for (const address of this.#addresses.https)
+      (this.#open.get(address)?.server as HttpsServer | undefined)?.setSecureContext(
+        toTlsOptions(certificate),
+      )
+    logger.info({ expiresAt: node.certificates.status()?.expiresAt }, 'loaded a TLS certificate')
+  }
+
+  #bind(address: Address, create: () => Served): void {
+    if (this.#open.has(address)) return
+    const served = create()
+    const { server } = served
+    this.#open.set(address, served)
+    server.on('error', ({ message: reason }) => {
+      this.#log.log('error', { reason }, 'cannot accept connections at a public port; retrying')
+      if (!server.listening && this.#open.get(address) === served) this.#release(address)
+    })
+    server.listen(address, () => this.#shop.logger.info(address, 'listening on a public port'))
+  }
+
+  #release(address: Address): void {
+    const served = this.#open.get(address)
+    if (served === undefined) return
+    this.#open.delete(address)
+    const closed = served.shutdown.close(served.server).then(() => this.#closing.delete(served))
+    this.#closing.set(served, closed)
+  }
+}

@@ -1,0 +1,98 @@
+import { createHash } from 'node:crypto'
+import { isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
+import { normalizeEmail } from '../../../../node/util/ids.ts'
+import {
+  attackedAccountFailuresMin,
+  attackedAccountLoginFailuresMax,
+  loginFailuresMax,
+  loginWindowMs,
+} from '../../limits.ts'
+import type { IpLimits } from './ip-limits.ts'
+import { WindowCounter } from './window-counter.ts'
+
+const hourMs = 3_600_000
+
+/** Hashes the email, so that the counters hold no personal data. */
+function hashAccount(text: string): string {
+  return createHash('sha256').update(normalizeEmail(text)).digest('base64url')
+}
+
+/** Limits password guesses, order lookups, password resets, withdrawals, registrations and new guests on this node. */
+export class AttemptLimiter {
+  readonly #limits: IpLimits
+  /** Failed logins per pair of account and IP address. `#accounts` and `#addresses` count them by each alone. */
+  readonly #attempts = new WindowCounter(loginWindowMs)
+  readonly #accounts = new WindowCounter(loginWindowMs)
+  readonly #addresses = new WindowCounter(loginWindowMs)
+  readonly #hourly = {
+    orderNumbersPerHour: new WindowCounter(hourMs),
+    passwordLinksPerHour: new WindowCounter(hourMs),
+    withdrawalsPerHour: new WindowCounter(hourMs),
+    registrationsPerHour: new WindowCounter(hourMs),
+    guestsPerHour: new WindowCounter(hourMs),
+  }
+
+  constructor(limits: IpLimits) {
+    this.#limits = limits
+  }
+
+  /**
+   * Runs a password check, and counts a failure if it throws `failureCode`. Limits apply per IP address, so an attacker
+   * cannot lock the owner out. While an account is under a distributed attack, each address gets only a few attempts.
+   *
+   * @throws `too-many-requests` at a limit.
+   */
+  async withPassword<T>(
+    account: string,
+    address: string,
+    failureCode: ErrorCode,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    const owner = hashAccount(account)
+    const attempt = `${owner} ${address}`
+    const isAttacked = this.#accounts.count(owner) >= attackedAccountFailuresMin
+    this.#attempts.requireBelow(attempt, isAttacked ? attackedAccountLoginFailuresMax : loginFailuresMax)
+    this.#addresses.requireBelow(address, this.#limits.loginFailures)
+    const counts = [
+      [this.#attempts, attempt],
+      [this.#accounts, owner],
+      [this.#addresses, address],
+    ] as const
+    const value = await countFailure(counts, failureCode, run)
+    this.#attempts.reset(attempt)
+    return value
+  }
+
+  /** Runs an order lookup, and counts a failure if it throws `not-found`. @throws `too-many-requests` at the limit. */
+  async withOrderNumber<T>(address: string, run: () => Promise<T>): Promise<T> {
+    this.#hourly.orderNumbersPerHour.requireBelow(address, this.#limits.orderNumbersPerHour)
+    return await countFailure([[this.#hourly.orderNumbersPerHour, address]], 'not-found', run)
+  }
+
+  /** Counts a request against an hourly limit of its IP address. @throws `too-many-requests` at the limit. */
+  count(limit: keyof IpLimits & `${string}PerHour`, address: string): void {
+    this.#hourly[limit].requireBelow(address, this.#limits[limit])
+    this.#hourly[limit].increment(address)
+  }
+}
+
+/**
+ * Runs an attempt, and counts it if it throws `failureCode`. The counters are incremented beforehand and decremented on any
+ * other outcome, so that concurrent attempts cannot exceed the limit.
+ */
+async function countFailure<T>(
+  counts: readonly (readonly [WindowCounter, key: string])[],
+  failureCode: ErrorCode,
+  run: () => Promise<T>,
+): Promise<T> {
+  let hasFailed = false
+  for (const [counter, key] of counts) counter.increment(key)
+  try {
+    return await run()
+  } catch (error) {
+    hasFailed = isSoukError(error) && error.code === failureCode
+    throw error
+  } finally {
+    if (!hasFailed) for (const [counter, key] of counts) counter.decrement(key)
+  }
+}

@@ -1,0 +1,44 @@
+import { getTraceId, type Trace } from '../../../node/util/trace.ts'
+import type { AppContext } from '../context.ts'
+import type { RequestEnv } from '../routes/serve.ts'
+import { compressResponse } from './compression.ts'
+import type { Route } from './metrics.ts'
+import { inTrace, newTrace, parseTraceparent } from './trace.ts'
+
+type Served = { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined }
+
+/** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
+export function logResponse(
+  { logger }: AppContext,
+  { method, path }: Route,
+  { status, durationMs, trace, home }: Served,
+): void {
+  const rounded = Math.round(durationMs * 10) / 10
+  const traceId = trace && getTraceId(trace)
+  logger.debug({ method, route: path, status, durationMs: rounded, trace: traceId, home }, 'served a request')
+}
+
+/** Returns the app's entry point, which adds tracing, metrics, logging and compression to every request. */
+export function createFetchHandler(shop: AppContext) {
+  const { app, loadShedder, logger, metrics } = shop
+  return (request: Request, env: RequestEnv = {}): Response | Promise<Response> => {
+    const beganMs = performance.now()
+    const isLogged = logger.level === 'debug'
+    // A generated trace id correlates this node's log lines with those of the home server.
+    const trace =
+      parseTraceparent(env.incoming?.headers['traceparent']) ?? (isLogged ? newTrace() : undefined)
+    const measured = (response: Response): Response => {
+      const { route = metrics.noRoute } = env
+      const { status } = response
+      const durationMs = performance.now() - beganMs
+      route.observe(status, durationMs)
+      if (isLogged) {
+        const home = response.headers.get('souk-home')?.split(' ')[0]
+        logResponse(shop, route, { status, durationMs, trace, home })
+      }
+      return compressResponse(response, env.incoming?.headers['accept-encoding'])
+    }
+    const result = inTrace(trace, () => app.fetch(request, env))
+    return result instanceof Promise ? loadShedder.count(result).then(measured) : measured(result)
+  }
+}

@@ -1,0 +1,240 @@
+import { once } from 'node:events'
+import {
+  createServer,
+  type IncomingMessage,
+  type RequestListener,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from 'node:http'
+import { createServer as createListener, type AddressInfo, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { RequestError, getRequestListener } from '@hono/node-server'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../context.ts'
+import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from '../limits.ts'
+import { toProblemOrInternal, toProblem } from '../routes/problems.ts'
+import { hasBody } from './body-buffer.ts'
+import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
+import { createFetchHandler } from './requests.ts'
+import { ResponseCache } from './response-cache.ts'
+import { SharedPort, type Address } from './shared-port.ts'
+import { StaticError } from './static-errors.ts'
+
+/** How a node whose files are lost or damaged responds: it rejects every request with `error`. */
+export type Fence = {
+  readonly error: SoukError
+  /** Whether a restart would lose no data. While this is false, `/healthz` succeeds, so no supervisor kills the node. */
+  readonly isSafeToKill: () => boolean
+}
+
+/** A listening HTTP server. */
+export type HttpServer = Awaited<ReturnType<typeof listen>>
+
+const socketOptions = {
+  noDelay: true,
+  // Buffer one byte over the body limit, so that an oversized body fills the buffer and the app then rejects it.
+  highWaterMark: jsonSizeBytesMax + 1,
+}
+
+/** Responds to input that Node's HTTP parser rejects. */
+function handleClientError(shop: AppContext, error: NodeJS.ErrnoException, socket: Socket): void {
+  shop.logger.debug({ code: error.code }, 'closed a connection after a malformed request')
+  // After a request timeout, close without an error response, which the client could match to its next request.
+  if (!socket.writable || socket.destroyed || error.code === 'ERR_HTTP_REQUEST_TIMEOUT') {
+    socket.destroy()
+    return
+  }
+  const isTooLarge = error.code === 'HPE_HEADER_OVERFLOW'
+  rejectSocket(shop, socket, isTooLarge ? 'the headers are too large' : 'not an HTTP request')
+}
+
+/** Writes a 400 response directly to a socket that has no ServerResponse. */
+function rejectSocket({ node }: AppContext, socket: Duplex, detail: string): void {
+  const body = JSON.stringify(toProblem(new SoukError('invalid-request', detail)).body)
+  const lines = [
+    'HTTP/1.1 400 Bad Request',
+    'Content-Type: application/problem+json',
+    `Content-Length: ${Buffer.byteLength(body)}`,
+    `Souk-Node: ${node.self.node}`,
+    `Souk-Catalog-Version: ${node.catalog.version()}`,
+    'Connection: close',
+  ]
+  socket.end(`${lines.join('\r\n')}\r\n\r\n${body}`)
+}
+
+/** Responds to a URL that Hono's adapter cannot convert: `*`, a path with a backslash, or a malformed absolute URL. */
+function handleAdapterError({ responses, logger }: AppContext, error: unknown): Response {
+  const isTarget = error instanceof RequestError
+  const reported = isTarget
+    ? new SoukError('invalid-request', 'the request target is not a valid path', {}, { cause: error })
+    : error
+  return responses.problem(toProblemOrInternal(logger, reported, {}))
+}
+
+function createRequestListener(shop: AppContext): RequestListener {
+  const { loadShedder, bodies, cors } = shop
+  const serve = getRequestListener(createFetchHandler(shop), {
+    errorHandler: (error: unknown) => handleAdapterError(shop, error),
+  })
+  const cache = new ResponseCache(shop)
+  const respond = (request: IncomingMessage, response: ServerResponse): void => {
+    const isOverloaded = loadShedder.shouldShed(request.url ?? '')
+    if (rejectBadHost(shop, request, response) || cache.serve(request, response, isOverloaded)) return
+    if (isOverloaded) loadShedder.reject(request, response)
+    else void serve(request, response)
+  }
+  return (request, response) => {
+    if (cors.handle(request, response)) return
+    if (hasBody(request)) bodies.receive(request, response, respond)
+    else respond(request, response)
+  }
+}
+
+type ServerParts = { readonly create?: (options: ServerOptions) => Server; readonly handle?: RequestListener }
+
+/** Creates a server with the node's limits and timeouts. By default it serves the app over plain HTTP. */
+export function createHttpServer(
+  shop: AppContext,
+  { create = createServer, handle = createRequestListener(shop) }: ServerParts = {},
+): { server: Server; shutdown: GracefulShutdown } {
+  const { timeouts, bodies, connections } = shop
+  const shutdown = new GracefulShutdown()
+  const options = {
+    ServerResponse: createResponseClass(shutdown),
+    headersTimeout: timeouts.headersMs,
+    // Node.js applies `requestTimeout` to all requests, so it must allow the longest upload. `BodyBuffer` applies a shorter
+    // timeout to requests other than uploads.
+    requestTimeout: timeouts.importMs,
+    connectionsCheckingInterval: timeouts.checkIntervalMs,
+    keepAliveTimeout: keepAliveTimeoutMs,
+    maxHeaderSize: headersSizeBytesMax,
+    ...socketOptions,
+    requireHostHeader: false,
+  }
+  const server = create(options).on('request', handle)
+  server.on('connection', (socket: Socket) => {
+    if (!socket.destroyed) connections.add(socket)
+    shutdown.track(socket)
+  })
+  const sweepTimer = setInterval(() => {
+    bodies.sweep()
+    connections.sweep()
+  }, timeouts.checkIntervalMs).unref()
+  server.once('close', () => clearInterval(sweepTimer))
+  server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) =>
+    handleClientError(shop, error, socket),
+  )
+  // Reject CONNECT with a 400. Without this handler, Node closes the connection without a response.
+  server.on('connect', (_request: IncomingMessage, socket: Duplex) =>
+    rejectSocket(shop, socket, 'CONNECT is not supported'),
+  )
+  // Ignore an unknown Expect header (RFC 9110, section 10.1.1), because Node's own 417 has no problem details.
+  server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) =>
+    server.emit('request', request, response),
+  )
+  return { server, shutdown }
+}
+
+const badHost = new StaticError(
+  new SoukError('invalid-request', 'the Host header is missing or invalid'),
+  'Use the shop’s URL.',
+)
+
+/** Responds with 400 and returns true if Host is missing or invalid. Hono's adapter would send no response. */
+function rejectBadHost(shop: AppContext, request: IncomingMessage, response: ServerResponse): boolean {
+  // Supply a default Host header, because HTTP/1.0 has none (RFC 1945) and Hono's Node.js adapter requires it.
+  if (request.httpVersion === '1.0') request.headers.host ??= new URL(shop.node.self.url).host
+  if (hasValidHost(request)) return false
+  // Close the connection, because a proxy may have parsed the request differently (request smuggling).
+  response.shouldKeepAlive = false
+  badHost.send(shop, request, response)
+  return true
+}
+
+/** Caches the last valid Host, which nearly every request repeats. */
+let lastValidHost = ''
+
+function hasValidHost({ headers: { host }, rawHeaders }: IncomingMessage): boolean {
+  if (host === undefined) return false
+  // Reject duplicate Host headers: Node uses one, and a proxy may have used the other (RFC 9112, section 3.2).
+  let count = 0
+  for (let at = 0; at < rawHeaders.length; at += 2) {
+    const name = rawHeaders[at]
+    if (name?.length === 4 && name.toLowerCase() === 'host') count += 1
+  }
+  if (count > 1) return false
+  if (host === lastValidHost) return true
+  if (!/^[A-Za-z0-9.\-:[\]_]+$/.test(host) || !URL.canParse(`http://${host}`)) return false
+  lastValidHost = host
+  return true
+}
+
+/** Makes the server reject every request after a storage failure. It bypasses the app, which would read the databases. */
+export function rejectAll(
+  { node, connections }: AppContext,
+  server: Server,
+  { error, isSafeToKill }: Fence,
+): void {
+  const problem = toProblem(error)
+  const common = {
+    'Souk-Node': node.self.node,
+    'Souk-Catalog-Version': node.catalog.version(),
+    'Cache-Control': 'no-store',
+    Connection: 'close',
+  }
+  server.removeAllListeners('request').on('request', ({ url }: IncomingMessage, response: ServerResponse) => {
+    const isAlive = url === '/healthz' && !isSafeToKill()
+    const { status, body, headers } = isAlive ? { status: 200, body: { status: 'ok' }, headers: {} } : problem
+    const type = isAlive ? 'application/json' : 'application/problem+json'
+    response.writeHead(status, { ...common, ...headers, 'Content-Type': type }).end(JSON.stringify(body))
+  })
+  connections.closeAll()
+}
+
+/** Starts an HTTP server for the app. Rejects if the port cannot be bound. */
+export async function listen(shop: AppContext, host: string, port: number) {
+  const { server, shutdown } = createHttpServer(shop)
+  await once(server.listen(port, host), 'listening')
+  const address = server.address() as AddressInfo
+  let shared: SharedPort | null = null
+  let closed: Promise<void> | null = null
+  const leave = async (): Promise<void> => {
+    // First leave the port that this machine's nodes share, so that disconnected clients reconnect to another node.
+    await shared?.close()
+    shutdown.leave()
+  }
+  return {
+    host: address.address,
+    /** The port that the server listens on. If port 0 was requested, this is the port that the OS chose. */
+    port: address.port,
+    /** Also listens on an address that the nodes of this machine share, while this node is ready. */
+    share: (to: Address, reusePort = true) => {
+      shared = new SharedPort({
+        address: to,
+        reusePort,
+        // Pass connections to the HTTP server, so that all its limits apply.
+        createListener: () =>
+          createListener({ allowHalfOpen: true, ...socketOptions }, (socket) =>
+            server.emit('connection', socket),
+          ),
+        isReady: () => shop.node.cluster.ready().ready,
+        logger: shop.logger,
+      })
+      shared.start()
+    },
+    /** Begins a graceful shutdown: releases the shared port, and closes each connection after its next response. */
+    leave: () => void leave(),
+    /** Aborts the requests in flight, releases the shared port, and rejects all later requests. */
+    fence: (fence: Fence) => {
+      rejectAll(shop, server, fence)
+      void shared?.close()
+    },
+    /** Waits up to `closeGraceMs` for the requests in flight. Resolves when all sockets are closed. */
+    close: async () => {
+      shop.streams.stop()
+      closed ??= leave().then(() => shutdown.close(server))
+      await closed
+    },
+  }
+}

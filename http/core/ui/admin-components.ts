@@ -1,0 +1,122 @@
+/** Components shared by admin pages. */
+
+import { html, raw } from 'hono/html'
+import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
+import type { AppContext } from '../context.ts'
+import { problemKinds } from '../routes/problems.ts'
+import type { I18n } from './i18n/messages.ts'
+import type { Html, View } from './layouts/layout.ts'
+
+const minuteMs = 60_000
+const dayMs = 86_400_000
+const day = { month: 'short', day: 'numeric' } as const
+const dayAndYear = { dateStyle: 'medium' } as const
+const exactTime = { dateStyle: 'medium', timeStyle: 'long' } as const
+
+function agoText(english: I18n, agoMs: number, iso: string): string {
+  if (agoMs < minuteMs) return 'just now'
+  if (agoMs < 60 * minuteMs) return `${Math.floor(agoMs / minuteMs)} min ago`
+  if (agoMs < dayMs) return `${Math.floor(agoMs / (60 * minuteMs))} h ago`
+  return english.date(iso, agoMs < 300 * dayMs ? day : dayAndYear)
+}
+
+/** Renders a relative time ("5 min ago") with the exact time as a tooltip. */
+export function relativeTime(
+  { now, branding: { english } }: Pick<AppContext, 'now' | 'branding'>,
+  iso: string,
+): Html {
+  const text = agoText(english, now() - Date.parse(iso), iso)
+  return html`<time datetime="${iso}" title="${english.date(iso, exactTime)}">${text}</time>`
+}
+
+/** Converts the first letter to upper case. */
+export function capitalize(text: string): string {
+  return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`
+}
+
+/** Renders a message that is not an error. */
+export function notice(text: string): Html {
+  return html`<p class="notice" role="status">${text}</p>`
+}
+
+/** Renders the link to the parent page. */
+export function breadcrumb(href: string, label: string): Html {
+  return html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${href}">${label}</a></nav>`
+}
+
+/** Renders a row of tab links and marks the current tab. */
+export function tabs(
+  label: string,
+  links: readonly { readonly href: string; readonly text: string; readonly isCurrent: boolean }[],
+): Html {
+  return html`<nav class="tabs" aria-label="${label}">
+    ${links.map(
+      ({ href, text, isCurrent }) =>
+        html`<a href="${href}" ${isCurrent ? raw('aria-current="page"') : ''}>${text}</a> `,
+    )}
+  </nav>`
+}
+
+type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
+
+/** Renders the input `q` of a list's filter form. */
+export function searchInput(
+  value: string | undefined,
+  { placeholder, label = placeholder, lengthMax }: SearchOptions,
+): Html {
+  return html`<input
+    type="search"
+    name="q"
+    value="${value ?? ''}"
+    ${lengthMax === undefined ? '' : html`maxlength="${lengthMax}"`}
+    placeholder="${placeholder}"
+    aria-label="${label}"
+  />`
+}
+
+/** Renders the checkbox that selects a table row. */
+export function rowCheckbox(id: string, label: string, isSelected = false): Html {
+  return html`<input
+    type="checkbox"
+    name="pick.${id}"
+    value="on"
+    aria-label="Select ${label}"
+    ${isSelected ? raw('checked') : ''}
+  />`
+}
+/** The "select all" checkbox. It is hidden until the script enables it. */
+export const selectAllCheckbox = html`<input
+  type="checkbox"
+  class="pick-all"
+  aria-label="Select all"
+  hidden
+/>`
+
+/** Returns the ids of the rows selected in a submitted form. */
+export function selectedIds(form: { readonly [name: string]: string }): string[] {
+  return Object.keys(form)
+    .filter((name) => name.startsWith('pick.'))
+    .map((name) => name.slice('pick.'.length))
+}
+
+const errorMessages: { readonly [code in ErrorCode]?: string } = {
+  'no-primary':
+    'The cluster has no reachable primary right now. No changes were made. Try again in a moment.',
+  overloaded: 'The cluster is overloaded. No changes were made. Try again in a moment.',
+  behind: 'This server is still catching up. No changes were made. Try again in a moment.',
+  'disk-full': 'A server’s disk is full. No changes were made. Contact your administrator.',
+  'outcome-unknown': 'The request timed out, but may have succeeded. Check before you try again.',
+}
+
+/** Returns a staff-facing message for a SoukError. Rethrows any other error. */
+export function describeError(error: unknown): string {
+  if (!isSoukError(error)) throw error
+  const { code, message } = error
+  return errorMessages[code] ?? capitalize(/[.!?]$/.test(message) ? message : `${message}.`)
+}
+
+/** Renders `view` with a SoukError's message and HTTP status. Rethrows any other error. */
+export function renderWithError(error: unknown, view: (reason: string) => View): View {
+  if (!isSoukError(error)) throw error
+  return { ...view(describeError(error)), status: problemKinds[error.code].status }
+}

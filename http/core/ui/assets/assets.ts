@@ -1,0 +1,230 @@
+import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import {
+  negotiateEncoding,
+  isWorthCompressing,
+  compressBest,
+  type Encoding,
+} from '../../server/compression.ts'
+import { logoExtensions, type ResolvedBrand } from '../theme/brand.ts'
+import type { Branding } from '../theme/branding.ts'
+import { computePalette, darkPaper, paletteStyles } from '../theme/colors.ts'
+import { waitingPage } from './waiting-page.ts'
+
+const types: { readonly [extension: string]: string } = {
+  css: 'text/css; charset=utf-8',
+  js: 'text/javascript; charset=utf-8',
+  svg: 'image/svg+xml',
+  png: 'image/png',
+  webp: 'image/webp',
+  jpg: 'image/jpeg',
+  woff2: 'font/woff2',
+}
+const font = (name: string): string[] => [
+  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${name}-wght-normal.woff2`),
+]
+/** The source files of each asset. A stylesheet may reference the assets listed before it. */
+const sources: { readonly [name: string]: readonly string[] } = {
+  'figtree.woff2': font('latin'),
+  'figtree-more.woff2': font('latin-ext'),
+  'shop.css': [
+    import.meta.resolve('@picocss/pico/css/pico.min.css'),
+    new URL('../layouts/base.css', import.meta.url).href,
+    new URL('../layouts/layout.css', import.meta.url).href,
+    new URL('../components.css', import.meta.url).href,
+    new URL('../../../shop/catalog/storefront/catalog.css', import.meta.url).href,
+    new URL('../../../shop/search/search.css', import.meta.url).href,
+    new URL('../../../shop/catalog/storefront/product.css', import.meta.url).href,
+    new URL('../description/description.css', import.meta.url).href,
+    new URL('../../../shop/carts/storefront/cart.css', import.meta.url).href,
+    new URL('../../../shop/orders/checkout/checkout.css', import.meta.url).href,
+  ],
+  'admin.css': [
+    new URL('../layouts/admin.css', import.meta.url).href,
+    new URL('../layouts/admin-menu.css', import.meta.url).href,
+    new URL('../../../shop/setup/admin.css', import.meta.url).href,
+    new URL('../admin-lists.css', import.meta.url).href,
+    new URL('../../../shop/orders/admin/orders.css', import.meta.url).href,
+    new URL('../../../shop/images/admin/images.css', import.meta.url).href,
+    new URL('../../../shop/catalog/admin/editor/product-form.css', import.meta.url).href,
+    new URL('../../../shop/staff/admin.css', import.meta.url).href,
+    new URL('../../../shop/webhooks/admin.css', import.meta.url).href,
+    new URL('../forms/forms.css', import.meta.url).href,
+    new URL('../../../shop/orders/admin/print.css', import.meta.url).href,
+  ],
+  'checkout-form.css': [new URL('../../../shop/orders/checkout/checkout-form.css', import.meta.url).href],
+  'payment.css': [new URL('../../../shop/payments/storefront.css', import.meta.url).href],
+  'admin-mail.css': [new URL('../../../shop/mail/admin/mail.css', import.meta.url).href],
+  'admin-stock.css': [new URL('../../../shop/stock/admin/stock.css', import.meta.url).href],
+  'admin-collections.css': [new URL('../../../shop/collections/admin/collections.css', import.meta.url).href],
+  'collections.css': [new URL('../../../shop/collections/storefront/collections.css', import.meta.url).href],
+  'gallery.css': [new URL('../../../shop/catalog/storefront/gallery.css', import.meta.url).href],
+  'withdrawal.css': [new URL('../../../shop/withdrawals/storefront.css', import.meta.url).href],
+  'invoice.css': [new URL('../../../shop/invoices/document.css', import.meta.url).href],
+  'cluster.css': [new URL('../../../shop/cluster/console/cluster.css', import.meta.url).href],
+  'htmx.js': [import.meta.resolve('htmx.org/dist/htmx.min.js')],
+  'shop.js': [
+    new URL('../layouts/shop.js', import.meta.url).href,
+    new URL('../layouts/choices.js', import.meta.url).href,
+    new URL('../../../shop/carts/storefront/cart.js', import.meta.url).href,
+    new URL('../../../shop/search/search.js', import.meta.url).href,
+  ],
+  'admin.js': [new URL('../layouts/admin.js', import.meta.url).href],
+  'product-form.js': [
+    new URL('../../../shop/images/admin/images.js', import.meta.url).href,
+    new URL('../../../shop/catalog/admin/editor/product-form.js', import.meta.url).href,
+  ],
+  'address-form.js': [new URL('../../../shop/addresses/address-form.js', import.meta.url).href],
+  'checkout.js': [new URL('../../../shop/orders/checkout/checkout.js', import.meta.url).href],
+  'admin-stock.js': [new URL('../../../shop/stock/admin/stock.js', import.meta.url).href],
+  'countries.js': [new URL('../../../shop/quotes/admin/country-picker.js', import.meta.url).href],
+  'gallery.js': [new URL('../../../shop/catalog/storefront/gallery.js', import.meta.url).href],
+  'import.js': [new URL('../../../shop/imports/admin/import.js', import.meta.url).href],
+  'print.js': [new URL('../print.js', import.meta.url).href],
+  'worker.js': [new URL('./worker.js', import.meta.url).href],
+  'cluster.js': [new URL('../../../shop/cluster/console/cluster.js', import.meta.url).href],
+  'souk.svg': [new URL('../layouts/souk.svg', import.meta.url).href],
+}
+/** The admin pages ignore the merchant's branding. */
+const adminColors = { accent: '#1c5d57', paper: '#f6f6f4' }
+
+class Asset {
+  readonly bytes: Uint8Array<ArrayBuffer>
+  readonly type: string
+  readonly hash: string
+  readonly #compressed = new Map<Encoding, Promise<Uint8Array<ArrayBuffer>>>()
+
+  constructor(name: string, text: string | Uint8Array) {
+    this.bytes = new Uint8Array(Buffer.from(text))
+    this.type = types[name.slice(name.lastIndexOf('.') + 1)] ?? ''
+    this.hash = createHash('sha256').update(this.bytes).digest('hex').slice(0, 12)
+  }
+
+  /** Returns null if the client accepts no compression, or if the asset is small or already compressed (images, fonts). */
+  encodingFor(accepted: string | undefined): Encoding | null {
+    const isText = this.type.startsWith('text/') || this.type.endsWith('+xml')
+    return isText && isWorthCompressing(this.bytes) ? negotiateEncoding(accepted) : null
+  }
+
+  /** Returns the compressed bytes, which are cached after the first request. */
+  compress(encoding: Encoding): Promise<Uint8Array<ArrayBuffer>> {
+    const compressed = this.#compressed.get(encoding) ?? compressBest(this.bytes, encoding)
+    this.#compressed.set(encoding, compressed)
+    return compressed
+  }
+}
+
+const cacheForever = 'public, max-age=31536000, immutable'
+/** The Cache-Control value for asset URLs without a content hash, whose content may change with a release. */
+const cacheForADay = 'public, max-age=86400'
+
+type Files = ReadonlyMap<string, Asset>
+
+let builtIn: Files | null = null
+
+/** Reads a source file. Souk's own scripts and styles lose their whole-line comments and layout, which every visitor would download. */
+function readSource(url: string): Buffer {
+  const bytes = readFileSync(fileURLToPath(url))
+  if (url.includes('.min.') || !/\.(js|css)$/.test(url)) return bytes
+  const code = bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '')
+  const flat = code.replaceAll(/\n\s+/g, '\n')
+  return Buffer.from(
+    url.endsWith('.css') ? flat.replaceAll(/ ?([{},;])\n/g, '$1').replaceAll(';}', '}') : flat,
+  )
+}
+
+/** Returns the built-in assets, which are read on first use. */
+function loadBuiltInFiles(): Files {
+  const read = (urls: readonly string[]): Buffer => Buffer.concat(urls.map(readSource))
+  builtIn ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
+  return builtIn
+}
+
+/** Returns the asset's URL with a content hash, so that browsers can cache it forever. */
+function toAssetUrl(files: Files, name: string): string {
+  const hash = files.get(name)?.hash
+  return hash === undefined ? `/assets/${name}` : `/assets/${name.replace(/\.\w+$/, `-${hash}$&`)}`
+}
+
+/** Returns the file name of a logo, or null if the brand lacks it. */
+function nameLogo(brand: ResolvedBrand, which: 'logo' | 'darkLogo'): string | null {
+  const logo = brand[which]
+  return logo === undefined ? null : `${which === 'logo' ? 'logo' : 'logo-dark'}.${logoExtensions[logo.type]}`
+}
+
+/** In dark mode, a logo without a dark version keeps the background for which it was made, so it shows in any colors. */
+function logoStyles({ logo, darkLogo, accent, paper }: ResolvedBrand): { shop: string; admin: string } {
+  if (logo === undefined) return { shop: '', admin: '' }
+  const light = `background:${computePalette(accent, paper)['paper']}`
+  const previews = `.logo-preview{${light}}.logo-preview.dark{background:${darkPaper}}`
+  if (darkLogo !== undefined) return { shop: '', admin: previews }
+  const plate = `{${light};padding:.25rem .5rem;border-radius:.5rem}`
+  return {
+    shop: `@media (prefers-color-scheme:dark){.top .brand img${plate}}`,
+    admin: `${previews}.logo-preview.dark img${plate}`,
+  }
+}
+
+/** Builds all assets with the merchant's branding applied. */
+function buildFiles({ brand, i18n }: Branding): Files {
+  const files = new Map(loadBuiltInFiles())
+  const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
+  const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
+  const rewriteUrls = (css: string): string =>
+    css.replace(/\/assets\/([\w.-]+)/g, (_, name: string) => toAssetUrl(files, name))
+  const logoCss = logoStyles(brand)
+  put('shop.css', rewriteUrls(readText('shop.css')) + paletteStyles(brand) + logoCss.shop)
+  put('admin.css', readText('admin.css') + paletteStyles(adminColors) + logoCss.admin)
+  put(
+    'worker.js',
+    `const waitingPage = ${JSON.stringify(waitingPage(brand, i18n))}\n${readText('worker.js')}`,
+  )
+  for (const which of ['logo', 'darkLogo'] as const) {
+    const name = nameLogo(brand, which)
+    if (name !== null) put(name, Buffer.from(brand[which]?.base64 ?? '', 'base64'))
+  }
+  return files
+}
+
+/** The stylesheets, scripts, fonts and logo. They are rebuilt when the branding changes. */
+export class Assets {
+  readonly #branding: Branding
+  #cache: Files | null = null
+
+  constructor(branding: Branding) {
+    this.#branding = branding
+    branding.changed.on(() => (this.#cache = null))
+  }
+
+  get #files(): Files {
+    this.#cache ??= buildFiles(this.#branding)
+    return this.#cache
+  }
+
+  /** Returns the content-hashed URL of an asset. */
+  url(name: string): string {
+    return toAssetUrl(this.#files, name)
+  }
+
+  /** Returns the URL of the merchant's logo, or of Souk's if there is none. */
+  logoUrl(): string {
+    return this.url(nameLogo(this.#branding.brand, 'logo') ?? 'souk.svg')
+  }
+
+  /** Returns the URL of the merchant's logo for dark mode, or null if there is none. */
+  darkLogoUrl(): string | null {
+    const name = nameLogo(this.#branding.brand, 'darkLogo')
+    return name === null ? null : this.url(name)
+  }
+
+  find(fileName: string): { readonly asset: Asset; readonly cacheControl: string } | null {
+    const plain = this.#files.get(fileName)
+    if (plain !== undefined) return { asset: plain, cacheControl: cacheForADay }
+    const [, stem = '', hash, extension = ''] = /^(.+)-([0-9a-f]{12})(\.\w+)$/.exec(fileName) ?? []
+    const asset = this.#files.get(stem + extension)
+    if (asset === undefined) return null
+    // Cache forever only if the URL's hash matches this file. In a rolling upgrade, it may be from another release.
+    return { asset, cacheControl: asset.hash === hash ? cacheForever : 'no-cache' }
+  }
+}

@@ -1,0 +1,97 @@
+import { html, raw } from 'hono/html'
+import { toQueryString } from './format.ts'
+import type { Html, View } from './layouts/layout.ts'
+
+type Content = Html | string | number
+type Values = { readonly [name: string]: string | undefined }
+
+/** Renders an error notice, or nothing for null. */
+export function alert(message: Html | string | null): Html | '' {
+  return message === null ? '' : html`<div class="notice" role="alert">${message}</div>`
+}
+
+/** Renders a hidden input for each non-empty value. */
+export function hidden(values: Values): Html[] {
+  const given = Object.entries(values).filter(([, value]) => value !== undefined && value !== '')
+  return given.map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`)
+}
+
+/** Renders a labeled textarea. It gets an extra leading newline, because browsers drop the first one. */
+export function textarea(name: string, label: string, text = '', more = ''): Html {
+  return html`<label>${label} <textarea name="${name}" ${raw(more)}>${`\n${text}`}</textarea></label>`
+}
+
+/** Renders a select. Each option is a pair of value and label. */
+export function select(
+  name: string,
+  label: string,
+  options: readonly (readonly [string, string])[],
+  chosen = '',
+): Html {
+  return html`<select name="${name}" aria-label="${label}">
+    ${options.map(
+      ([value, text]) =>
+        html`<option value="${value}" ${value === chosen ? raw('selected') : ''}>${text}</option>`,
+    )}
+  </select>`
+}
+
+/** Renders a table with the CSS class `name`. It has no header row if `heads` is empty. */
+export function table(
+  name: string,
+  heads: readonly Content[],
+  rows: readonly (readonly Content[])[],
+  foot: Html | '' = '',
+): Html {
+  const head = html`<thead>
+    <tr>
+      ${heads.map((title) => (title === '' ? html`<td></td>` : html`<th scope="col">${title}</th>`))}
+    </tr>
+  </thead>`
+  return html`<div class="overflow-auto">
+    <table class="${name}">
+      ${heads.length === 0 ? '' : head}
+      <tbody>
+        ${rows.map(
+          (cells) =>
+            html`<tr>
+              ${cells.map((cell) => html`<td>${cell}</td>`)}
+            </tr>`,
+        )}
+      </tbody>
+      ${foot}
+    </table>
+  </div>`
+}
+
+/** Renders names and values as a description list. */
+export function descriptionList(values: { readonly [name: string]: Content }): Html {
+  const fact = ([name, value]: [string, Content]): Html =>
+    html`<div>
+      <dt>${name}</dt>
+      <dd>${value}</dd>
+    </div>`
+  return html`<dl class="facts">${Object.entries(values).map(fact)}</dl>`
+}
+
+/** Renders the link to the next page of a list, or nothing on the last page. */
+export function nextPageLink(
+  path: string,
+  filter: Values,
+  next: string | null,
+  label = 'Next page',
+): Html | '' {
+  if (next === null) return ''
+  return html`<a role="button" class="next" href="${path}${toQueryString({ ...filter, cursor: next })}"
+    >${label}</a
+  >`
+}
+
+/** Returns a page with a heading and one narrow column. */
+export function narrowView(title: string, content: Html, classes = 'narrow'): View {
+  const body = html`<article class="${classes}">
+    <h1>${title}</h1>
+    ${content}
+  </article>`
+  return { title, body }
+}

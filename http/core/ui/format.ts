@@ -1,0 +1,20 @@
+import { html } from 'hono/html'
+import type { Html } from './layouts/layout.ts'
+
+/** Escapes text for HTML or XML that is built as a plain string. */
+export function escapeHtml(text: string): string {
+  return (html`${text}` as Awaited<Html>).toString()
+}
+
+/** Returns the path of a product's page in the storefront. */
+export function productPath(handle: string): string {
+  return `/products/${encodeURIComponent(handle)}`
+}
+
+/** Returns a query string with its `?`, without empty values. Returns an empty string if no value is set. */
+export function toQueryString(values: { [name: string]: string | undefined }): string {
+  const entries = Object.entries(values).filter(
+    (pair): pair is [string, string] => pair[1] !== undefined && pair[1] !== '',
+  )
+  return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
+}

@@ -1,0 +1,74 @@
+/** Numbers in admin forms, which follow the shop's locale. */
+
+import type { Currency } from '../../../../node/util/currencies.ts'
+import type { AppContext } from '../../context.ts'
+import { formatPrice, getSeparators, parsePrice } from '../i18n/price.ts'
+import { toPlainText } from './typed-text.ts'
+
+/** The shop's currency, and the locale in which forms write its amounts. */
+export type AmountFormat = Currency & { readonly locale: string }
+
+/** Returns the shop's current amount format. */
+export function getAmountFormat({ node, i18n }: Pick<AppContext, 'node' | 'i18n'>): AmountFormat {
+  return { ...node.catalog.currency(), locale: i18n.locale }
+}
+
+/** A number such as `1.299`, whose one separator groups digits in some locales and starts the decimals in others. */
+const twoReadings = /^[-+]?[1-9]\d{0,2}([.,])\d{3}$/
+/** A sign, digits in groups of three or, as in India, of two before the last, and the decimals. */
+const grouped = /^([-+]?)([1-9]\d{0,2}([., '’])(?:\d{2,3}\3){0,5}\d{3})(?:(?!\3)[.,](\d*))?$/
+const ungrouped = /^([-+]?)(?=[.,]?\d)(\d*)(?:[.,](\d*))?$/
+
+function clean(typed: string): string {
+  return toPlainText(typed).replaceAll('٫', '.').replaceAll('٬', ' ')
+}
+
+/**
+ * Converts a typed number to decimal text with a point and without grouping. The notation of any locale is read, such as
+ * `49,90` or `1,299.50`, and `locale` decides only between the two readings of `1.299`. Returns other text trimmed.
+ */
+export function readDecimal(typed: string, locale: string): string {
+  const text = clean(typed)
+  const mark = twoReadings.exec(text)?.[1]
+  const isDecimal = mark !== undefined && mark !== getSeparators(locale).group
+  const [, sign, whole, , fraction] = (isDecimal ? null : grouped.exec(text)) ?? []
+  const [, plainSign, plainWhole, plainFraction] = ungrouped.exec(text) ?? []
+  if (whole !== undefined) return joinDecimal(sign, whole.replace(/\D/g, ''), fraction)
+  return plainWhole === undefined ? typed.trim() : joinDecimal(plainSign, plainWhole, plainFraction)
+}
+
+function joinDecimal(sign: string | undefined, whole: string, fraction = ''): string {
+  return `${sign === '-' ? '-' : ''}${whole || '0'}${fraction === '' ? '' : `.${fraction}`}`
+}
+
+/** Like `readDecimal`, for a percentage with or without its sign. It has no thousands, so `8.875` is the same in any locale. */
+export function readPercent(typed: string): string {
+  return readDecimal(typed.replace(/%\s*$/, '').replace(',', '.'), 'en')
+}
+
+/** Writes decimal text with the locale's decimal mark, for the value of an input. */
+export function formatDecimal(decimal: string, locale: string): string {
+  return decimal.replace('.', getSeparators(locale).decimal)
+}
+
+/**
+ * Parses a typed amount of money to minor units. Returns an error message if it is invalid. An amount such as `1.299` is
+ * valid only if the locale and the currency agree on its reading, because the other one is 1,000 times off.
+ */
+export function readAmount(typed: string, locale: string, digits: number): number | string {
+  const text = clean(typed.replace(/^\s*\p{Sc}|\p{Sc}\s*$/u, ''))
+  const mark = twoReadings.exec(text)?.[1]
+  const { decimal, group } = getSeparators(locale)
+  if (mark !== undefined && mark !== (digits < 3 ? group : decimal)) return `"${text}" is ambiguous`
+  const number = readDecimal(text, locale)
+  if (!/^\d{1,12}(?:\.\d{1,12})?$/.test(number))
+    return `"${typed.trim().slice(0, 40).toWellFormed()}" is not a price`
+  const amount = parsePrice(number, digits)
+  if (typeof amount === 'number') return amount
+  return digits === 0 ? 'a price has no decimals' : `a price has at most ${digits} decimals`
+}
+
+/** Formats minor units for the value of an input. */
+export function formatAmount(amount: number, locale: string, digits: number): string {
+  return formatDecimal(formatPrice(amount, digits), locale)
+}

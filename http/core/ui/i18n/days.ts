@@ -1,0 +1,32 @@
+/** Converts between instants and the calendar of a time zone. Days are `YYYY-MM-DD`, and instants RFC 3339. */
+
+import { Temporal } from '../../../../node/util/temporal.ts'
+
+/** Returns the day on which an instant falls. */
+export function toDay(iso: string, timeZone: string): string {
+  return Temporal.Instant.from(iso).toZonedDateTimeISO(timeZone).toPlainDate().toString()
+}
+
+/** Returns an instant with the local time and offset of a time zone, such as `2026-12-24T19:00:00.000+01:00`. */
+export function toLocalTimestamp(iso: string, timeZone: string): string {
+  if (timeZone === 'UTC') return iso
+  return Temporal.Instant.from(iso).toString({ timeZone, smallestUnit: 'millisecond' })
+}
+
+/** Returns a timestamp, or the start of a day, in the UTC format that the log stores. */
+function toStoredInstant(dayOrTime: string, timeZone: string): string {
+  const ms = dayOrTime.includes('T')
+    ? Date.parse(dayOrTime)
+    : Temporal.PlainDate.from(dayOrTime).toZonedDateTime(timeZone).epochMilliseconds
+  return new Date(ms).toISOString()
+}
+
+type Period = { readonly from?: string | undefined; readonly to?: string | undefined }
+
+/** Converts the bounds of a period, which are days or timestamps, to stored instants. */
+export function resolvePeriod({ from, to }: Period, timeZone: string): { from?: string; to?: string } {
+  return {
+    ...(from === undefined ? {} : { from: toStoredInstant(from, timeZone) }),
+    ...(to === undefined ? {} : { to: toStoredInstant(to, timeZone) }),
+  }
+}

@@ -1,0 +1,120 @@
+import { html } from 'hono/html'
+import { IntlMessageFormat } from 'intl-messageformat'
+import de from '../../../i18n/de.json' with { type: 'json' }
+import en from '../../../i18n/en.json' with { type: 'json' }
+import { formatPrice } from './price.ts'
+
+type Html = ReturnType<typeof html>
+/** The key of a message. Merchants' overrides are stored by key, so a key never changes. */
+export type MessageKey = keyof typeof en
+/** The messages of one language, in ICU MessageFormat. */
+export type Messages = { readonly [name in MessageKey]: string }
+type Values = { readonly [name: string]: string | number | Html }
+
+/** The built-in messages by language. Other languages get English messages, but their own money and date formats. */
+const languages: { readonly [language: string]: Messages } = { en, de }
+
+const dayStyle = { dateStyle: 'long' } as const
+const timeStyle = { dateStyle: 'medium', timeStyle: 'short' } as const
+
+/** Returns the built-in messages for a locale. */
+export function getBuiltInMessages(locale: string): Messages {
+  return { ...en, ...languages[new Intl.Locale(locale).language] }
+}
+
+/** Formats the storefront's messages, money and dates for one locale. */
+export class I18n {
+  /** The shop's locale, such as `en` or `de-AT`. */
+  readonly locale: string
+  /** The shop's locale, then `en`. Without `en`, `Intl` would replace an unknown locale with the host's locale. */
+  readonly locales: string[]
+  /** Returns the shop's own country, or null if it is unknown. */
+  readonly shopCountry: () => string | null
+  /** The IANA time zone of all dates. */
+  readonly timeZone: string
+  readonly #currencyDigits: () => number
+  readonly #texts: Messages
+  readonly #formats = new Map<MessageKey, IntlMessageFormat>()
+  readonly #money = new Map<string, Intl.NumberFormat>()
+  readonly #percent: Intl.NumberFormat
+  readonly #dates = new WeakMap<Intl.DateTimeFormatOptions, Intl.DateTimeFormat>()
+
+  /** `currencyDigits` returns the digits of the shop's currency. `own` overrides built-in messages. */
+  constructor(
+    locale: string,
+    currencyDigits: () => number,
+    own: Partial<Messages> = {},
+    shopCountry: () => string | null = () => null,
+    timeZone = 'UTC',
+  ) {
+    this.shopCountry = shopCountry
+    this.locale = locale
+    this.locales = [locale, 'en']
+    this.timeZone = timeZone
+    this.#currencyDigits = currencyDigits
+    this.#texts = { ...getBuiltInMessages(locale), ...own }
+    this.#percent = new Intl.NumberFormat(this.locales, {
+      style: 'unit',
+      unit: 'percent',
+      maximumFractionDigits: 4,
+    })
+  }
+
+  /** Formats a message as plain text. */
+  t(name: MessageKey, values: { readonly [name: string]: string | number } = {}): string {
+    return this.#format(name).format(values) as string
+  }
+
+  /** Formats a message whose values may be HTML. All other text is escaped. */
+  write(name: MessageKey, values: Values): Html {
+    return html`${this.#format(name)
+      .formatToParts<Html>(values)
+      .map(({ value }) => value)}`
+  }
+
+  /** Formats an amount in minor units. */
+  money(amount: number, currency: string): string {
+    const digits = this.#currencyDigits()
+    const key = `${currency}/${digits}`
+    let format = this.#money.get(key)
+    if (format === undefined) {
+      format = new Intl.NumberFormat(this.locales, {
+        style: 'currency',
+        currency,
+        minimumFractionDigits: digits,
+        maximumFractionDigits: digits,
+      })
+      this.#money.set(key, format)
+    }
+    // Pass a decimal string, because floating-point division would round large amounts.
+    return format.format(formatPrice(amount, digits) as Intl.StringNumericLiteral)
+  }
+
+  /** Formats a percentage that is given as decimal text, such as `8.875`. */
+  percent(percent: string): string {
+    return this.#percent.format(percent as Intl.StringNumericLiteral)
+  }
+
+  day(iso: string): string {
+    return this.date(iso, dayStyle)
+  }
+
+  time(iso: string): string {
+    return this.date(iso, timeStyle)
+  }
+
+  /** Formats an instant. Pass a constant as `style`, because its formatter is cached by identity. */
+  date(at: string | number, style: Intl.DateTimeFormatOptions): string {
+    const create = () => new Intl.DateTimeFormat(this.locales, { ...style, timeZone: this.timeZone })
+    return this.#dates.getOrInsertComputed(style, create).format(new Date(at))
+  }
+
+  #format(name: MessageKey): IntlMessageFormat {
+    let format = this.#formats.get(name)
+    if (format === undefined) {
+      format = new IntlMessageFormat(this.#texts[name], this.locales, undefined, { ignoreTag: true })
+      this.#formats.set(name, format)
+    }
+    return format
+  }
+}

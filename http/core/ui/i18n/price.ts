@@ -1,0 +1,49 @@
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { Money } from '../../../../node/util/money.ts'
+
+/** Parses a decimal price to minor units without floating-point arithmetic. Returns an error message if it is invalid. */
+export function parsePrice(text: string, digits: number): number | string {
+  const match = /^(\d{1,12})(?:\.(\d{0,12}))?$/.exec(text.trim())
+  if (match === null) return `"${text.slice(0, 40)}" is not a price`
+  const [, whole = '', fraction = ''] = match
+  // Extra decimal places are allowed if they are zeros (1500.00 yen).
+  if (/[^0]/.test(fraction.slice(digits))) return `a price has at most ${digits} digits after the point`
+  return Number(whole + fraction.slice(0, digits).padEnd(digits, '0'))
+}
+
+/** Formats minor units as a decimal number with `digits` places. */
+export function formatPrice(amount: number, digits: number): string {
+  if (digits === 0) return String(amount)
+  const text = String(amount).padStart(digits + 1, '0')
+  return `${text.slice(0, -digits)}.${text.slice(-digits)}`
+}
+
+/** Returns the price of the cheapest variant, and whether other variants cost more. */
+export function findLowestPrice({ variants }: Pick<Product, 'variants'>): ProductPrice {
+  const amounts = variants.map(({ price }) => price.amount)
+  const amount = Math.min(...amounts)
+  const currency = variants[0]?.price.currency ?? 'USD'
+  return { price: { amount, currency }, hasOtherPrices: amounts.some((other) => other !== amount) }
+}
+
+/** Returns the first of the cheapest variants. Lists show its unit price and its terms. */
+export function findCheapestVariant({ variants }: Pick<Product, 'variants'>): Variant {
+  return variants.reduce((cheapest, one) => (one.price.amount < cheapest.price.amount ? one : cheapest))
+}
+
+/** The lowest price of a product's variants. */
+export type ProductPrice = { readonly price: Money; readonly hasOtherPrices: boolean }
+
+type Separators = { readonly decimal: '.' | ','; readonly group: string }
+const separators = new Map<string, Separators>()
+
+/** Returns the characters with which a locale starts the decimals and groups the digits of an amount of money. */
+export function getSeparators(locale: string): Separators {
+  return separators.getOrInsertComputed(locale, () => {
+    const options = { style: 'currency', currency: 'USD', numberingSystem: 'latn' } as const
+    const parts = new Intl.NumberFormat([locale, 'en'], options).formatToParts(1_000_000)
+    const find = (name: string): string => parts.find(({ type }) => type === name)?.value ?? ''
+    return { decimal: find('decimal') === ',' ? ',' : '.', group: find('group') }
+  })
+}

@@ -1,0 +1,74 @@
+import { html } from 'hono/html'
+import {
+  formatResizedImageUrl,
+  parseImageUrl,
+  imageWidths,
+  type ImageUrlParts,
+} from '../../../node/shop/images/image.ts'
+import type { Html } from './layouts/layout.ts'
+
+/** The `sizes` attribute for each use of an image. */
+const shownWidths = {
+  thumbnail: '6rem',
+  card: '(max-width: 768px) 50vw, 18rem',
+  page: '(max-width: 768px) 100vw, 50vw',
+  slide: '(max-width: 768px) 100vw, 50vw',
+} as const
+type ImageUse = keyof typeof shownWidths
+
+/** The width in pixels of the image that browsers without `srcset` support load. */
+const fallbackWidth = 640
+/** The size of placeholders and of images with unknown dimensions. CSS sets the displayed height. */
+const defaultSize = { width: 400, height: 300 }
+
+/** The neutral tile that stands in for a missing or broken image. */
+const placeholderUrl = '/drawings/placeholder.svg'
+
+/** Returns the URL to display for an image, or null if `src` is unsupported. */
+export function findImageUrl(src: string): string | null {
+  const own = parseImageUrl(src)
+  if (own !== null) return formatResizedImageUrl(own, fallbackWidth)
+  if (/^\/\/[^/]/.test(src)) return `https:${src}`
+  return /^(https?:\/\/|\/drawings\/[^/]+$)/i.test(src) ? src : null
+}
+
+/** Returns the URL to display for an image, or the placeholder if `src` is missing or unsupported. */
+export function imageUrl(src: string | null | undefined): string {
+  return findImageUrl(src ?? '') ?? placeholderUrl
+}
+
+/** Like `imageUrl`, but returns the largest size of an uploaded image. */
+export function fullImageUrl(src: string | undefined): string {
+  return src !== undefined && parseImageUrl(src) !== null ? src : imageUrl(src)
+}
+
+/** Returns the dimensions of an image, or null if it is at another host. */
+export function findImageSize(src: string): { readonly width: number; readonly height: number } | null {
+  return parseImageUrl(src) ?? (imageUrl(src).startsWith('/') ? defaultSize : null)
+}
+
+/** Returns the `srcset` of an uploaded image. */
+export function formatSourceSet(image: ImageUrlParts): string {
+  const widths = [...imageWidths.filter((width) => width < image.width), image.width]
+  return widths.map((width) => `${formatResizedImageUrl(image, width)} ${width}w`).join(', ')
+}
+
+/** Renders a responsive product image. If it fails to load, shop.js swaps in the placeholder from `data-placeholder`. */
+export function productImage(src: string | null | undefined, alt: string, use: ImageUse = 'card'): Html {
+  const url = imageUrl(src)
+  const own = parseImageUrl(src ?? '')
+  const { width, height } = own ?? defaultSize
+  const set = own && html`srcset="${formatSourceSet(own)}" sizes="${shownWidths[use]}"`
+  const fallback = url === placeholderUrl ? '' : html`data-placeholder="${placeholderUrl}"`
+  // Load a product page's main image first, because it determines the Largest Contentful Paint. Others load lazily.
+  const loading = use === 'page' ? html`fetchpriority="high"` : html`loading="lazy"`
+  return html`<img
+    src="${url}"
+    ${set ?? ''}
+    alt="${alt}"
+    width="${width}"
+    height="${height}"
+    ${loading}
+    ${fallback}
+  />`
+}

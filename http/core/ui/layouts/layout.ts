@@ -1,0 +1,99 @@
+import { html } from 'hono/html'
+import type { AppContext } from '../../context.ts'
+import type { HeaderList } from '../../routes/responses.ts'
+
+/** An escaped HTML fragment. */
+export type Html = ReturnType<typeof html>
+
+/** An account's name and email, as far as they are known. */
+export type Profile = { readonly name?: string; readonly email?: string }
+
+/** The content and metadata of a page, before the layout is applied. */
+export type View = {
+  readonly title: string
+  readonly body: Html
+  readonly status?: number
+  readonly headers?: HeaderList
+  /** The canonical path. A page without one is marked `noindex`. */
+  readonly canonical?: string
+  /** The merchant's title for search engines and browser tabs. It replaces the title and the shop's name. */
+  readonly seoTitle?: string
+  /** The meta description. If it is empty, that of the shop is used. */
+  readonly description?: string
+  /** The Open Graph image. The default is the logo. */
+  readonly image?: string
+  /** The page's schema.org items. */
+  readonly structuredData?: readonly object[]
+  readonly isProduct?: boolean
+  /** The path of the link in the header's menu that the page belongs to. */
+  readonly menuPath?: string
+  /** The text in the search box. */
+  readonly q?: string
+  /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
+  readonly profile?: Profile
+  /** Scripts besides htmx and shop.js. */
+  readonly scripts?: readonly string[]
+  /** Styles besides those of all pages. */
+  readonly styles?: readonly string[]
+}
+
+const htmxConfig = JSON.stringify({
+  // Keep htmx from injecting its loading indicator styles, because the Content Security Policy forbids inline styles.
+  includeIndicatorCSS: false,
+  // Attributes that htmx keeps when it updates the page: its own marker, and `open`, so that an open menu stays open.
+  morphIgnore: ['data-htmx-powered', 'open'],
+})
+
+function head(shop: AppContext, view: View, layout: Layout): Html {
+  const { assets } = shop
+  // Load scripts as modules, so that their top-level names cannot collide.
+  const own = (script: string): Html => html`<script src="${assets.url(script)}" type="module"></script>`
+  const { title, seoTitle, scripts = [], styles = [] } = view
+  return html`<head>
+    <meta charset="utf-8" />
+    <meta name="viewport" content="width=device-width, initial-scale=1" />
+    <meta name="color-scheme" content="light dark" />
+    <meta name="htmx-config" content="${htmxConfig}" />
+    <title>${seoTitle || (title === layout.name ? title : `${title} · ${layout.name}`)}</title>
+    <link rel="preload" href="${assets.url('figtree.woff2')}" as="font" type="font/woff2" crossorigin />
+    ${[...new Set(['shop.css', ...(layout.styles ?? []), ...styles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
+    <link rel="icon" href="${layout.icon}" />
+    ${layout.head(view)}
+    <script src="${assets.url('htmx.js')}" defer></script>
+    ${['shop.js', ...(layout.scripts ?? []), ...scripts].map(own)}
+  </head>`
+}
+
+/** The layout around a page: the storefront's or the admin's. */
+export type Layout = {
+  /** The suffix of each page title. */
+  readonly name: string
+  readonly icon: string
+  readonly language: string
+  /** The text of the skip link for keyboard users. */
+  readonly skip: string
+  /** The tags for search engines. */
+  readonly head: (view: View) => Html
+  readonly header: Html
+  readonly footer: Html | ''
+  readonly styles?: readonly string[]
+  readonly scripts?: readonly string[]
+}
+
+/** Renders a view inside a layout as an HTML response. */
+export async function render(shop: AppContext, view: View, layout: Layout): Promise<Response> {
+  const { i18n } = shop
+  // shop.js shows these texts when a request fails.
+  const [lost, again] = [i18n.t('frame.lost'), i18n.t('frame.again')]
+  const text = await html`<!doctype html>
+    <html lang="${layout.language}">
+      ${head(shop, view, layout)}
+      <body data-lost="${lost}" data-again="${again}">
+        <a class="skip" href="#content">${layout.skip}</a>
+        ${layout.header}
+        <main class="container" id="content" tabindex="-1">${view.body}</main>
+        ${layout.footer}
+      </body>
+    </html>`
+  return shop.responses.html(text.toString(), view.status, view.headers)
+}

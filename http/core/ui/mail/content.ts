@@ -1,0 +1,58 @@
+/** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
+
+import type { AppContext } from '../../context.ts'
+
+/** The services that e-mails are composed from. */
+export type MailContext = Pick<
+  AppContext,
+  'node' | 'i18n' | 'branding' | 'orderLinks' | 'passwordLinks' | 'payments'
+>
+
+/** A link to an absolute URL. */
+export type Link = { readonly label: string; readonly url: string }
+
+/** A row of a table. `detail` is a second line below the label. */
+export type Row = {
+  readonly label: string
+  readonly value: string
+  readonly detail?: string
+  readonly isTotal?: boolean
+}
+
+/** A part of an e-mail. All of its texts are plain, and may have line breaks. */
+export type Block =
+  | { readonly kind: 'heading' | 'paragraph' | 'small'; readonly text: string }
+  | ({ readonly kind: 'button' | 'link' } & Link)
+  /** `items` and `amounts` have their values on the right, and `facts` below the label. */
+  | { readonly kind: 'items' | 'amounts' | 'facts'; readonly rows: readonly Row[] }
+  | { readonly kind: 'panel'; readonly blocks: readonly Block[] }
+
+/** An e-mail without the shop's header and footer. */
+export type Content = {
+  readonly subject: string
+  readonly title: string
+  /** The first paragraph. Mailboxes also show it after the subject. */
+  readonly intro: string
+  readonly blocks: readonly Block[]
+  /** Long texts, which follow the footer. */
+  readonly appendix?: readonly Block[]
+}
+
+/** The shop's name and footer. */
+export type Frame = { readonly name: string; readonly footer: string; readonly links: readonly Link[] }
+
+/** Returns a paragraph, or nothing for an empty text. */
+export function paragraph(text: string | undefined): Block[] {
+  return text === undefined || text.trim() === '' ? [] : [{ kind: 'paragraph', text }]
+}
+
+/** Returns the blocks under a heading, or nothing if there are none. */
+export function section(title: string, blocks: readonly Block[]): Block[] {
+  return blocks.length === 0 ? [] : [{ kind: 'heading', text: title }, ...blocks]
+}
+
+/** Returns a table of the rows that have a value, or nothing if there are none. */
+export function table(kind: 'items' | 'amounts' | 'facts', all: readonly Row[]): Block[] {
+  const rows = all.filter(({ value }) => value !== '')
+  return rows.length === 0 ? [] : [{ kind, rows }]
+}

@@ -1,0 +1,76 @@
+import { html } from 'hono/html'
+import { isSoukError, type ErrorCode, type SoukError } from '../../../node/util/errors.ts'
+import { problemKinds, toProblem, type Problem } from '../routes/problems.ts'
+import type { I18n, MessageKey } from './i18n/messages.ts'
+import type { View } from './layouts/layout.ts'
+
+const kinds = {
+  400: 'input',
+  401: 'entry',
+  403: 'refused',
+  404: 'missing',
+  405: 'missing',
+  408: 'busy',
+  409: 'changed',
+  410: 'missing',
+  412: 'changed',
+  413: 'input',
+  415: 'input',
+  422: 'input',
+  429: 'often',
+  500: 'failed',
+  503: 'busy',
+  504: 'unknown',
+} as const satisfies { readonly [status in Problem['status']]: string }
+
+/** Returns the view with the HTTP status and headers (such as `Retry-After`) that belong to `error`. */
+export function withProblemStatus(view: View, error: SoukError): View {
+  const { status, headers } = toProblem(error)
+  return { ...view, status, headers: { ...view.headers, ...headers } }
+}
+
+/** The message that a form shows for each error code. */
+export type ErrorMessages = { readonly [code in ErrorCode]?: MessageKey }
+
+/** Runs `submit`. If it throws an error that is in `messages`, returns `form` with that message and the error's status. */
+export async function withFormErrors(
+  i18n: I18n,
+  messages: ErrorMessages,
+  submit: () => Promise<View | Response>,
+  form: (message: string) => View | Promise<View>,
+): Promise<View | Response> {
+  try {
+    return await submit()
+  } catch (error) {
+    const key = isSoukError(error) ? messages[error.code] : undefined
+    if (!isSoukError(error) || key === undefined) throw error
+    return withProblemStatus(await form(i18n.t(key)), error)
+  }
+}
+
+/** Renders an error page for shoppers, with translated advice and no technical detail. */
+export function shopperProblemView({ status, headers, body }: Problem, i18n: I18n): View {
+  const kind = kinds[status]
+  const title = i18n.t(`problem.${kind}`)
+  const { requestId } = body
+  const view = html`<article class="problem narrow">
+    <h1>${title}</h1>
+    <p>${i18n.t(`problem.${kind}Text`)}</p>
+    ${typeof requestId === 'string' ? html`<p><small>${i18n.t('problem.number', { number: requestId })}</small></p>` : ''}
+    <p><a href="/" role="button">${i18n.t('problem.back')}</a></p>
+  </article>`
+  return { title, body: view, status, headers: { ...headers } }
+}
+
+/** Renders an error page for staff, with the problem's detail. */
+export function staffProblemView({ code, status, headers, body: { detail, requestId } }: Problem): View {
+  const { title, meaning } = problemKinds[code]
+  const body = html`<article class="problem">
+    <h1>${title}</h1>
+    <p>${detail}</p>
+    <p><small>${meaning}</small></p>
+    ${typeof requestId === 'string' ? html`<p><small>Request ID: ${requestId}</small></p>` : ''}
+    <p><a href="/admin" role="button" class="secondary">Back to admin</a></p>
+  </article>`
+  return { title, body, status, headers: { ...headers } }
+}

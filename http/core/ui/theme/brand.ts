@@ -1,0 +1,113 @@
+/** Schemas and defaults of the merchant's branding: name, logo, colors, footer, texts and locale. */
+
+import { z } from '@hono/zod-openapi'
+import type { Setting } from '../../../../node/shop/settings/setting.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { isCleanText } from '../../../../node/util/ids.ts'
+import { check, invalidRequest } from '../../routes/input.ts'
+import { validateMessage } from '../i18n/check.ts'
+
+const text = (lengthMax: number): z.ZodString =>
+  z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters') as z.ZodString
+const hexColor = text(7).regex(/^#[0-9a-fA-F]{6}$/, 'expected a color such as #1f6f6b')
+
+function isLocale(name: string): boolean {
+  try {
+    return Intl.getCanonicalLocales(name).length === 1
+  } catch {
+    return false
+  }
+}
+
+/** The accepted logo types. SVG is safe because logos are shown only in `<img>`, where scripts do not run. */
+export const logoTypes = ['image/svg+xml', 'image/png', 'image/webp', 'image/jpeg'] as const
+/** The media type of a logo. */
+type LogoType = (typeof logoTypes)[number]
+/** The file name extension of each logo type. */
+export const logoExtensions = {
+  'image/svg+xml': 'svg',
+  'image/png': 'png',
+  'image/webp': 'webp',
+  'image/jpeg': 'jpg',
+} as const satisfies { readonly [type in LogoType]: string }
+/** The size limit of a logo file. */
+export const logoSizeBytesMax = 100 * 1024
+/** The size limit of the brand as JSON. */
+export const brandSizeBytesMax = 512 * 1024
+/** The size limit of the branding form. It far exceeds the logo limit, so a big logo gets a readable form error. */
+export const brandFormSizeBytesMax = 16 * 1024 * 1024
+
+function defineBrand(object: typeof z.object) {
+  const logo = object({
+    type: z.enum(logoTypes),
+    base64: z.base64().max(Math.ceil(logoSizeBytesMax / 3) * 4),
+  })
+  return object({
+    name: text(60).min(1),
+    description: text(300).describe('One or two sentences for search engines'),
+    locale: text(35)
+      .refine(isLocale, 'expected a locale such as en, en-GB or de-AT')
+      .describe('The locale of texts, money and dates, such as `de-AT`'),
+    accent: hexColor.describe('The color of buttons and links. Readable shades are derived from it'),
+    paper: hexColor.describe('The page background in light mode'),
+    logo,
+    darkLogo: logo.describe('Replaces `logo` in dark mode. Without it, `logo` is shown on the color `paper`'),
+    footer: object({
+      text: text(1_000).optional(),
+      links: z
+        .array(
+          object({
+            label: text(60).min(1),
+            href: text(500).regex(
+              /^(\/|(https?:\/\/|mailto:|tel:|\/[^\s/])\S*)$/,
+              'expected a URL such as /about, https://… or mailto:…',
+            ),
+          }),
+        )
+        .max(20)
+        .default([]),
+    }),
+    texts: z
+      .record(text(60), text(2_000))
+      .describe('Overrides of the built-in texts, by their keys in `http/i18n/en.json`'),
+  }).partial()
+}
+
+/** The stored brand. Unset fields fall back to `--theme`, then to the defaults. Unknown fields are ignored. */
+export const brandSchema = defineBrand(z.object)
+/** The brand in a request body or a theme directory. Unknown fields are rejected. */
+export const brandBody = defineBrand(z.strictObject as typeof z.object)
+/** Branding overrides; every field is optional. */
+export type Brand = z.output<typeof brandSchema>
+
+/** The setting that holds the brand edited in the admin UI. */
+export const brandSetting: Setting<Brand> = { name: 'brand', schema: brandSchema, initial: {} }
+/** The setting that holds the brand last read from the `--theme` directory. */
+export const themeSetting: Setting<Brand> = { name: 'theme', schema: brandSchema, initial: {} }
+
+const defaultBrand = { name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', texts: {} } as const
+/** A brand with the defaults applied. */
+export type ResolvedBrand = Brand & { readonly [Name in keyof typeof defaultBrand]: NonNullable<Brand[Name]> }
+
+/**
+ * Merges the defaults, `theme` and `brand`, in rising precedence. Texts are merged per key. A dark logo counts only
+ * beside a logo, and the theme's only beside the theme's logo.
+ */
+export function resolveBrand(theme: Brand, brand: Brand): ResolvedBrand {
+  const texts = { ...theme.texts, ...brand.texts }
+  const inherited = brand.logo === undefined ? theme.darkLogo : undefined
+  const darkLogo = (brand.logo ?? theme.logo) && (brand.darkLogo ?? inherited)
+  return { ...defaultBrand, ...omitUndefined(theme), ...omitUndefined(brand), texts, darkLogo }
+}
+
+/** Validates a brand, including its text overrides. @throws `invalid-request`, naming the invalid field */
+export function checkBrand(value: unknown): Brand {
+  const brand = check(brandBody, value, 'shop')
+  const errors = Object.entries(brand.texts ?? {}).flatMap(([name, text]) => {
+    const message = validateMessage(name, text)
+    return message === null ? [] : [{ path: `texts.${name}`, message }]
+  })
+  const first = errors[0]
+  if (first !== undefined) throw invalidRequest(`shop: ${first.path}: ${first.message}`, errors)
+  return brand
+}

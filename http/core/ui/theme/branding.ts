@@ -1,0 +1,96 @@
+import type { NodeApi } from '../../../../node/api.ts'
+import { isCountry } from '../../../../node/util/countries.ts'
+import { Emitter } from '../../../../node/util/emitter.ts'
+import { LruMap } from '../../../../node/util/lru.ts'
+import { contentPagesSetting, type ContentPage } from '../../../shop/content/content-page.ts'
+import { validateMessage } from '../i18n/check.ts'
+import { I18n } from '../i18n/messages.ts'
+import { brandSetting, resolveBrand, themeSetting, type Brand, type ResolvedBrand } from './brand.ts'
+
+/** What an `I18n` depends on. */
+type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: string }
+
+/** Old invoices keep their language, so a few are in use at a time. */
+const languagesMax = 20
+
+/** The current brand, content pages and messages, updated whenever the settings change. Also sets the search's locale. */
+export class Branding {
+  readonly changed = new Emitter()
+  readonly #currencyDigits: () => number
+  readonly #shopCountry: () => string | null
+  readonly #settings: NodeApi['settings']
+  readonly #quotes: NodeApi['quotes']
+  readonly #languages = new LruMap<string, I18n>(languagesMax)
+  #sources: readonly [theme: Brand, brand: Brand]
+  #brand: ResolvedBrand
+  #i18n: I18n
+  #english: I18n
+
+  constructor({ settings, catalog, quotes }: Pick<NodeApi, 'settings' | 'catalog' | 'quotes'>) {
+    this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
+    this.#currencyDigits = () => catalog.currency().digits
+    this.#quotes = quotes
+    this.#settings = settings
+    this.#sources = this.#read()
+    this.#brand = resolveBrand(...this.#sources)
+    const { timeZone } = quotes.settings().value
+    this.#i18n = this.getI18n({ ...this.#brand, timeZone })
+    this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
+    settings.onChange(() => this.#refresh())
+    catalog.setLocale(this.#brand.locale)
+    this.changed.on(() => catalog.setLocale(this.#brand.locale))
+  }
+
+  get brand(): ResolvedBrand {
+    return this.#brand
+  }
+
+  /** The content pages, in footer order. */
+  get pages(): readonly ContentPage[] {
+    return this.#settings.read(contentPagesSetting).value
+  }
+
+  get i18n(): I18n {
+    return this.#i18n
+  }
+
+  /** Messages and dates for the admin UI, which is always in English. */
+  get english(): I18n {
+    return this.#english
+  }
+
+  /** Returns the messages of a language. Skips the merchant's texts that only another Souk release considers valid. */
+  getI18n({ locale, texts, timeZone }: Language): I18n {
+    const key = JSON.stringify([locale, texts, timeZone])
+    let i18n = this.#languages.get(key)
+    if (i18n === undefined) {
+      const usable = Object.entries(texts).filter(([name, text]) => validateMessage(name, text) === null)
+      i18n = new I18n(locale, this.#currencyDigits, Object.fromEntries(usable), this.#shopCountry, timeZone)
+      this.#languages.set(key, i18n)
+    }
+    return i18n
+  }
+
+  #read(): [theme: Brand, brand: Brand] {
+    return [this.#settings.read(themeSetting).value, this.#settings.read(brandSetting).value]
+  }
+
+  #refresh(): void {
+    const sources = this.#read()
+    const { timeZone } = this.#quotes.settings().value
+    // Changes to other settings also lead here.
+    const isBrandSame = sources.every((source, index) => source === this.#sources[index])
+    if (isBrandSame && timeZone === this.#i18n.timeZone) return
+    this.#sources = sources
+    this.#brand = resolveBrand(...sources)
+    this.#i18n = this.getI18n({ ...this.#brand, timeZone })
+    this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
+    this.changed.emit()
+  }
+}
+
+/** Returns the country that a locale names, such as `AT` for `de-AT`. A language alone says nothing about where a shop is. */
+function getLocaleCountry(locale: string): string | null {
+  const { region = '' } = new Intl.Locale(locale)
+  return isCountry(region) ? region : null
+}

@@ -1,0 +1,50 @@
+import { z } from 'zod'
+import type { ShopEvent } from '../../../node/api.ts'
+import { userIdSchema } from '../../../node/util/id-schemas.ts'
+import type { LogIndex, UserId } from '../../../node/util/ids.ts'
+import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
+import { passwordLinkLifetimeMs } from '../../core/limits.ts'
+
+/**
+ * The claims of a password reset token. `since` is the log index at which the account's sessions were last revoked. Setting
+ * a new password advances that index, so the token works only once.
+ */
+export type PasswordClaims = { readonly user: UserId; readonly since: LogIndex }
+type PasswordLink = { readonly url: string; readonly expiresAt: string }
+
+const claimsSchema = z.object({ u: userIdSchema, g: z.int().min(0), e: z.number() })
+
+/** Issues and verifies password reset links. A link is a bearer credential. */
+export class PasswordLinks {
+  readonly #signer: TokenSigner
+  readonly #shopUrl: string
+  readonly #now: () => number
+
+  /** `shopUrl` must come from configuration: taking it from a request would allow Host header injection. */
+  constructor(signer: TokenSigner, shopUrl: string, now: () => number) {
+    this.#signer = signer
+    this.#shopUrl = shopUrl
+    this.#now = now
+  }
+
+  /**
+   * Returns the reset link for a password reset event, or null for other events and after expiry. It is signed on each
+   * call, so the token is never stored.
+   */
+  forEvent({ subject, at, sessionsSince }: ShopEvent): PasswordLink | null {
+    const expiresAtMs = Date.parse(at) + passwordLinkLifetimeMs
+    if (sessionsSince === undefined || expiresAtMs <= this.#now()) return null
+    const token = signToken(this.#signer, 'password', { u: subject, g: sessionsSince, e: expiresAtMs })
+    return {
+      url: `${this.#shopUrl}/new-password?token=${token}`,
+      expiresAt: new Date(expiresAtMs).toISOString(),
+    }
+  }
+
+  /** Returns the token's claims, or null if it is forged or expired. Does not check whether it was already used. */
+  verify(token: string): PasswordClaims | null {
+    const parsed = claimsSchema.safeParse(verifyToken(this.#signer, 'password', token))
+    if (!parsed.success || parsed.data.e <= this.#now()) return null
+    return { user: parsed.data.u, since: parsed.data.g }
+  }
+}

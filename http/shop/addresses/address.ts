@@ -1,0 +1,180 @@
+/** The form fields of a postal address, their validation, and its lines on a label. */
+
+import { html } from 'hono/html'
+import { isCountry } from '../../../node/util/countries.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
+import { hidden } from '../../core/ui/components.ts'
+import {
+  field,
+  type Errors,
+  type Field,
+  type FormState,
+  type FormValues,
+} from '../../core/ui/forms/fields.ts'
+import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { countryName, countryOptions, defaultCountry } from './countries.ts'
+import { formatLabel } from './label.ts'
+import { joinOptions, renderOptions, type RenderedOptions } from './options.ts'
+import { findRegion, listRegions } from './regions.ts'
+import { getAddressRules, listFields, type AddressRules, type PlaceField } from './rules.ts'
+import { checkAddress, normalizePhone, phoneLengthMax } from './validation.ts'
+
+/** Each field's maximum length, which fits on a shipping label, and its autofill token. */
+const inputs = {
+  country: { lengthMax: 2, autocomplete: 'country' },
+  name: { lengthMax: 100, autocomplete: 'name' },
+  address: { lengthMax: 300, autocomplete: 'street-address', rows: 2 },
+  city: { lengthMax: 100, autocomplete: 'address-level2' },
+  region: { lengthMax: 100, autocomplete: 'address-level1' },
+  postalCode: { lengthMax: 20, autocomplete: 'postal-code' },
+  phone: { lengthMax: phoneLengthMax, autocomplete: 'tel', type: 'tel', isOptional: true },
+} as const satisfies { [name in keyof Address]-?: Partial<Field> }
+type FieldName = keyof typeof inputs
+
+/** The hidden field that names the country for which the other fields were rendered. */
+const renderedFor = 'fieldsCountry'
+
+/** The options of an address form. */
+export type AddressFormOptions = {
+  /** The countries to choose from. By default, all. */
+  readonly countries?: readonly string[] | undefined
+  /** Rendered after the country, such as a button that shows its fields without JavaScript. */
+  readonly afterCountry?: Html
+}
+
+function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {
+  return locale.split('-')[0] === language
+}
+
+/** Returns a country's fields in the order that readers of the shop's language expect. */
+function orderFields(i18n: I18n, rules: AddressRules): readonly PlaceField[] {
+  return isLocalLanguage(i18n, rules) ? listFields(rules.localFormat) : rules.fields
+}
+
+/** Returns the typed region, unless it was chosen from another country's list: `WA` is Washington or Western Australia. */
+function readRegion(typed: FormValues, country: string): string {
+  const { region = '', [renderedFor]: shown = typed['country'] ?? country } = typed
+  return shown !== country && listRegions(shown).some(({ code }) => code === region) ? '' : region
+}
+
+function describeProblem(i18n: I18n, rules: AddressRules, name: PlaceField, isMissing: boolean): string {
+  const type = rules.labels[name]
+  if (name === 'region' && rules.regions.length > 0) return i18n.t('address.regionUnchosen', { type })
+  if (isMissing) return i18n.t(`address.${name}Missing`, { type })
+  return i18n.t('address.postalCodeWrong', { type, example: rules.postalCode?.examples[0] ?? '' })
+}
+
+/**
+ * Validates the submitted fields by the rules of the submitted country. `errors` is in form order, and empty when the
+ * address is valid. `address` has the valid fields as they are stored, so it can be quoted while the form is incomplete.
+ */
+export function validateAddress(
+  i18n: I18n,
+  typed: FormValues,
+  { countries }: AddressFormOptions = {},
+): { address: Address; errors: Errors } {
+  const read = (name: FieldName): string => (typed[name] ?? '').trim()
+  const country = read('country')
+  const rules = getAddressRules(country)
+  const phone = normalizePhone(read('phone'))
+  const { address, problems } = checkAddress({
+    ...omitUndefined({ name: read('name') || undefined, phone: phone ?? undefined }),
+    ...(isCountry(country) ? { country } : {}),
+    address: read('address'),
+    city: read('city'),
+    region: readRegion(typed, country),
+    postalCode: read('postalCode'),
+  })
+  const findError = (name: FieldName): string | null => {
+    if (name === 'country') {
+      if (!isCountry(country)) return i18n.t('address.countryMissing')
+      return countries?.includes(country) === false
+        ? i18n.t('address.countryNotOffered', { country: countryName(i18n, country) })
+        : null
+    }
+    const { lengthMax: length } = inputs[name]
+    if (read(name).length > length) return i18n.t('address.tooLong', { length })
+    if (name === 'name') return read(name) === '' ? i18n.t('address.nameMissing') : null
+    if (name === 'phone')
+      return phone === null && toPlainText(read(name)) !== '' ? i18n.t('address.phoneWrong') : null
+    const problem = problems[name]
+    return problem === undefined ? null : describeProblem(i18n, rules, name, problem === 'missing')
+  }
+  const errors: Record<string, string> = {}
+  for (const name of ['country', 'name', ...orderFields(i18n, rules), 'phone'] as const) {
+    const error = findError(name)
+    if (error === null) continue
+    errors[name] = error
+    if (name !== 'country') delete address[name]
+  }
+  return { address, errors }
+}
+
+/** Converts an address to form field values. */
+export function addressToFormValues(address: Address): FormValues {
+  return omitUndefined(address) as FormValues
+}
+
+const regionsByLocale = new WeakMap<I18n, Map<AddressRules, RenderedOptions>>()
+
+function renderRegions(i18n: I18n, rules: AddressRules): RenderedOptions {
+  const key = isLocalLanguage(i18n, rules) ? 'localName' : 'name'
+  const { compare } = new Intl.Collator(i18n.locales)
+  // The data has the local names in the country's own order, such as from north to south in Japan.
+  const regions =
+    key === 'name' ? rules.regions.toSorted((one, other) => compare(one.name, other.name)) : rules.regions
+  return renderOptions([['', ''], ...regions.map((region) => [region.code, region[key]] as const)])
+}
+
+/** Renders an empty `<option>`, and one for each region of a country. `chosen` is a region's code or name. */
+function regionOptions(i18n: I18n, country: string, chosen: string): Html {
+  const options = regionsByLocale
+    .getOrInsertComputed(i18n, () => new Map())
+    .getOrInsertComputed(getAddressRules(country), (rules) => renderRegions(i18n, rules))
+  return joinOptions(options, findRegion(country, chosen)?.code)
+}
+
+/** Returns the country whose fields a form shows: the typed one if it is offered, or else the default. */
+export function shownCountry(i18n: I18n, typed: FormValues, { countries }: AddressFormOptions = {}): string {
+  const { country = '' } = typed
+  return (countries?.includes(country) ?? isCountry(country)) ? country : defaultCountry(i18n, countries)
+}
+
+/** Renders the fields of the chosen country, in its order and under its labels, with their values and errors. */
+export function addressFields(i18n: I18n, filled: FormState, options: AddressFormOptions = {}): Html {
+  const country = shownCountry(i18n, filled.typed, options)
+  const rules = getAddressRules(country)
+  const region = readRegion(filled.typed, country)
+  const state = { ...filled, typed: { ...filled.typed, region } }
+  const input = (name: FieldName, more: Partial<Field> = {}): Html =>
+    field(state, { name, label: i18n.t(`address.${name}`), ...inputs[name], ...more })
+  const placeInput = (name: PlaceField): Html =>
+    input(name, {
+      label: i18n.t(`address.${rules.labels[name]}`),
+      isOptional: !rules.required.includes(name),
+      ...(name === 'region' && rules.regions.length > 0
+        ? { options: regionOptions(i18n, country, region) }
+        : {}),
+    })
+  return html`<div class="fields address">
+    ${hidden({ [renderedFor]: country })}
+    ${input('country', { options: countryOptions(i18n, country, options.countries) })}
+    ${options.afterCountry ?? ''} ${input('name')} ${orderFields(i18n, rules).map(placeInput)}
+    ${input('phone')}
+  </div>`
+}
+
+/** Formats an address as the lines of a label. The last one names the country, unless that is `from`, the sender's. */
+export function addressLines(i18n: I18n, address: Address, from = i18n.shopCountry()): string[] {
+  const { country } = address
+  const isDomestic = country === undefined || country === from
+  return [...formatLabel(address), ...(isDomestic ? [] : [countryName(i18n, country)])]
+}
+
+/** Renders `addressLines` as an `<address>` element. */
+export function addressHtml(i18n: I18n, address: Address, from = i18n.shopCountry()): Html {
+  return html`<address>${addressLines(i18n, address, from).map((line) => html`${line}<br />`)}</address>`
+}

@@ -1,0 +1,81 @@
+/** Validates the addresses that API clients send. */
+
+import type { Contact } from '../../../crdt/order-details.ts'
+import type { TaxRate } from '../../../node/shop/quotes/checkout-settings.ts'
+import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
+import type { SoukError } from '../../../node/util/errors.ts'
+import type { FieldError } from '../../../node/util/field-errors.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
+import type { AppContext } from '../../core/context.ts'
+import { invalidRequest } from '../../core/routes/input.ts'
+import { getAddressRules } from './rules.ts'
+import { checkAddress, normalizePhone } from './validation.ts'
+
+/** How to read an address. */
+export type ReadOptions = {
+  /** The start of each error's path. */
+  readonly prefix?: string
+  /** Whether the address is only for a quote, which may leave out what the tax depends on. */
+  readonly isForQuote?: boolean
+}
+
+/** Returns whether the address has neither street nor city, or has everything in `address`, in several lines or parts. */
+function isPartial({ address, city, region, postalCode }: Address): boolean {
+  if (address === undefined) return city === undefined
+  return (city ?? region ?? postalCode) === undefined && /[,\n]/.test(address)
+}
+
+/** Returns whether leaving a field out of the address could avoid one of the shop's tax rates. */
+function decidesTax({ node }: Pick<AppContext, 'node'>, { country, region }: Address, name: string): boolean {
+  const rates = node.quotes.settings().value.taxRates.filter((rate) => rate.country === country)
+  if (name === 'region') return rates.some((rate) => rate.region !== null)
+  const mayApply = (rate: TaxRate): boolean => region === undefined || (rate.region ?? region) === region
+  return name === 'postalCode' && rates.some((rate) => rate.postalPrefix !== null && mayApply(rate))
+}
+
+/** The API accepts any text as a telephone number or an email, so only real ones are normalized. */
+function normalizeContact<Given extends Contact>(given: Given): Given {
+  const phone = normalizePhone(given.phone ?? '')
+  const email = toStoredEmail(given.email ?? '')
+  return { ...given, ...(phone === null ? {} : { phone }), ...(isEmail(email) ? { email } : {}) }
+}
+
+function describeInvalid(name: string, country: string): string {
+  if (name === 'country') return 'not an ISO 3166-1 country code'
+  const { regions, postalCode } = getAddressRules(country)
+  return name === 'region'
+    ? `not the code or name of a region of ${country}, such as ${regions[0]?.code} or ${regions[0]?.name}`
+    : `not a postal code of ${country}, such as ${postalCode?.examples[0]}`
+}
+
+/**
+ * Returns an address or a contact as it is stored, and an error for each field that breaks its country's rules. Without a
+ * country there are no rules. An address in free text, or with neither street nor city, needs only the fields that decide its tax.
+ */
+export function readAddress<Given extends Contact>(
+  shop: Pick<AppContext, 'node'>,
+  given: Given,
+  { prefix = '', isForQuote = false }: ReadOptions = {},
+): { address: Given; errors: FieldError[] } {
+  const { country } = given
+  const cleaned = normalizeContact(given)
+  if (country === undefined) return { address: cleaned, errors: [] }
+  const { address, problems } = checkAddress(cleaned)
+  const isRequired = (name: string): boolean =>
+    !isPartial(given) || (!isForQuote && decidesTax(shop, address, name))
+  const errors = Object.entries(problems)
+    .filter(([name, problem]) => problem === 'invalid' || isRequired(name))
+    .map(([name, problem]) => ({
+      path: `${prefix}${name}`,
+      message: problem === 'missing' ? `required in ${country}` : describeInvalid(name, country),
+    }))
+  return { address: address as Given, errors }
+}
+
+/** Returns the `invalid-request` error for the errors of `readAddress`. */
+export function invalidAddress(errors: readonly FieldError[]): SoukError {
+  return invalidRequest(
+    `body: ${errors.map(({ path, message }) => `${path}: ${message}`).join('; ')}`,
+    errors,
+  )
+}

@@ -1,0 +1,48 @@
+/** Checks postal codes, and writes them as the country's post does. */
+
+import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import { getAddressRules, type PostalCodeRules } from './rules.ts'
+
+/** Longer than any postal code with its prefix. */
+const lengthMax = 20
+const patterns = new WeakMap<PostalCodeRules, RegExp>()
+
+const compact = (text: string): string => text.replace(/[\s.〒-]/g, '')
+
+/** Yields the ways to write `characters` with at most one separator. Those that look like an example come first. */
+function* spell(characters: string, examples: readonly string[]): Generator<string> {
+  const insert = (separator: string, at: number): string =>
+    `${characters.slice(0, at)}${separator}${characters.slice(at)}`
+  for (const example of examples) {
+    const found = /[ -]/.exec(example)
+    if (found === null) continue
+    yield insert(found[0], found.index + 1 - example.length)
+    yield insert(found[0], found.index)
+  }
+  yield characters
+  for (let at = 1; at < characters.length; at++) yield* [insert(' ', at), insert('-', at)]
+}
+
+/** Returns what `text` may mean: itself, itself without a country's prefix, and itself with letters that all codes share. */
+function listReadings(country: string, text: string, { pattern, prefix }: PostalCodeRules): string[] {
+  const characters = compact(text)
+  // Single letters, as in `D-10115`, were the European prefixes until the 1990s.
+  const prefixes = [compact(prefix), country, /^[A-Z](?=-)/.exec(text)?.[0] ?? '']
+  const bare = prefixes
+    .filter((letters) => letters !== '' && characters.startsWith(letters))
+    .map((letters) => characters.slice(letters.length))
+  const shared = /^[A-Z]{2}/.exec(pattern)?.[0]
+  return [characters, ...bare, ...(shared === undefined ? [] : [`${shared}${characters}`])]
+}
+
+/** Returns a postal code in the country's spelling, such as `SW1A 1AA` for `sw1a1aa`. Returns null if it is not valid. */
+export function normalizePostalCode(country: string, typed: string): string | null {
+  const rules = getAddressRules(country).postalCode
+  if (rules === null) return typed.trim()
+  const text = toPlainText(typed).toUpperCase()
+  if (text.length > lengthMax) return null
+  const pattern = patterns.getOrInsertComputed(rules, () => new RegExp(`^(?:${rules.pattern})$`))
+  for (const characters of listReadings(country, text, rules))
+    for (const code of spell(characters, rules.examples)) if (pattern.test(code)) return code
+  return null
+}

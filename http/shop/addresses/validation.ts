@@ -1,0 +1,59 @@
+/** Checks an address by the rules of its country. Forms and the API put the problems into their own words. */
+
+import { isCountry } from '../../../node/util/countries.ts'
+import type { Address } from '../../../node/util/postal-address.ts'
+import { toPlainText } from '../../core/ui/forms/typed-text.ts'
+import { normalizePostalCode } from './postal-codes.ts'
+import { findRegion, normalizeRegion } from './regions.ts'
+import { getAddressRules, type PlaceField } from './rules.ts'
+
+/** What is wrong with each field that has a problem. */
+export type AddressProblems = { [name in PlaceField | 'country']?: 'missing' | 'invalid' }
+
+/** The longest telephone number that an address stores. */
+export const phoneLengthMax = 40
+/** The shortest numbers, such as those of Niue, have four digits. */
+const phoneDigitsMin = 4
+
+/**
+ * Returns a telephone number in plain characters, or null if the text is none. It only counts digits, because a carrier's
+ * employee reads the number, and a stricter rule would refuse extensions, vanity numbers and new area codes.
+ */
+export function normalizePhone(typed: string): string | null {
+  const text = toPlainText(typed)
+  const isPhone = text.replace(/\D/g, '').length >= phoneDigitsMin && !text.includes('@')
+  return isPhone && text.length <= phoneLengthMax ? text : null
+}
+
+function normalizeField(country: string, name: PlaceField, text: string): string | null {
+  if (name === 'region') return normalizeRegion(country, text)
+  return name === 'postalCode' ? normalizePostalCode(country, text) : text
+}
+
+/**
+ * Returns the address as it is stored, and its problems. The region becomes its code, the postal code gets the country's
+ * spelling, and fields that the country lacks are dropped. An invalid field is left out. The name is not checked.
+ */
+export function checkAddress(given: Address): { address: Address; problems: AddressProblems } {
+  const { address: _street, city: _city, region: _region, postalCode: _postalCode, ...rest } = given
+  const { country = '' } = given
+  const { fields, required } = getAddressRules(country)
+  const address: Address = rest
+  const problems: AddressProblems = {}
+  if (!isCountry(country)) problems.country = country === '' ? 'missing' : 'invalid'
+  for (const name of fields) {
+    const text = given[name]?.trim() ?? ''
+    const value = text === '' ? null : normalizeField(country, name, text)
+    if (value !== null) address[name] = value
+    else if (text !== '') problems[name] = 'invalid'
+    else if (required.includes(name)) problems[name] = 'missing'
+  }
+  return { address, problems }
+}
+
+/** Returns whether a US address has a ZIP code of another state. That is no error, because some codes cross borders. */
+export function hasZipOfOtherState({ country, region, postalCode }: Address): boolean {
+  if (country !== 'US' || region === undefined || postalCode === undefined) return false
+  const pattern = findRegion(country, region)?.postalPrefixPattern ?? null
+  return pattern !== null && !new RegExp(`^(?:${pattern})`).test(postalCode)
+}

@@ -1,0 +1,315 @@
+/** The shopping cart page and its forms. */
+
+import { randomUUID } from 'node:crypto'
+import type { Context } from 'hono'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import {
+  quantityMax,
+  type CartItemView,
+  type CartView,
+  type CartLineView,
+} from '../../../../node/shop/carts/cart.ts'
+import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
+import type { Shopper } from '../../../core/auth/auth.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { check } from '../../../core/routes/input.ts'
+import {
+  renderStorefront,
+  readForm,
+  seeOther,
+  visitors,
+  type Page,
+  type Visit,
+} from '../../../core/routes/page.ts'
+import { keyField } from '../../../core/routes/request-schemas.ts'
+import { isAvailable } from '../../../core/routes/serializers.ts'
+import { alert, hidden } from '../../../core/ui/components.ts'
+import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
+import { createGuest } from '../../accounts/store-api.ts'
+import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
+import { resolveVariant } from '../../catalog/storefront/product-page.ts'
+import { changeCart, deriveIdempotencyKey, quantityChange, toSelector } from '../api.ts'
+import { addedNotice, addFailedNotice } from './added-notice.ts'
+import { estimateHtml } from './estimate.ts'
+import { itemCountCookie } from './item-count.ts'
+import { findItem, itemRemark, itemTitle, itemUnitPrice } from './items.ts'
+
+/** Parses a quantity field to a number, or to null if it is not one to three digits. */
+const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))
+const addForm = z
+  .object({ key: keyField, variant: variantIdSchema.optional(), sku: skuSchema.optional(), quantity })
+  .refine(({ variant, sku }) => (variant ?? sku) !== undefined, { path: ['variant'], message: 'missing' })
+const changeForm = addForm.safeExtend({
+  /** Set by the plus and minus buttons, which work without JavaScript. */
+  step: z.enum(['1', '-1']).transform(Number).optional(),
+  remove: z.literal('true').optional(),
+  /** The cart item's `title` and previous quantity (`was`), for the status message and for undoing a removal. */
+  title: z.string().max(1_100).default(''),
+  was: z.string().max(9).default(''),
+})
+
+/** Wraps `content` in a form that updates the cart in place with htmx. */
+function cartChangeForm(content: Html): Html {
+  return html`<form
+    class="change"
+    method="post"
+    action="/cart/change"
+    autocomplete="off"
+    hx-post="/cart/change"
+    hx-trigger="change, submit"
+    hx-sync="#cart:queue all"
+    hx-target="#cart"
+    hx-select="#cart"
+    hx-swap="outerMorph"
+  >
+    ${content}
+  </form>`
+}
+
+function quantityField(i18n: I18n, item: CartItemView, isEditable: boolean): Html {
+  const { variant, quantity: count } = item
+  const title = itemTitle(i18n, item)
+  const id = encodeURIComponent(variant)
+  const step = (value: string, sign: string, label: string): Html =>
+    html`<button id="step${value}-${id}" class="step" name="step" value="${value}" aria-label="${label}">
+      ${sign}
+    </button>`
+  const stepper = html`<button class="apply">${i18n.t('cart.apply')}</button>
+    ${step('-1', '−', i18n.t('cart.less', { title }))}
+    <input
+      id="quantity-${id}"
+      type="number"
+      name="quantity"
+      value="${count}"
+      min="0"
+      max="${quantityMax}"
+      required
+      aria-label="${i18n.t('cart.quantityOf', { title })}"
+    />
+    ${step('1', '+', i18n.t('cart.more', { title }))}`
+  return cartChangeForm(
+    html`${hidden({ key: randomUUID(), variant, title, was: String(count) })}
+      ${isEditable ? html`<span class="stepper">${stepper}</span>` : hidden({ quantity: String(count) })}
+      <button
+        id="remove-${id}"
+        class="link"
+        name="remove"
+        value="true"
+        formnovalidate
+        aria-label="${i18n.t('cart.removeItem', { title })}"
+      >
+        ${i18n.t('cart.remove')}
+      </button>`,
+  )
+}
+
+function itemRow(shop: AppContext, item: CartItemView, currency: string): Html {
+  const { i18n } = shop
+  const available = isAvailable(shop, item)
+  const { variant, handle, forSale } = item
+  const title = itemTitle(i18n, item)
+  const image = productImage(item.image, '', 'thumbnail')
+  const href = `${productPath(handle)}${toQueryString({ variant })}`
+  return html`<li id="item-${encodeURIComponent(variant)}" ${raw(available ? '' : 'class="unavailable"')}>
+    ${forSale ? html`<a class="thumb" href="${href}" tabindex="-1" aria-hidden="true">${image}</a>` : html`<div class="thumb">${image}</div>`}
+    <div class="item-details">
+      ${forSale ? html`<a href="${href}">${title}</a>` : html`<span>${title}</span>`}
+      <small>${i18n.t('cart.each', { price: i18n.money(item.unitPrice, currency) })}</small>
+      ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
+    </div>
+    ${quantityField(i18n, item, available)}
+    <strong class="sum">${i18n.money(item.lineTotal, currency)}</strong>
+  </li>`
+}
+
+function notices(i18n: I18n, { complete, merged, ordering }: CartView): Html {
+  const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
+  const listed = (lines: readonly CartLineView[]): string =>
+    lines.map((line) => `${line.quantity} × ${itemTitle(i18n, line)}`).join(', ')
+  return html`${complete ? '' : notice(i18n.t('cart.incomplete'))}
+  ${merged.length === 0 ? '' : notice(i18n.t('cart.merged', { items: listed(merged) }))}
+  ${ordering.map(({ order, items: ordered }) => {
+    const link = html`<a href="/orders/${order}">${i18n.t('cart.orderingLink')}</a>`
+    return notice(i18n.write('cart.ordering', { items: listed(ordered), link }))
+  })}`
+}
+
+function emptyCart(i18n: I18n): Html {
+  return html`<p>${i18n.t('cart.empty')}</p>
+    <p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
+}
+
+function cartList(shop: AppContext, cart: CartView): Html {
+  const { i18n } = shop
+  return html`<ul class="cart">
+      ${cart.items.map((item) => itemRow(shop, item, cart.currency))}
+    </ul>
+    <div class="cart-end">
+      ${estimateHtml(shop, cart)} ${noTaxNote(shop)}
+      ${
+        cart.items.every((item) => isAvailable(shop, item))
+          ? html`<a role="button" id="checkout" href="/checkout">${i18n.t('cart.checkout')}</a>`
+          : html`<p class="remark">${i18n.t('cart.goneFirst')}</p>`
+      }
+      <a href="/">${i18n.t('cart.look')}</a>
+    </div>`
+}
+
+type CartMessages = {
+  readonly error?: Html | string
+  /** The message that announces a completed cart change to screen readers. */
+  readonly done?: Html | string
+}
+
+function cartView(shop: AppContext, cart: CartView, { error, done = '' }: CartMessages = {}): View {
+  const { i18n } = shop
+  const body = html`<section id="cart">
+    <h1 tabindex="-1">${i18n.t('cart.title')}</h1>
+    <div class="cart-status" role="status">${done}</div>
+    ${alert(error ?? null)} ${notices(i18n, cart)}
+    ${cart.items.length === 0 ? emptyCart(i18n) : cartList(shop, cart)}
+  </section>`
+  return { title: i18n.t('cart.title'), body }
+}
+
+/** The message key for each error that is shown on the cart page. Other errors get the generic error page. */
+const cartErrors: ErrorMessages = {
+  'not-for-sale': 'cart.notForSale',
+  'not-found': 'cart.notForSale',
+  conflict: 'cart.notForSale',
+  'too-large': 'cart.full',
+  'invalid-request': 'cart.quantityWrong',
+}
+
+/** Returns whether htmx or a script sent the request, and will update the page with the response. */
+export function wantsFragment(context: Context): boolean {
+  return context.req.header('hx-request') === 'true'
+}
+
+type CartFormRequest<Form> = Visit & { readonly shopper: Shopper; readonly form: Form }
+type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
+
+/** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
+function cartForm<Form extends z.ZodType>(
+  path: string,
+  schema: Form,
+  run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
+): Page {
+  return visitors.post(path, async ({ shop, context, shopper: known }) => {
+    const chosen = resolveVariant(shop, await readForm(context))
+    if ('page' in chosen) return seeOther(shop, chosen.page)
+    const form = check(schema, chosen.fields, 'form')
+    const shopper = known ?? (await guestSession(shop, context))
+    const { cart, response: result } = await run({ shop, context, shopper, form })
+    const response = await renderStorefront(shop, shopper, result)
+    response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
+    if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
+    return response
+  })
+}
+
+async function guestSession(shop: AppContext, context: Context): Promise<Shopper> {
+  const { user, sessionsSince } = await createGuest(shop, context)
+  return shop.tokens.issue(user.id, sessionsSince)
+}
+
+/** Renders the unchanged cart with an error message. Rethrows errors that have no such message. */
+async function cartErrorResult(
+  { shop, context, shopper }: CartFormRequest<unknown>,
+  error: unknown,
+  renderFragment: (view: View, text: string) => View | Promise<Response>,
+): Promise<CartFormResult> {
+  const key = isSoukError(error) ? cartErrors[error.code] : undefined
+  if (key === undefined) throw error
+  const text = shop.i18n.t(key, { max: quantityMax })
+  const cart = await shop.node.carts.view(shopper.claims.user)
+  const view = cartView(shop, cart, { error: text })
+  if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
+  const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
+  return { cart, response: { ...view, status } }
+}
+
+/** @throws `invalid-request` */
+function requireQuantity(typed: number | null, min: number): number {
+  if (typed === null || typed < min) throw new SoukError('invalid-request', 'quantity: not a valid quantity')
+  return typed
+}
+
+async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
+  try {
+    const count = requireQuantity(form.quantity, 1)
+    const selector = toSelector(form)
+    const change = { kind: 'add', ...selector, quantity: count } as const
+    const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
+    const response = wantsFragment(context)
+      ? await addedNotice(shop, cart, selector, count)
+      : seeOther(shop, '/cart')
+    return { cart, response }
+  } catch (error) {
+    return await cartErrorResult(request, error, (_view, text) => addFailedNotice(shop, text))
+  }
+}
+
+/** Renders the status message for a cart change. After a removal, it includes an undo button. */
+function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<typeof changeForm>): Html {
+  const { variant, sku, title, was } = form
+  const total = i18n.money(node.quotes.estimate(cart).quote.total, cart.currency)
+  const item = findItem(cart, toSelector(form))
+  if (item !== undefined)
+    return html`${i18n.t('cart.changed', { title: item.title, quantity: item.quantity, total })}`
+  const quantity = String(Math.min(Number(was) || 1, quantityMax))
+  const undo = cartChangeForm(
+    html`${hidden({ key: randomUUID(), variant, sku, title, was: '0', quantity })}
+      <button class="link" id="put-back">${i18n.t('cart.putBack')}</button>`,
+  )
+  return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
+}
+
+async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
+  const { shop, context, shopper, form } = request
+  const { key, quantity: typed, step = 0, remove } = form
+  try {
+    const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
+    // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
+    const idempotencyKey = deriveIdempotencyKey(key, String(count))
+    const user = shopper.claims.user
+    const selector = toSelector(form)
+    const { cart } = await changeCart(
+      shop,
+      user,
+      quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count)),
+      idempotencyKey,
+    )
+    const done = changedText(shop, cart, form)
+    const response = wantsFragment(context) ? cartView(shop, cart, { done }) : seeOther(shop, '/cart')
+    return { cart, response }
+  } catch (error) {
+    return await cartErrorResult(request, error, (view) => view)
+  }
+}
+
+/** The `/cart` page and the routes of its forms. */
+export const cartPages = [
+  visitors.get('/cart', async ({ shop, context, shopper }) => {
+    const { i18n } = shop
+    if (shopper === null)
+      return {
+        title: i18n.t('cart.title'),
+        body: html`<h1>${i18n.t('cart.title')}</h1>
+          ${emptyCart(i18n)}`,
+      }
+    const cart = await shop.node.carts.view(shopper.claims.user)
+    const leftOut = context.req.query('missing') === 'true'
+    const view = cartView(shop, cart, leftOut ? { error: i18n.t('cart.leftOut') } : {})
+    return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
+  }),
+  cartForm('/cart/items', addForm, add),
+  cartForm('/cart/change', changeForm, change),
+]

@@ -1,0 +1,176 @@
+/** Bulk product changes in the admin UI: choose an action in the list, preview it, then confirm. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { z } from 'zod'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { productFormSizeBytesMax } from '../../../core/limits.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { check, invalidRequest } from '../../../core/routes/input.ts'
+import { readForm } from '../../../core/routes/page.ts'
+import type { BulkResponse } from '../../../core/routes/response-schemas.ts'
+import { describeError, selectedIds } from '../../../core/ui/admin-components.ts'
+import { alert, hidden, select } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { previewRowsMax, differenceTable } from '../../imports/admin/differences.ts'
+import { applyBulkChange, bulkBody } from '../api/bulk.ts'
+import { productHref } from './history.ts'
+import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
+
+const actions = [
+  ['active', 'Publish'],
+  ['draft', 'Set as draft'],
+  ['archived', 'Archive'],
+  ['price-percent', 'Adjust prices by percent'],
+  ['price-add', 'Adjust prices by amount'],
+  ['price-set', 'Set prices to'],
+  ['sale-start', 'Start a sale by percent'],
+  ['sale-end', 'End the sale'],
+] as const
+
+/** Renders the toolbar that changes the selected products, or all products that match the filter. */
+export function bulkActions({ sort: _sort, ...filter }: FormValues, total: number, shop: AppContext): Html {
+  const { code: currency, locale } = getAmountFormat(shop)
+  const taxActions = listTaxClassChoices(shop.node.quotes.taxClasses()).map(
+    ([value, name]) => [value, `Set tax class: ${name}`] as const,
+  )
+  return html`<div class="actions needs-write" role="toolbar" aria-label="Bulk actions">
+    ${hidden(filter)}
+    <span class="count" role="status"></span>
+    ${select('action', 'Action', [...actions, ...taxActions])}
+    <input
+      name="value"
+      inputmode="decimal"
+      autocomplete="off"
+      aria-label="Percentage, or amount in ${currency}"
+      placeholder="e.g. -10 or ${formatDecimal('12.50', locale)}"
+    />
+    <button name="scope" value="ticked">Preview for selected</button>
+    <button name="scope" value="all" class="secondary outline">
+      Preview for all ${total.toLocaleString('en')}
+    </button>
+  </div>`
+}
+
+/** Parses a signed price to minor units. @throws `invalid-request` */
+function parseSignedAmount(shop: AppContext, text: string): number {
+  const { locale, digits } = getAmountFormat(shop)
+  const amount = readAmount(text.replace(/^[-−+]/, ''), locale, digits)
+  if (typeof amount === 'string') throw invalidRequest(text === '' ? 'enter an amount' : amount)
+  return /^[-−]/.test(text) ? -amount : amount
+}
+
+function parseChange(shop: AppContext, action: string, value: string): unknown {
+  const taxClass = parseTaxClassChoice(action)
+  if (taxClass !== null) return { kind: 'tax-class', taxClass: taxClass || null }
+  const percent = readPercent(value)
+  switch (action) {
+    case 'price-percent':
+      if (!/^-?\d+(\.\d+)?$/.test(percent))
+        throw invalidRequest(`enter a percentage such as -10 or ${formatDecimal('7.5', shop.i18n.locale)}`)
+      return { kind: action, percent: Number(percent) }
+    case 'sale-start':
+      if (!/^-?\d+(\.\d+)?$/.test(percent)) throw invalidRequest('enter a discount in percent, such as 20')
+      return { kind: action, percent: Math.abs(Number(percent)) }
+    case 'sale-end':
+      return { kind: action }
+    case 'price-add':
+    case 'price-set':
+      return { kind: action, amount: parseSignedAmount(shop, value) }
+    default:
+      return { kind: 'status', status: action }
+  }
+}
+
+const formSchema = z.looseObject({
+  action: z.string().max(100),
+  value: z.string().trim().max(20).default(''),
+  scope: z.enum(['ticked', 'all']).default('all'),
+  version: z
+    .string()
+    .regex(/^\d{1,15}$/)
+    .optional(),
+  key: z.string().max(200).optional(),
+})
+const priceFilters = ['minPrice', 'maxPrice']
+
+/** Parses the form of a bulk product change. @throws `invalid-request` */
+function parseBulkForm(shop: AppContext, form: FormValues) {
+  const { action, value, scope, version, key, ...rest } = check(formSchema, form, 'form')
+  const handles = selectedIds(form)
+  const filter = Object.fromEntries(
+    Object.entries(rest as FormValues).filter(([name]) => !name.startsWith('pick.')),
+  )
+  if (scope === 'ticked' && handles.length === 0) throw invalidRequest('select at least one product')
+  const given = Object.entries(filter).map(([name, text]) => [
+    name,
+    priceFilters.includes(name) ? Number(text) : text,
+  ])
+  const selection = scope === 'ticked' ? { handles } : { filter: Object.fromEntries(given) as object }
+  const seen = version === undefined ? {} : { catalogVersion: Number(version) }
+  const label = actions.find(([name]) => name === action)?.[1] ?? 'Set tax class'
+  return {
+    body: check(bulkBody, { ...selection, change: parseChange(shop, action, value), ...seen }, 'form'),
+    label: label.replace('by percent', () => `by ${formatDecimal(readPercent(value), shop.i18n.locale)}%`),
+    scope,
+    filter,
+    // The first submission has no catalog version and only previews. The confirmation form adds the version.
+    isPreview: version === undefined,
+    key,
+  }
+}
+
+function skippedHtml({ rejected }: BulkResponse): Html | '' {
+  if (rejected.length === 0) return ''
+  const items = rejected
+    .slice(0, previewRowsMax)
+    .map(({ handle, reason }) => html`<li><a href="${productHref(handle)}">${handle}</a>: ${reason}</li>`)
+  return html`<h2>Skipped</h2>
+    <ul>
+      ${items}
+    </ul>`
+}
+
+async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
+  const form = await readForm(context, productFormSizeBytesMax)
+  const back = (filter: FormValues): Html =>
+    html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
+  try {
+    const { body, label, scope, filter, isPreview, key } = parseBulkForm(shop, form)
+    const report = await applyBulkChange(shop, body, { dryRun: isPreview, key, by: staff.name })
+    const { updated, unchanged, rejected, catalogVersion } = report
+    const confirmed = { ...form, scope, version: String(catalogVersion), key: randomUUID() }
+    const confirmForm = html`<form method="post" action="/admin/bulk" class="confirm-form">
+      ${hidden(confirmed)}<button>Update ${formatCount(updated, 'product')}</button>
+    </form>`
+    const counted = [
+      `${formatCount(updated, 'product')} ${isPreview ? 'to update' : 'updated'}`,
+      unchanged === 0 ? '' : `${unchanged} unchanged`,
+      rejected.length === 0 ? '' : `${rejected.length} skipped`,
+    ].filter((text) => text !== '')
+    return {
+      title: label,
+      body: html`<h1>${label}: ${isPreview ? 'preview' : 'done'}</h1>
+        <p role="status">${counted.join(', ')}.</p>
+        ${isPreview && updated > 0 ? confirmForm : ''} ${skippedHtml(report)} ${differenceTable(shop, report)}
+        ${back(filter)}`,
+    }
+  } catch (error) {
+    const isInvalid = isSoukError(error) && error.code === 'invalid-request'
+    // Retrying with the same idempotency key resumes the change and applies nothing twice.
+    const retryForm = html`<form method="post" action="/admin/bulk">
+      ${hidden(form)}<button>Try again</button>
+    </form>`
+    const body = html`<h1>Bulk update</h1>
+      ${alert(describeError(error))} ${isInvalid ? '' : retryForm} ${back({})}`
+    return { title: 'Products', body, status: isInvalid ? 400 : 503 }
+  }
+}
+
+/** The route that previews and applies a bulk change. */
+export const bulkPages = [adminPage('catalog:write').post('/admin/bulk', bulkView)]

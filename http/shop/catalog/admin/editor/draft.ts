@@ -1,0 +1,144 @@
+/** The model of the product form: a whole product as text, including input that is invalid or not on the current page. */
+
+import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
+import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
+import type { VariantId } from '../../../../../node/util/ids.ts'
+import { normalizeUnicode } from '../../../../../node/util/unicode.ts'
+import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import type { Image } from '../../../images/admin/fields.ts'
+import { formatMeasurement } from './measurement.ts'
+
+/** The most options of a product. */
+export const optionsMax = 10
+/** The value of a checked checkbox. An unchecked one is empty. */
+export const checked = 'yes'
+
+const blankTexts = {
+  title: '',
+  description: '',
+  vendor: '',
+  category: '',
+  tags: '',
+  status: 'draft',
+  seoTitle: '',
+  seoDescription: '',
+  handle: '',
+}
+/** The inputs of the product itself. */
+export type ProductTexts = Readonly<typeof blankTexts>
+
+/** The inputs of a new variant. `name` is empty unless the variant has a title other than its option values. */
+const blankVariantTexts = {
+  name: '',
+  sku: '',
+  price: '',
+  compareAtPrice: '',
+  image: '',
+  barcode: '',
+  weightGrams: '',
+  taxable: checked,
+  requiresShipping: checked,
+  taxClass: '',
+  quantity: '',
+  reference: '',
+  remove: '',
+}
+/** The inputs of one variant. */
+export type VariantTexts = Readonly<typeof blankVariantTexts>
+/** The names of a variant's inputs. The form appends the variant's index, as in `sku.0`. */
+export const variantInputs = Object.keys(blankVariantTexts) as (keyof VariantTexts)[]
+
+/** A variant in the form. `values` has one entry per option, null if it has no value for it. */
+export type VariantDraft = VariantTexts & {
+  /** Null until the variant is saved. */
+  readonly id: VariantId | null
+  readonly values: readonly (string | null)[]
+}
+
+/** An option in the form. Variants refer to a `value`. Its `text` differs until `applyOptionEdits` renames it. */
+export type OptionDraft = {
+  readonly name: string
+  readonly values: readonly { readonly value: string; readonly text: string }[]
+  /** The values to add, as typed. */
+  readonly added: string
+}
+
+/** The state of the product form. */
+export type Draft = {
+  readonly texts: ProductTexts
+  readonly images: readonly Image[]
+  readonly options: readonly OptionDraft[]
+  readonly variants: readonly VariantDraft[]
+  /** The words that the listed variants contain, and which page of them is shown, from 1. */
+  readonly filter: string
+  readonly page: number
+}
+
+/** A variant without any input. */
+export const blankVariant: VariantDraft = { ...blankVariantTexts, id: null, values: [] }
+
+/** Returns an option without pending edits. */
+export function toOptionDraft(name: string, values: Iterable<string>): OptionDraft {
+  return { name, values: Array.from(values, (value) => ({ value, text: value })), added: '' }
+}
+
+function toVariantDraft(
+  variant: Variant,
+  names: readonly string[],
+  { locale, digits }: AmountFormat,
+): VariantDraft {
+  const { id, title, options, price, compareAtPrice } = variant
+  return {
+    id,
+    values: names.map((name) => (Object.hasOwn(options, name) ? (options[name] ?? null) : null)),
+    name: title === variantTitle(options) ? '' : title,
+    sku: variant.sku ?? '',
+    price: formatAmount(price.amount, locale, digits),
+    compareAtPrice: compareAtPrice === null ? '' : formatAmount(compareAtPrice.amount, locale, digits),
+    image: variant.image ?? '',
+    barcode: variant.barcode ?? '',
+    weightGrams: String(variant.weightGrams ?? ''),
+    taxable: variant.taxable ? checked : '',
+    requiresShipping: variant.requiresShipping ? checked : '',
+    taxClass: variant.taxClass ?? '',
+    ...formatMeasurement(variant.unitPriceMeasurement, locale),
+    remove: '',
+  }
+}
+
+/** Returns the unedited form of a product, or the empty form for null. */
+export function toDraft(product: ProductFields | null, currency: AmountFormat): Draft {
+  const view = { filter: '', page: 1 }
+  if (product === null)
+    return { texts: blankTexts, images: [], options: [], variants: [blankVariant], ...view }
+  const { title, description, vendor, category, status, seoTitle, seoDescription, images } = product
+  const tags = product.tags.join(', ')
+  const names = product.options.map(({ name }) => name)
+  return {
+    texts: { title, description, vendor, category, tags, status, seoTitle, seoDescription, handle: '' },
+    images,
+    options: product.options.map(({ name, values }) => toOptionDraft(name, values)),
+    variants: product.variants.map((variant) => toVariantDraft(variant, names, currency)),
+    ...view,
+  }
+}
+
+/** Returns a text that is equal for variants with the same option values. */
+export function toCombinationKey(values: VariantDraft['values']): string {
+  return JSON.stringify(values)
+}
+
+/** Returns the name under which the form lists a variant. */
+export function nameVariant({ name, values, id }: VariantDraft): string {
+  return values.filter(Boolean).join(' / ') || name || (id === null ? 'New variant' : 'Default variant')
+}
+
+/** Converts a title to a URL slug. */
+export function slugify(title: string): string {
+  return normalizeUnicode(title, 'NFKD')
+    .replace(/\p{M}/gu, '')
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]+/gu, '-')
+    .replace(/^-|-$/g, '')
+    .slice(0, 100)
+}

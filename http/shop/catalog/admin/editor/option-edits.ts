@@ -1,0 +1,224 @@
+/** Carries edits of a draft's options over to its variants. A variant that remains keeps its id. */
+
+import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
+import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { getSeparators } from '../../../../core/ui/i18n/price.ts'
+import {
+  blankVariant,
+  toCombinationKey,
+  toOptionDraft,
+  type Draft,
+  type OptionDraft,
+  type VariantDraft,
+} from './draft.ts'
+
+/** The length limit of an option's name and of its values. */
+export const optionLengthMax = 255
+/** The error for more variants than a product can have. */
+export const tooManyVariants = `A product can have at most ${variantsMax.toLocaleString('en')} variants.`
+const tooLong = `This exceeds the maximum of ${optionLengthMax}.`
+
+/** A comma, unless it is the only one in a number, as in `0,5` or `1,000`. */
+const commaOutsideNumber = /(?<!(?<![\d.]|\d,)\d{1,9}),|,(?!\d{1,9}(?!\d|,\d))/
+/** A comma, unless it is a decimal mark. The lists `36,38,40`, `100,200` and `10x20,30x40` have none. */
+const commaOutsideDecimal = /(?<!(?<![\p{L}\d.]|\d,)\d{1,9}),|,(?!(?:\d{1,2}|(?<=\b0,)\d{3})(?!\d|,\d))/u
+
+function findSeparator(text: string, locale: string): string | RegExp {
+  if (text.includes('|')) return '|'
+  if (/,\s/.test(text)) return commaOutsideNumber
+  return getSeparators(locale).decimal === ',' ? commaOutsideDecimal : ','
+}
+
+/** Splits a list of option values on `|` if it has one, and otherwise on the commas that are not part of a number. */
+export function splitValues(text: string, locale: string): string[] {
+  const values = text.split(findSeparator(text, locale)).map((value) => value.trim())
+  return [...new Set(values)].filter((value) => value !== '')
+}
+
+function isCleared({ value, text }: OptionDraft['values'][number]): boolean {
+  return text === '' && value !== ''
+}
+
+function isRemoved({ name, values, added }: OptionDraft): boolean {
+  return added === '' && (name === '' || (values.length > 0 && values.every(isCleared)))
+}
+
+function checkOptions(options: readonly OptionDraft[], locale: string): Errors {
+  const errors: { [name: string]: string } = {}
+  for (const [column, option] of options.entries()) {
+    if (isRemoved(option)) continue
+    const { name, values, added } = option
+    if (name === '') errors[`option.${column}`] = 'Enter a name, such as Size.'
+    else if (name.length > optionLengthMax) errors[`option.${column}`] = tooLong
+    else if (options.findIndex((other) => other.name === name && !isRemoved(other)) < column)
+      errors[`option.${column}`] = 'Another option has this name.'
+    if (splitValues(added, locale).some(({ length }) => length > optionLengthMax))
+      errors[`values.${column}`] = tooLong
+    const byText = Map.groupBy(values, ({ text }) => text)
+    for (const [index, { value, text }] of values.entries()) {
+      if (text === value || text === '') continue
+      if (text.length > optionLengthMax) errors[`choice.${column}.${index}`] = tooLong
+      else if (byText.get(text)?.length !== 1)
+        errors[`choice.${column}.${index}`] = 'This value exists already.'
+    }
+  }
+  return errors
+}
+
+/** Returns a new variant that is sold like `template`. Its SKU, barcode, image and quantity are left to the merchant. */
+export function createVariant(template: VariantDraft, values: VariantDraft['values']): VariantDraft {
+  const { price, compareAtPrice, weightGrams, taxable, requiresShipping, taxClass } = template
+  return { ...blankVariant, price, compareAtPrice, weightGrams, taxable, requiresShipping, taxClass, values }
+}
+
+/** Renames an option's values, and removes those that were cleared. If all were cleared, the variants stay without one. */
+function renameValues(
+  variants: readonly VariantDraft[],
+  { values }: OptionDraft,
+  column: number,
+): VariantDraft[] {
+  const renamed = new Map(values.map((entry) => [entry.value, isCleared(entry) ? null : entry.text]))
+  const keepsVariants = values.every(isCleared)
+  return variants.flatMap((variant) => {
+    const value = variant.values[column] ?? null
+    const text = value === null ? undefined : renamed.get(value)
+    if (text === undefined || text === value) return variant
+    return text === null && !keepsVariants ? [] : { ...variant, values: variant.values.with(column, text) }
+  })
+}
+
+/** Keeps the first of the variants that an edit has made indistinguishable. */
+function dropRepeated(variants: readonly VariantDraft[]): VariantDraft[] {
+  const groups = Map.groupBy(variants, ({ values }) => toCombinationKey(values))
+  return [...groups.values()].flatMap(
+    (group) => group.find(({ remove }) => remove === '') ?? group.slice(0, 1),
+  )
+}
+
+/**
+ * Combines new values of one option with the combinations of the other options that exist, so a sparse product stays sparse.
+ * Returns null if there would be too many variants.
+ */
+function addValues(
+  variants: VariantDraft[],
+  column: number,
+  added: readonly string[],
+): VariantDraft[] | null {
+  if (added.length === 0) return variants
+  const prefixKey = ({ values }: VariantDraft): string => toCombinationKey(values.slice(0, column))
+  const kept = variants.filter(({ remove }) => remove === '')
+  const templates = new Map(kept.map((one) => [toCombinationKey(one.values.with(column, null)), one]))
+  if (variants.length + templates.size * added.length > variantsMax) return null
+  const groups = Map.groupBy(templates.values(), prefixKey)
+  const lastIndexes = new Map(variants.map((variant, index) => [prefixKey(variant), index]))
+  return variants.flatMap((variant, index) => {
+    const key = prefixKey(variant)
+    const group = lastIndexes.get(key) === index ? (groups.get(key) ?? []) : []
+    const create = (template: VariantDraft, value: string) =>
+      createVariant(template, template.values.with(column, value))
+    return [
+      variant,
+      ...(group.length === 0 ? [] : added.flatMap((value) => group.map((one) => create(one, value)))),
+    ]
+  })
+}
+
+/** Returns the variants without the values that were cleared, and without the options that were removed. */
+function applyRemovals({ options, variants: before }: Draft): VariantDraft[] {
+  const variants = options.reduce(
+    (all, option, column) => (isRemoved(option) ? all : renameValues(all, option, column)),
+    [...before],
+  )
+  const isEmptied = (option: OptionDraft): boolean =>
+    option.values.length > 0 && (isRemoved(option) || option.values.every(isCleared))
+  const narrowed = variants.map((variant) => ({
+    ...variant,
+    values: options.flatMap((option, column) => (isRemoved(option) ? [] : [variant.values[column] ?? null])),
+  }))
+  return options.some(isEmptied) ? dropRepeated(narrowed) : narrowed
+}
+
+/** A draft after an edit, and how many variants the edit added and removed. */
+export type Edited = { readonly draft: Draft; readonly addedCount: number; readonly removedCount: number }
+
+/** Renames, removes and adds options and values. The first value of a new option goes to the existing variants. */
+export function applyOptionEdits(draft: Draft, locale: string): Edited | { readonly errors: Errors } {
+  const errors = checkOptions(draft.options, locale)
+  if (Object.keys(errors).length > 0) return { errors }
+  let variants = applyRemovals(draft)
+  const remainingCount = variants.length
+  const options: OptionDraft[] = []
+  for (const [inputIndex, option] of draft.options.entries()) {
+    if (isRemoved(option)) continue
+    const column = options.length
+    const known = option.values.filter((entry) => !isCleared(entry)).map(({ text }) => text)
+    const used = new Set(variants.flatMap(({ values }) => values[column] ?? []))
+    const typed = splitValues(option.added, locale)
+    const added = typed.filter((value) => !used.has(value))
+    const first = used.size === 0 ? added.shift() : undefined
+    if (first !== undefined)
+      variants = variants.map((one) => ({ ...one, values: one.values.with(column, first) }))
+    const extended = addValues(variants, column, added)
+    const all = [...known, ...new Set([...typed, ...used]).difference(new Set(known))]
+    if (extended === null || all.length > variantsMax)
+      return { errors: { [`values.${inputIndex}`]: tooManyVariants } }
+    variants = extended
+    options.push(toOptionDraft(option.name, all))
+  }
+  const counts = {
+    addedCount: variants.length - remainingCount,
+    removedCount: draft.variants.length - remainingCount,
+  }
+  return { draft: { ...draft, options, variants }, ...counts }
+}
+
+/** Returns the combinations of option values that have no variant, or none if the product could not hold them all. */
+export function findMissingCombinations({ options, variants }: Draft): string[][] {
+  const count = options.reduce((product, { values }) => product * values.length, 1)
+  if (options.length === 0 || count === 0 || count > variantsMax) return []
+  const existing = new Set(variants.map(({ values }) => toCombinationKey(values)))
+  const missing = options
+    .reduce<string[][]>(
+      (all, { values }) => all.flatMap((one) => values.map(({ value }) => [...one, value])),
+      [[]],
+    )
+    .filter((values) => !existing.has(toCombinationKey(values)))
+  return variants.length + missing.length > variantsMax ? [] : missing
+}
+
+/** Appends a variant for each missing combination, priced like one with the same value of the first option. */
+export function addMissingVariants(draft: Draft): Draft {
+  const { variants } = draft
+  const templates = new Map(variants.map((variant) => [variant.values[0], variant]))
+  const added = findMissingCombinations(draft).map((values) =>
+    createVariant(templates.get(values[0]) ?? variants[0] ?? blankVariant, values),
+  )
+  return { ...draft, variants: [...variants, ...added] }
+}
+
+function moveUp<Item>(items: readonly Item[], index: number): readonly Item[] {
+  if (!(index > 0 && index < items.length)) return items
+  return items.toSpliced(index - 1, 2, items[index] as Item, items[index - 1] as Item)
+}
+
+/** Swaps an option with the one before it or, if `index` is given, one of its values. */
+export function moveOptionUp(draft: Draft, column: number, index?: number): Draft {
+  if (index === undefined) {
+    const variants = draft.variants.map((variant) => ({ ...variant, values: moveUp(variant.values, column) }))
+    return { ...draft, options: moveUp(draft.options, column), variants }
+  }
+  const options = draft.options.map((option, own) =>
+    own === column ? { ...option, values: moveUp(option.values, index) } : option,
+  )
+  return { ...draft, options }
+}
+
+/** Marks an option for removal or, if `index` is given, one of its values. */
+export function clearOption(draft: Draft, column: number, index?: number): Draft {
+  const options = draft.options.map((option, own) => {
+    if (own !== column) return option
+    if (index === undefined) return { ...option, name: '', added: '' }
+    return { ...option, values: option.values.map((one, at) => (at === index ? { ...one, text: '' } : one)) }
+  })
+  return { ...draft, options }
+}

@@ -1,0 +1,260 @@
+/** The admin pages of one product. Forms carry the version that they were loaded from, so a concurrent edit is rejected. */
+
+import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { html } from 'hono/html'
+import { diffProducts } from '../../../../../node/shop/catalog/diff.ts'
+import type { Product, ProductFields } from '../../../../../node/shop/catalog/product.ts'
+import { SoukError, isSoukError } from '../../../../../node/util/errors.ts'
+import { formatCount } from '../../../../../node/util/format-count.ts'
+import { handleSchema } from '../../../../../node/util/id-schemas.ts'
+import type { Handle } from '../../../../../node/util/ids.ts'
+import { hasPermission } from '../../../../core/auth/roles.ts'
+import type { AppContext } from '../../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.ts'
+import { pathHandle } from '../../../../core/routes/input.ts'
+import { readForm, seeOther } from '../../../../core/routes/page.ts'
+import { problemKinds } from '../../../../core/routes/problems.ts'
+import { notice, breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
+import { alert, hidden, table } from '../../../../core/ui/components.ts'
+import { toQueryString } from '../../../../core/ui/format.ts'
+import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
+import { productStock } from '../../../stock/admin/summaries.ts'
+import { describeChanges } from '../changes.ts'
+import { productHistory, productHref, findProductVersion } from '../history.ts'
+import { slugify } from './draft.ts'
+import {
+  parseVersion,
+  readEditing,
+  requireProduct,
+  toNewSource,
+  toSource,
+  validateEditing,
+  type Editing,
+} from './editing.ts'
+import { newPath, productForm, type FormContent } from './form.ts'
+import { showErrors } from './paging.ts'
+import { applyPatch } from './patch.ts'
+import { save } from './saving.ts'
+
+const backToList = breadcrumb('/admin/products', 'Products')
+const scripts = ['product-form.js']
+
+function deleteForm({ handle, title, catalogVersion }: Product): Html {
+  return html`<details class="import">
+    <summary role="button" class="secondary outline">Delete</summary>
+    <form method="post" action="${productHref(handle)}/delete">
+      ${hidden({ key: randomUUID(), version: String(catalogVersion) })}
+      <p>This removes the product from the shop. Existing orders are not affected.</p>
+      <button class="secondary">Delete ${title}</button>
+    </form>
+  </details>`
+}
+
+/** A form, and the message and HTTP status of a submission that was not saved. */
+type FormState = FormContent & { readonly message?: Html | string | null; readonly status?: number }
+
+function toStoredState(shop: AppContext, product: Product): FormState {
+  const source = toSource(shop, product)
+  return { source, draft: source.stored }
+}
+
+function savedHref(handle: Handle): string {
+  return `${productHref(handle)}?saved=true`
+}
+
+async function editView(shop: AppContext, product: Product, state: FormState, isSaved = false) {
+  const { handle, title, status, catalogVersion, updatedAt } = product
+  const link = html`<a href="/products/${encodeURIComponent(handle)}">View in shop</a>`
+  const [stock, history] = await Promise.all([
+    productStock(shop, product),
+    productHistory(shop, handle, catalogVersion),
+  ])
+  const duplicateHref = `${newPath}${toQueryString({ from: handle })}`
+  const body = html`${backToList}
+    <header class="page-head">
+      <h1>${title} <span class="badge ${status}">${status}</span></h1>
+      <div class="toolbar">
+        <span
+          >${status === 'active' ? link : ''} <small>updated ${relativeTime(shop, updatedAt)}</small></span
+        >
+        <a role="button" class="needs-write secondary outline" href="${duplicateHref}">Duplicate</a>
+        ${deleteForm(product)}
+      </div>
+    </header>
+    ${isSaved ? notice('Saved.') : ''} ${alert(state.message ?? null)}
+    ${productForm(shop, handle, state, stock)} ${history}`
+  return { title, body, scripts, status: state.status ?? 200 }
+}
+
+function newView(shop: AppContext, state: FormState): View {
+  const body = html`${backToList}
+    <header class="page-head"><h1>New product</h1></header>
+    ${alert(state.message ?? null)} ${productForm(shop, null, state)}`
+  return { title: 'New product', body, scripts, status: state.status ?? 200 }
+}
+
+/** Renders the page of a missing or deleted product, with the history from which staff can restore the product. */
+async function deletedView(shop: AppContext, handle: Handle): Promise<View> {
+  const body = html`${backToList}
+    <h1>${handle} <small>does not exist or was deleted</small></h1>
+    ${await productHistory(shop, handle, null)}`
+  return { title: handle, body, status: 404 }
+}
+
+function toInvalidState({ source, draft }: Editing, errors: Errors): FormState {
+  const message = `Not saved. Correct ${formatCount(Object.keys(errors).length, 'error')} below.`
+  return { source, draft: showErrors(draft, errors), errors, message, status: 400 }
+}
+
+/** Returns the form after a step or an upload, or null if it was submitted for saving. */
+function toReviewState(editing: Editing): FormState | null {
+  const { source, draft, form, errors, summary, remark, needsReview } = editing
+  if (Object.keys(errors).length > 0) return { ...toInvalidState(editing, errors), unapplied: form }
+  return needsReview || remark !== null ? { source, draft, summary, message: remark } : null
+}
+
+/** Returns the form with the catalog's rejection. */
+function toFailedState({ source, draft }: Editing, error: SoukError): FormState {
+  const message = `Not saved. ${describeError(error)}`
+  return { source, draft, message, status: problemKinds[error.code].status }
+}
+
+/** Returns the form after a concurrent edit. It is now relative to the `saved` product, so saving again overwrites that. */
+function toConflictState(
+  shop: AppContext,
+  { draft }: Editing,
+  saved: Product,
+  own: ProductFields,
+): FormState {
+  const rows = describeChanges(shop.i18n, diffProducts(saved, own))
+  const differences =
+    rows.length === 0
+      ? html`<p>The saved product matches this form.</p>`
+      : table('striped', ['Field', 'Saved version', 'Your version'], rows)
+  const message = html`Not saved. Someone else changed this product while you were editing; see the history
+    below. ${differences} Save again to overwrite their changes, or
+    <a href="${productHref(saved.handle)}">discard yours</a>.`
+  return { source: toSource(shop, saved), draft, message, status: 412 }
+}
+
+async function saveProduct(visit: AdminVisit): Promise<Response | View> {
+  const { shop, context } = visit
+  const handle = pathHandle(context)
+  const editing = await readEditing(visit, handle)
+  const show = async (state: FormState) => {
+    await setImmediate()
+    return await editView(shop, requireProduct(shop, handle), state)
+  }
+  const review = toReviewState(editing)
+  if (review !== null) return await show(review)
+  const read = validateEditing(shop, editing)
+  if ('errors' in read) return await show(toInvalidState(editing, read.errors))
+  const { base, version } = editing.source
+  try {
+    await save(visit, editing.form, { op: 'merge', handle, fields: read.fields, ifMatch: version ?? 0 })
+    return seeOther(shop, savedHref(handle))
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    if (error.code !== 'precondition-failed') return await show(toFailedState(editing, error))
+    const own = applyPatch(handle, read.fields, base)
+    return await show(toConflictState(shop, editing, requireProduct(shop, handle), own))
+  }
+}
+
+async function createProduct(visit: AdminVisit): Promise<Response | View> {
+  const { shop } = visit
+  const editing = await readEditing(visit, null)
+  const review = toReviewState(editing)
+  if (review !== null) return newView(shop, review)
+  const { texts } = editing.draft
+  const handle = handleSchema.safeParse(texts.handle || slugify(texts.title)).data ?? null
+  const read = validateEditing(shop, editing)
+  if ('errors' in read || handle === null) {
+    const errors = handle === null ? { handle: 'Use letters, numbers and hyphens, such as linen-shirt.' } : {}
+    return newView(shop, toInvalidState(editing, 'errors' in read ? { ...errors, ...read.errors } : errors))
+  }
+  try {
+    const product = applyPatch(handle, read.fields, editing.source.base)
+    // The catalog assigns the ids, so a duplicate shares none with its original.
+    const variants = product.variants.map(({ id: _id, ...variant }) => variant)
+    await save(visit, editing.form, {
+      op: 'replace',
+      handle,
+      fields: { ...product, variants },
+      ifMatch: 'none',
+    })
+    return seeOther(shop, savedHref(handle))
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    if (error.code !== 'precondition-failed') return newView(shop, toFailedState(editing, error))
+    const errors = { handle: `The handle ${handle} is already in use. Choose a different one.` }
+    const draft = { ...editing.draft, texts: { ...texts, handle } }
+    return newView(shop, toInvalidState({ ...editing, draft }, errors))
+  }
+}
+
+/** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
+async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
+  const conflict = 'Someone else changed this product. Review their changes first.'
+  const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
+  const { status } = problemKinds[error.code]
+  return await editView(shop, product, { ...toStoredState(shop, product), message, status })
+}
+
+async function deleteProduct(visit: AdminVisit): Promise<Response | View> {
+  const { shop, context } = visit
+  const handle = pathHandle(context)
+  const form = await readForm(context)
+  try {
+    await save(visit, form, { op: 'delete', handle, ifMatch: parseVersion(form['version']) })
+    return seeOther(shop, '/admin/products')
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    return await failedActionView(shop, requireProduct(shop, handle), 'Not deleted.', error)
+  }
+}
+
+/** Restores an earlier version as a new change, so the history is preserved. */
+async function restoreVersion(visit: AdminVisit): Promise<Response | View> {
+  const { shop, context } = visit
+  const handle = pathHandle(context)
+  const form = await readForm(context)
+  const earlier = findProductVersion(shop, handle, parseVersion(form['to']))
+  if (earlier === null) throw new SoukError('not-found', 'this version of the product is no longer available')
+  const { handle: _handle, catalogVersion: _version, updatedAt: _updatedAt, ...fields } = earlier
+  const ifMatch = form['version'] === undefined ? 'none' : parseVersion(form['version'])
+  try {
+    await save(visit, form, { op: 'replace', handle, fields: fields satisfies ProductFields, ifMatch })
+    return seeOther(shop, productHref(handle))
+  } catch (error) {
+    const product = shop.node.catalog.product(handle)
+    if (product === null || !isSoukError(error)) throw error
+    return await failedActionView(shop, product, 'Not restored.', error)
+  }
+}
+
+async function showProduct({ shop, context, staff }: AdminVisit): Promise<View> {
+  const handle = pathHandle(context)
+  const product = shop.node.catalog.product(handle)
+  if (product === null) return await deletedView(shop, handle)
+  const { source, draft } = toStoredState(shop, product)
+  const page = context.req.query('page')
+  const shown = page === undefined ? draft : { ...draft, page: Number(page) }
+  const state = { source, draft: shown, canWrite: hasPermission(staff, 'catalog:write') }
+  return await editView(shop, product, state, context.req.query('saved') === 'true')
+}
+
+/** The admin pages that create, duplicate, edit, delete and restore a product. */
+export const productPages = [
+  adminPage('catalog:write').get(newPath, ({ shop, context }) => {
+    const source = toNewSource(shop, context.req.query('from'))
+    return newView(shop, { source, draft: source.stored })
+  }),
+  adminPage('catalog:write').post(newPath, createProduct),
+  adminPage('catalog:read').get('/admin/products/:handle', showProduct),
+  adminPage('catalog:write').post('/admin/products/:handle', saveProduct),
+  adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
+  adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),
+]

@@ -1,0 +1,203 @@
+/** Validates a draft, and converts it to a product change that names only what was edited. */
+
+import { randomUUID } from 'node:crypto'
+import type { z } from 'zod'
+import { mergeFields } from '../../../../../node/shop/catalog/merge.ts'
+import type { ProductFields, ProductPatch } from '../../../../../node/shop/catalog/product.ts'
+import {
+  variantSchema,
+  variantTitle,
+  variantsMax,
+  type VariantPatch,
+} from '../../../../../node/shop/catalog/variant.ts'
+import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
+import { priceAmountMax } from '../../../../../node/util/money.ts'
+import { invalidRequest } from '../../../../core/routes/input.ts'
+import { productPatchBody } from '../../../../core/routes/request-schemas.ts'
+import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import {
+  formatAmount,
+  readAmount,
+  readDecimal,
+  type AmountFormat,
+} from '../../../../core/ui/forms/numbers.ts'
+import { plainTextToHtml } from '../../../../core/ui/markdown.ts'
+import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
+import { readMeasurement } from './measurement.ts'
+import { optionLengthMax, tooManyVariants } from './option-edits.ts'
+
+/** What a conversion reads, and the errors that it collects by input name. */
+type Conversion = {
+  readonly draft: Draft
+  readonly stored: Draft | null
+  readonly currency: AmountFormat
+  readonly errors: { [name: string]: string }
+}
+
+/** Completes the message of `readAmount`. */
+export function describePriceError(message: string, { locale, digits }: AmountFormat): string {
+  return `${message}. Use a format such as ${formatAmount(12_999, locale, digits)}.`
+}
+
+function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): string {
+  if (issue?.code === 'too_big') return `This exceeds the maximum of ${issue.maximum.toLocaleString('en')}.`
+  if (name === 'title') return 'Enter a title.'
+  if (name === 'weightGrams') return 'Enter a whole number of grams, such as 250.'
+  return name === 'status' ? 'Select a status.' : `Invalid value: ${issue?.message}.`
+}
+
+function convertTexts({ draft: { texts, images }, stored, errors }: Conversion): ProductPatch {
+  const { handle: _handle, ...given } = texts
+  const tags = texts.tags.split(',').flatMap((tag) => tag.trim() || [])
+  const values = { ...given, description: plainTextToHtml(texts.description), tags, images }
+  const edited = Object.entries(values).filter(([name]) =>
+    name === 'images'
+      ? JSON.stringify(images) !== JSON.stringify(stored?.images)
+      : given[name as keyof typeof given] !== stored?.texts[name as keyof typeof given],
+  )
+  const parsed = productPatchBody.safeParse(Object.fromEntries(edited))
+  for (const issue of parsed.error?.issues ?? []) {
+    const name = String(issue.path[0])
+    errors[name] ??= describeIssue(name, issue)
+  }
+  return (parsed.data ?? {}) as ProductPatch
+}
+
+/** Returns the attributes of a variant that differ from `before`, or all of them for a new variant. */
+function convertAttributes(
+  { currency, errors }: Conversion,
+  [index, variant]: [number, VariantDraft],
+  before: VariantDraft | undefined,
+): VariantPatch {
+  const patch: { [name: string]: unknown } = {}
+  const isEdited = (name: keyof VariantDraft): boolean => variant[name] !== before?.[name]
+  for (const name of (['price', 'compareAtPrice'] as const).filter(isEdited)) {
+    const amount = readAmount(variant[name], currency.locale, currency.digits)
+    const input = `${name}.${index}`
+    if (variant[name] === '' && name === 'price') errors[input] = 'Enter a price.'
+    else if (variant[name] === '') patch[name] = null
+    else if (typeof amount === 'string') errors[input] = describePriceError(amount, currency)
+    else if (amount <= priceAmountMax) patch[name] = { amount, currency: currency.code }
+    else
+      errors[input] =
+        `This exceeds the maximum of ${formatAmount(priceAmountMax, currency.locale, currency.digits)}.`
+  }
+  for (const name of (['sku', 'barcode', 'image', 'weightGrams', 'taxClass'] as const).filter(isEdited)) {
+    const text = name === 'weightGrams' ? readDecimal(variant[name], currency.locale) : variant[name]
+    const value = name === 'weightGrams' && /^\d{1,15}$/.test(text) ? Number(text) : text || null
+    const { error } = variantSchema.shape[name].safeParse(value)
+    if (error === undefined) patch[name] = value
+    else errors[`${name}.${index}`] = describeIssue(name, error.issues[0])
+  }
+  for (const name of (['taxable', 'requiresShipping'] as const).filter(isEdited))
+    patch[name] = variant[name] !== ''
+  if (isEdited('quantity') || isEdited('reference')) {
+    const read = readMeasurement(variant, currency.locale)
+    if (read !== null && 'input' in read) errors[`${read.input}.${index}`] = read.message
+    else if (read === null && variant.reference !== (before?.reference ?? '') && variant.reference !== '')
+      errors[`quantity.${index}`] = 'Enter the total quantity, such as 250 g.'
+    else patch['unitPriceMeasurement'] = read
+  }
+  return patch
+}
+
+function toOptionValues({ options }: Draft, { values }: VariantDraft): [string, string][] {
+  return options.flatMap(({ name }, column): [string, string][] => {
+    const value = values[column] ?? null
+    return value === null ? [] : [[name, value]]
+  })
+}
+
+function convertVariant(
+  conversion: Conversion,
+  row: [number, VariantDraft],
+  before?: VariantDraft,
+): VariantPatch {
+  const { draft, stored, errors } = conversion
+  const [index, variant] = row
+  const patch = convertAttributes(conversion, row, before)
+  if (variant.id !== null) patch.id = variant.id
+  const entries = toOptionValues(draft, variant)
+  const earlier = stored === null || before === undefined ? null : toOptionValues(stored, before)
+  if (variant.name === before?.name && JSON.stringify(entries) === JSON.stringify(earlier)) return patch
+  for (const [column, value] of variant.values.entries())
+    if (value !== null && value.length > optionLengthMax)
+      errors[`value.${index}.${column}`] = `This exceeds the maximum of ${optionLengthMax}.`
+  if (before === undefined && entries.length === 0 && draft.options.length > 0)
+    errors[`value.${index}.0`] = 'Enter a value.'
+  const options = Object.fromEntries(entries)
+  const title = variant.name || variantTitle(options)
+  const { error } = variantSchema.shape.title.safeParse(title)
+  if (error !== undefined) errors[`name.${index}`] = describeIssue('name', error.issues[0])
+  return { ...patch, options, title }
+}
+
+/** Reports variants between which a shopper could not choose, unless they were stored that way. */
+function checkCombinations(
+  { errors }: Conversion,
+  rows: readonly [number, VariantDraft][],
+  storedById: ReadonlyMap<VariantId | null, VariantDraft>,
+): void {
+  const storedKey = ([index, { id }]: [number, VariantDraft]): string | number => {
+    const before = storedById.get(id)
+    return before === undefined ? index : toCombinationKey(before.values)
+  }
+  const withValues = rows.filter(([, { values }]) => values.some((value) => value !== null))
+  for (const group of Map.groupBy(withValues, ([, { values }]) => toCombinationKey(values)).values()) {
+    if (group.length === 1) continue
+    const original = group.find((row) => storedKey(row) === toCombinationKey(row[1].values)) ?? group[0]
+    for (const row of group)
+      if (original !== undefined && storedKey(row) !== storedKey(original))
+        errors[`value.${row[0]}.0`] = 'Another variant has the same option values.'
+  }
+}
+
+/** Returns the options without the values that lost their last variant. A value that never had one stays. */
+function convertOptions({ draft, stored, errors }: Conversion): ProductFields['options'] {
+  const collect = (variants: readonly VariantDraft[], column: number) =>
+    new Set(variants.map(({ values }) => values[column]))
+  const kept = draft.variants.filter(({ remove }) => remove === '')
+  return draft.options.flatMap(({ name, values: all }, column) => {
+    const storedColumn = stored?.options.findIndex((option) => option.name === name) ?? -1
+    const lost = collect(draft.variants, column)
+      .union(collect(stored?.variants ?? [], storedColumn))
+      .difference(collect(kept, column))
+    const values = all
+      .map(({ value }) => value)
+      .filter((value) => !lost.has(value) && value.length <= optionLengthMax)
+    if (all.length > 0) return values.length === 0 ? [] : { name, values }
+    if (storedColumn === -1) errors[`values.${column}`] = 'Enter at least one value.'
+    return { name, values }
+  })
+}
+
+/**
+ * Converts a draft without pending option edits to a patch of the `stored` draft, which is null for a new product. Only
+ * edited inputs are validated and converted, so everything else stays exactly as it is.
+ */
+export function toPatch(
+  draft: Draft,
+  stored: Draft | null,
+  currency: AmountFormat,
+): { readonly fields: ProductPatch } | { readonly errors: Errors } {
+  const conversion: Conversion = { draft, stored, currency, errors: {} }
+  const { errors } = conversion
+  const storedById = new Map(stored?.variants.map((variant) => [variant.id, variant]))
+  const rows = [...draft.variants.entries()].filter(([, { remove }]) => remove === '')
+  const fields = {
+    ...convertTexts(conversion),
+    options: convertOptions(conversion),
+    variants: rows.map((row) => convertVariant(conversion, row, storedById.get(row[1].id))),
+  }
+  checkCombinations(conversion, rows, storedById)
+  if (rows.length === 0) errors['variants'] = 'A product needs at least one variant.'
+  if (rows.length > variantsMax) errors['variants'] = tooManyVariants
+  return Object.keys(errors).length === 0 ? { fields } : { errors }
+}
+
+/** Returns the product that a patch would make of `base`. New variants get temporary ids. @throws `invalid-request` */
+export function applyPatch(handle: Handle, fields: ProductPatch, base: ProductFields | null): ProductFields {
+  const merged = mergeFields({ op: 'merge', handle, fields }, base, () => randomUUID() as VariantId)
+  if ('reason' in merged) throw invalidRequest(merged.reason)
+  return merged.fields
+}

@@ -1,0 +1,94 @@
+/** The edits that the product form makes on the server without saving. The button's value arrives as `step`. */
+
+import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
+import { formatCount } from '../../../../../node/util/format-count.ts'
+import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
+import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import { parseTaxClassChoice } from '../tax-classes.ts'
+import { blankVariant, type Draft } from './draft.ts'
+import {
+  addMissingVariants,
+  applyOptionEdits,
+  clearOption,
+  createVariant,
+  moveOptionUp,
+} from './option-edits.ts'
+import { findMatchingRows, showVariant } from './paging.ts'
+import { describePriceError } from './patch.ts'
+import { filterLengthMax, keepImage, readImageChoice } from './submission.ts'
+
+/** A draft after the requested edits. */
+export type StepResult = {
+  readonly draft: Draft
+  readonly errors: Errors
+  /** What changed among the variants, for the merchant to review. */
+  readonly summary: string
+  /** True if the form must be shown again instead of being saved. */
+  readonly needsReview: boolean
+}
+
+function applyOptionButton(draft: Draft, step: string): Draft {
+  const [, verb, column, index] = /^(up|remove)\.(\d+)(?:\.(\d+))?$/.exec(step) ?? []
+  if (verb === undefined) return draft
+  const edit = verb === 'up' ? moveOptionUp : clearOption
+  return edit(draft, Number(column), index === undefined ? undefined : Number(index))
+}
+
+/** Sets the price, image and tax class of all variants that match the filter. Returns null if the form asks for none. */
+function editMatching(draft: Draft, form: FormValues): Draft | null {
+  const price = (form['all.price'] ?? '').trim()
+  const hasImage = (form['all.image'] ?? keepImage) !== keepImage
+  const taxClass = parseTaxClassChoice(form['all.taxClass'])
+  if (price === '' && !hasImage && taxClass === null) return null
+  const edit = {
+    ...(price === '' ? {} : { price }),
+    ...(hasImage ? { image: readImageChoice(form, 'all.image', '', draft.images) } : {}),
+    ...(taxClass === null ? {} : { taxClass }),
+  }
+  const matching = new Set(findMatchingRows(draft).map(([index]) => index))
+  const variants = draft.variants.map((one, index) => (matching.has(index) ? { ...one, ...edit } : one))
+  return { ...draft, variants }
+}
+
+function applyVariantButton(draft: Draft, step: string): Draft {
+  const { variants, options } = draft
+  if (step.startsWith('page.')) return { ...draft, page: Number(step.slice('page.'.length)) }
+  if (step === 'fill') return showVariant(addMissingVariants(draft), variants.length)
+  if (step !== 'add' || variants.length >= variantsMax) return draft
+  const added = createVariant(
+    variants.at(-1) ?? blankVariant,
+    options.map(() => null),
+  )
+  return showVariant({ ...draft, variants: [...variants, added] }, variants.length)
+}
+
+/**
+ * Applies the edits of options, the edit of all matching variants, the filter and the button that was pressed. Variants
+ * that these add, remove or change are never saved unseen, even if the button was "Save".
+ */
+export function applySteps(submitted: Draft, form: FormValues, currency: AmountFormat): StepResult {
+  const step = form['step'] ?? ''
+  const price = (form['all.price'] ?? '').trim()
+  const amount = price === '' ? 0 : readAmount(price, currency.locale, currency.digits)
+  const failed = (errors: Errors) => ({ draft: submitted, errors, summary: '', needsReview: true })
+  if (typeof amount === 'string') return failed({ 'all.price': describePriceError(amount, currency) })
+  const changed = editMatching(submitted, form)
+  const edited = applyOptionEdits(applyOptionButton(changed ?? submitted, step), currency.locale)
+  if ('errors' in edited) {
+    // The form is shown again as it was submitted, so the errors must name its inputs from before the button moved any.
+    const unmoved = applyOptionEdits(submitted, currency.locale)
+    return failed('errors' in unmoved ? unmoved.errors : edited.errors)
+  }
+  const filter = (form['filter'] ?? submitted.filter).trim().slice(0, filterLengthMax).toWellFormed()
+  const isFiltered = filter !== submitted.filter
+  const draft = applyVariantButton(isFiltered ? { ...edited.draft, filter, page: 1 } : edited.draft, step)
+  const counts = {
+    added: edited.addedCount + draft.variants.length - edited.draft.variants.length,
+    removed: edited.removedCount,
+    changed: changed === null ? 0 : findMatchingRows(submitted).length,
+  }
+  const summary = Object.entries(counts)
+    .flatMap(([verb, count]) => (count === 0 ? [] : `${formatCount(count, 'variant')} ${verb}.`))
+    .join(' ')
+  return { draft, errors: {}, summary, needsReview: step !== '' || summary !== '' || isFiltered }
+}

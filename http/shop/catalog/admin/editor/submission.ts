@@ -1,0 +1,155 @@
+/**
+ * Rebuilds a draft from a submitted form. The hidden input `state` lists the options and all variants as they were rendered,
+ * each variant as its id and its differences from the stored one. The visible inputs are applied on top of that.
+ */
+
+import { z } from 'zod'
+import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
+import { omitUndefined, text, variantIdSchema } from '../../../../../node/util/id-schemas.ts'
+import { tryParseJson } from '../../../../../node/util/json.ts'
+import { check } from '../../../../core/routes/input.ts'
+import type { FormValues } from '../../../../core/ui/forms/fields.ts'
+import { moveToPositions, readText } from '../../../../core/ui/forms/form-input.ts'
+import { readImages, type Image } from '../../../images/admin/fields.ts'
+import {
+  blankVariant,
+  optionsMax,
+  toCombinationKey,
+  toOptionDraft,
+  variantInputs,
+  type Draft,
+  type OptionDraft,
+  type ProductTexts,
+  type VariantDraft,
+  type VariantTexts,
+} from './draft.ts'
+
+/** The longest filter. */
+export const filterLengthMax = 100
+/** The choice of an image input that leaves the image as it is. */
+export const keepImage = 'keep'
+
+const textsShape = Object.fromEntries(variantInputs.map((name) => [name, text()])) as {
+  [name in keyof VariantTexts]: ReturnType<typeof text>
+}
+const entrySchema = z
+  .object({ ...textsShape, id: variantIdSchema, values: z.array(text().nullable()).max(optionsMax) })
+  .partial()
+const stateSchema = z.object({
+  options: z.array(z.object({ name: text(), values: z.array(text()).max(2 * variantsMax) })).max(optionsMax),
+  variants: z.array(entrySchema).max(variantsMax + 1),
+  filter: text().max(filterLengthMax),
+  page: z.int(),
+})
+
+/** Returns the value of the input `state`. `stored` is the unedited draft. */
+export function encodeState(draft: Draft, stored: Draft): string {
+  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
+  const variants = draft.variants.map((variant) => {
+    const base = byId.get(variant.id) ?? blankVariant
+    const entry: z.infer<typeof entrySchema> = variant.id === null ? {} : { id: variant.id }
+    for (const name of variantInputs) if (variant[name] !== base[name]) entry[name] = variant[name]
+    if (toCombinationKey(variant.values) !== toCombinationKey(base.values)) entry.values = [...variant.values]
+    return entry
+  })
+  const options = draft.options.map(({ name, values }) => ({
+    name,
+    values: values.map(({ value }) => value),
+  }))
+  return JSON.stringify({ options, variants, filter: draft.filter, page: draft.page })
+}
+
+function decodeState(state: string | undefined, stored: Draft): Draft {
+  if (state === undefined) return stored
+  const { options, variants, ...view } = check(stateSchema, tryParseJson(state), 'form: state')
+  const byId = new Map(stored.variants.map((variant) => [variant.id, variant]))
+  return {
+    ...stored,
+    ...view,
+    options: options.map(({ name, values }) => toOptionDraft(name, values)),
+    variants: variants.map((entry) => ({
+      ...(byId.get(entry.id ?? null) ?? blankVariant),
+      ...omitUndefined(entry),
+    })),
+  }
+}
+
+function readOptions(form: FormValues, rendered: readonly OptionDraft[]): OptionDraft[] {
+  const options = Array.from({ length: optionsMax }, (_, column): OptionDraft => {
+    const { name = '', values = [] } = rendered[column] ?? {}
+    return {
+      name: readText(form[`option.${column}`], name),
+      values: values.map(({ value }, index) => ({
+        value,
+        text: readText(form[`choice.${column}.${index}`], value),
+      })),
+      added: readText(form[`values.${column}`], ''),
+    }
+  })
+  const last = options.findLastIndex(({ name, added }) => name !== '' || added !== '')
+  return options.slice(0, Math.max(rendered.length, last + 1))
+}
+
+/** Returns the URL that an image input selects. Its choices are the indexes of the form's images. */
+export function readImageChoice(
+  form: FormValues,
+  name: string,
+  rendered: string,
+  images: readonly Image[],
+): string {
+  const choice = form[name] ?? keepImage
+  if (choice === keepImage) return rendered
+  const src = readText(form[`picture.${choice}.src`] ?? '', rendered)
+  return src === rendered || images.some((image) => image.src === src) ? src : ''
+}
+
+function readVariant(form: FormValues, index: number, rendered: VariantDraft, draft: Draft): VariantDraft {
+  const values = draft.options.map((_, column) => {
+    const before = rendered.values[column] ?? null
+    const value = readText(form[`value.${index}.${column}`], before ?? '')
+    return value === (before ?? '') ? before : value || null
+  })
+  const variant = { ...rendered, values }
+  for (const name of [
+    'name',
+    'sku',
+    'price',
+    'compareAtPrice',
+    'barcode',
+    'weightGrams',
+    'taxClass',
+    'quantity',
+    'reference',
+  ] as const)
+    variant[name] = readText(form[`${name}.${index}`], rendered[name])
+  // Browsers omit unchecked boxes, so another input tells whether the variant was on the page.
+  if (form[`position.${index}`] !== undefined)
+    for (const name of ['taxable', 'requiresShipping', 'remove'] as const)
+      variant[name] = form[`${name}.${index}`] ?? ''
+  variant.image = readImageChoice(form, `image.${index}`, rendered.image, draft.images)
+  return variant
+}
+
+function readVariants(form: FormValues, draft: Draft, removedImages: ReadonlySet<string>): VariantDraft[] {
+  const variants = draft.variants
+    .map((variant, index) => readVariant(form, index, variant, draft))
+    .map((variant) => (removedImages.has(variant.image) ? { ...variant, image: '' } : variant))
+  return moveToPositions(variants, (index) => form[`position.${index}`])
+}
+
+/**
+ * Returns the draft that a form holds. An input that is absent or untouched keeps
+ * its exact stored text. `uploaded` are images to append. @throws `invalid-request`
+ */
+export function readSubmission(form: FormValues, stored: Draft, uploaded: readonly Image[]): Draft {
+  const rendered = decodeState(form['state'], stored)
+  const { images, removed } = readImages(form, stored.images)
+  const texts = Object.entries(stored.texts).map(([name, before]) => [name, readText(form[name], before)])
+  const draft = {
+    ...rendered,
+    texts: Object.fromEntries(texts) as ProductTexts,
+    images: [...images, ...uploaded],
+    options: readOptions(form, rendered.options),
+  }
+  return { ...draft, variants: readVariants(form, draft, removed) }
+}

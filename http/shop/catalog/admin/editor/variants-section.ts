@@ -1,0 +1,233 @@
+import { html, raw } from 'hono/html'
+import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
+import { formatCount } from '../../../../../node/util/format-count.ts'
+import { priceAmountMax } from '../../../../../node/util/money.ts'
+import { notice } from '../../../../core/ui/admin-components.ts'
+import { hidden } from '../../../../core/ui/components.ts'
+import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
+import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
+import type { I18n } from '../../../../core/ui/i18n/messages.ts'
+import { productImage } from '../../../../core/ui/image.ts'
+import type { Html } from '../../../../core/ui/layouts/layout.ts'
+import { formatUnitPrice } from '../../storefront/price-notes.ts'
+import { listTaxClassChoices } from '../tax-classes.ts'
+import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
+import { errorHtml, selectField, stepButton, textField } from './inputs.ts'
+import { readMeasurement } from './measurement.ts'
+import { findMissingCombinations } from './option-edits.ts'
+import { pageLength, type Row, type VariantPage } from './paging.ts'
+import { filterLengthMax, keepImage } from './submission.ts'
+
+/** With more variants than this, the form offers a filter. */
+const unfilteredMax = 10
+/** The longest alt text or file name in the choices of an image input. */
+const imageNameLengthMax = 30
+
+type Section = VariantPage & {
+  readonly draft: Draft
+  readonly errors: Errors
+  readonly action: string
+  readonly currency: AmountFormat
+  /** Formats unit prices as the storefront does. */
+  readonly i18n: I18n
+  /** The tax classes that the shop's tax rates name. */
+  readonly taxClasses: readonly string[]
+  readonly summary: string
+  /** The submitted inputs, if they could not be applied. */
+  readonly unapplied: FormValues
+  /** False for staff who can't submit the form, and therefore turn its pages with links. */
+  readonly canWrite: boolean
+}
+
+/** What all rows share. */
+type List = Section & {
+  readonly imageChoices: readonly (readonly [string, string])[]
+  readonly bySku: ReadonlyMap<string, readonly VariantDraft[]>
+}
+
+function toImageChoices({ images }: Draft): [string, string][] {
+  const choices = images.map(({ src, alt }, index): [string, string] => {
+    const name = alt || (src.startsWith('/pictures/') ? '' : (src.split('?')[0]?.split('/').at(-1) ?? ''))
+    const short = name.slice(0, imageNameLengthMax).toWellFormed()
+    return [String(index), `Image ${index + 1}${short === '' ? '' : `: ${short}`}`]
+  })
+  return [['', 'No image'], ...choices]
+}
+
+function imageField({ draft, errors, imageChoices }: List, [index, { image }]: Row): Html {
+  const position = draft.images.findIndex(({ src }) => src === image)
+  const isOther = image !== '' && position === -1
+  const value = isOther ? keepImage : image === '' ? '' : String(position)
+  const choices = isOther ? [...imageChoices, [keepImage, 'Its own image'] as const] : imageChoices
+  return selectField(errors, { name: `image.${index}`, label: 'Image', value }, choices)
+}
+
+/** Renders the choice of tax class, unless there is only the standard one. */
+function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row): Html | '' {
+  const choices = taxClasses.map((name) => [name, name] as const)
+  const hasNoRate = taxClass !== '' && !taxClasses.includes(taxClass)
+  if (hasNoRate) choices.push([taxClass, taxClass])
+  if (choices.length === 0) return ''
+  const hint = hasNoRate ? 'No tax rate has this class, so the standard rate applies.' : ''
+  const input = { name: `taxClass.${index}`, label: 'Tax class', value: taxClass, hint }
+  return selectField(errors, input, [['', 'Standard'], ...choices])
+}
+
+function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string): Html {
+  const attributes = raw(
+    `name="${name}.${index}" value="${checked}"${variant[name] === '' ? '' : ' checked'}`,
+  )
+  return html`<label><input type="checkbox" ${attributes} /> ${label}</label>`
+}
+
+function getCompareAtHint({ price, compareAtPrice }: VariantDraft, { locale, digits }: AmountFormat): string {
+  const [now, former] = [readAmount(price, locale, digits), readAmount(compareAtPrice, locale, digits)]
+  const isHidden = typeof now === 'number' && typeof former === 'number' && former <= now
+  return isHidden ? 'Shown only if above the price.' : ''
+}
+
+function getUnitPriceHint(variant: VariantDraft, { currency, i18n }: List): string {
+  const measurement = readMeasurement(variant, currency.locale)
+  if (measurement === null || 'input' in measurement) return ''
+  const amount = readAmount(variant.price, currency.locale, currency.digits)
+  if (typeof amount === 'string' || amount > priceAmountMax) return ''
+  return formatUnitPrice(i18n, { amount, currency: currency.code }, measurement)
+}
+
+function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
+  const { draft, errors } = list
+  const [index, variant] = row
+  const text = (name: keyof VariantTexts, label: string, more = '', hint = ''): Html =>
+    textField(errors, { name: `${name}.${index}`, label, value: variant[name], more, hint })
+  const values = draft.options.map(({ name, values: known }, column) =>
+    textField(errors, {
+      name: `value.${index}.${column}`,
+      label: name,
+      value: variant.values[column] ?? '',
+      more: known.length === 0 ? '' : `list="known-${column}"`,
+    }),
+  )
+  const position = { name: `position.${index}`, label: 'Position', value: String(index + 1) }
+  const fields = [
+    ...values,
+    isOnly && variant.image === '' ? '' : imageField(list, row),
+    text('barcode', 'Barcode'),
+    text('weightGrams', 'Weight in grams', 'inputmode="numeric"'),
+    text('quantity', 'Total quantity', '', 'Shows a unit price. For example 250 g, 750 ml or 6 items.'),
+    text('reference', 'Unit price per', '', 'For example 1 kg or 100 ml. Leave empty for the usual unit.'),
+    taxClassField(list, row),
+    isOnly && variant.name === '' ? '' : text('name', 'Custom name'),
+    isOnly
+      ? hidden({ [position.name]: '1' })
+      : textField(errors, { ...position, more: 'inputmode="numeric"' }),
+  ]
+  const boxes = [
+    checkbox(row, 'taxable', 'Charge tax'),
+    checkbox(row, 'requiresShipping', 'Requires shipping'),
+    isOnly ? '' : checkbox(row, 'remove', 'Remove this variant'),
+  ]
+  return html`<div class="variant-fields">${fields}</div>
+    <div class="checks">${boxes}</div>`
+}
+
+function needsDetails({ errors, draft }: List, [index, { id, values, remove }]: Row): boolean {
+  const inputs = ['name', 'image', 'barcode', 'weightGrams', 'quantity', 'reference', 'taxClass'].map(
+    (name) => `${name}.${index}`,
+  )
+  const valueInputs = draft.options.map((_, column) => `value.${index}.${column}`)
+  const isBlank = id === null && values.every((value) => value === null)
+  return isBlank || remove !== '' || [...inputs, ...valueInputs].some((name) => name in errors)
+}
+
+function rowHtml(list: List, row: Row): Html {
+  const { draft, errors, currency, bySku } = list
+  const [index, variant] = row
+  const isOnly = draft.variants.length === 1 && draft.options.length === 0 && variant.remove === ''
+  const text = (name: keyof VariantTexts, label: string, more: string, hint = ''): Html =>
+    textField(errors, { name: `${name}.${index}`, label, value: variant[name], more, hint })
+  const skuCount = variant.sku === '' ? 0 : (bySku.get(variant.sku)?.length ?? 0)
+  const amount = 'inputmode="decimal" class="amount"'
+  const main = [
+    text('price', `Price in ${currency.code}`, amount, getUnitPriceHint(variant, list)),
+    text('compareAtPrice', 'Compare-at price', amount, getCompareAtHint(variant, currency)),
+    text('sku', 'SKU', '', skuCount < 2 ? '' : `Used by ${formatCount(skuCount, 'variant')}.`),
+  ]
+  const details = detailsHtml(list, row, isOnly)
+  if (isOnly)
+    return html`<div class="only-variant">
+      <div class="variant-fields">${main}</div>
+      ${details}
+    </div>`
+  const name = nameVariant(variant)
+  return html`<fieldset class="variant-row" aria-label="${name}">
+    <div class="variant-name">${productImage(variant.image, '', 'thumbnail')}<strong>${name}</strong></div>
+    ${main}
+    <details ${needsDetails(list, row) ? 'open' : ''}>
+      <summary aria-label="More about ${name}">More</summary>
+      ${details}
+    </details>
+  </fieldset>`
+}
+
+function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
+  const target = `${action}#variants`
+  const filter = { name: 'filter', label: 'Find variants', value: draft.filter }
+  const more = `type="search" maxlength="${filterLengthMax}" placeholder="Option value, SKU or barcode"`
+  const finder = html`<div class="variant-tools">
+    ${textField(errors, { ...filter, more })} ${stepButton(target, 'update', 'Find')}
+  </div>`
+  const price = { name: 'all.price', label: 'New price', value: unapplied['all.price'] ?? '' }
+  const image = { name: 'all.image', label: 'New image', value: unapplied['all.image'] ?? keepImage }
+  const taxClass = { name: 'all.taxClass', label: 'New tax class', value: unapplied['all.taxClass'] ?? '' }
+  const taxChoices = listTaxClassChoices(taxClasses)
+  return html`${draft.variants.length > unfilteredMax || draft.filter !== '' ? finder : ''}
+    <details ${price.value !== '' || image.value !== keepImage || taxClass.value !== '' ? 'open' : ''}>
+      <summary>
+        Edit all ${formatCount(matchesCount, draft.filter === '' ? 'variant' : 'matching variant')}
+      </summary>
+      <div class="variant-tools">
+        ${textField(errors, { ...price, more: 'inputmode="decimal"' })}
+        ${selectField(errors, image, [[keepImage, 'Unchanged'], ...imageChoices])}
+        ${taxChoices.length === 0 ? '' : selectField(errors, taxClass, [['', 'Unchanged'], ...taxChoices])}
+        ${stepButton(target, 'update', 'Apply')}
+      </div>
+    </details>`
+}
+
+function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: Section): Html | '' {
+  if (pagesCount === 1) return ''
+  const turn = (to: number, text: string): Html | '' => {
+    if (to < 1 || to > pagesCount) return ''
+    const link = html`<a href="${action}?page=${to}#variants">${text}</a>`
+    return canWrite ? stepButton(`${action}#variants`, `page.${to}`, text) : link
+  }
+  const first = (page - 1) * pageLength
+  const range = `${first + 1}–${first + rows.length} of ${matchesCount.toLocaleString('en')}`
+  return html`<div class="buttons">
+    ${turn(page - 1, 'Previous')} ${turn(page + 1, 'Next')}
+    <small>${range}. Save applies your changes on all pages.</small>
+  </div>`
+}
+
+/** Renders one page of variants: price and SKU in a row, and the other attributes on request. */
+export function variantsSection(section: Section): Html {
+  const { draft, errors, action, rows, summary } = section
+  const bySku = Map.groupBy(draft.variants, ({ sku }) => sku)
+  const list = { ...section, imageChoices: toImageChoices(draft), bySku }
+  const count = draft.variants.length
+  const isSimple = count === 1 && draft.options.length === 0
+  const missingCount = findMissingCombinations(draft).length
+  const target = `${action}#variants`
+  const buttons = html`<div class="buttons">
+    ${count < variantsMax ? stepButton(target, 'add', 'Add variant') : ''}
+    ${missingCount === 0 ? '' : stepButton(target, 'fill', `Add ${formatCount(missingCount, 'missing combination')}`)}
+  </div>`
+  return html`<section class="box" id="variants">
+    <h2>${isSimple ? 'Price and details' : html`Variants <small>${count.toLocaleString('en')}</small>`}</h2>
+    ${summary === '' ? '' : notice(`${summary} Not saved yet: review the variants, then save.`)}
+    ${errorHtml(errors, 'variants')} ${count > 1 ? toolsHtml(list) : ''}
+    <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
+    ${rows.length === 0 ? html`<p class="empty-state">No variants found.</p>` : ''} ${pagerHtml(section)}
+    ${isSimple ? '' : buttons}
+  </section>`
+}

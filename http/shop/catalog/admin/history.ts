@@ -1,0 +1,103 @@
+/** The product change history: its admin pages, and the buttons that restore a version. */
+
+import { randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { html } from 'hono/html'
+import type { CatalogHistoryEntry, Product } from '../../../../node/shop/catalog/product.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { nonEmptyQuery, adminPage } from '../../../core/routes/admin-page.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
+import { historyQuery } from '../../../core/routes/request-schemas.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { changeHtml } from './changes.ts'
+
+/** The number of history entries below the product form. */
+const recentEntriesMax = 10
+
+/** Returns the path of a product's admin page. */
+export function productHref(handle: string): string {
+  return `/admin/products/${encodeURIComponent(handle)}`
+}
+
+function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
+  return html`${by}<small>${relativeTime(shop, at)}</small>`
+}
+
+function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
+  if (items.length === 0) return html`<p class="empty-state">No changes recorded.</p>`
+  const rows = items.map((entry) => [
+    authorHtml(shop, entry),
+    html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
+    changeHtml(shop.i18n, entry.change, entry.fields),
+  ])
+  return table('list history', ['Changed by', 'Product', 'Change'], rows)
+}
+
+/** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
+export function findProductVersion(shop: AppContext, handle: Handle, version: number): Product | null {
+  return shop.node.catalog.productAt(handle, version)
+}
+
+/** Renders the button that restores the product to this entry's version. `current` is null for a deleted product. */
+function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
+  const { handle, version } = entry
+  if (version === current || findProductVersion(shop, handle, version) === null) return ''
+  return html`<form method="post" action="${productHref(handle)}/back">
+    ${hidden({ key: randomUUID(), to: String(version), version: current === null ? '' : String(current) })}
+    <button class="secondary outline">Restore this version</button>
+  </form>`
+}
+
+/**
+ * Renders a product's recent history. Only voters store it, so without a reachable voter this shows a notice instead of
+ * failing the page.
+ */
+export async function productHistory(
+  shop: AppContext,
+  handle: Handle,
+  current: number | null,
+): Promise<Html> {
+  try {
+    const { items, next } = await shop.node.catalog.history({ handle, limit: recentEntriesMax })
+    const rows = []
+    for (const entry of items) {
+      // Each restore button reads a version of up to 2 MB.
+      await setImmediate()
+      rows.push([
+        authorHtml(shop, entry),
+        changeHtml(shop.i18n, entry.change, entry.fields),
+        entry.version === current ? html`<small>Current version</small>` : restoreForm(shop, entry, current),
+      ])
+    }
+    return html`<section id="history">
+      <h2>History</h2>
+      ${rows.length === 0 ? html`<p class="empty-state">No changes recorded.</p>` : table('list history', [], rows)}
+      ${nextPageLink('/admin/history', { handle }, next)}
+    </section>`
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'no-primary') throw error
+    return html`<section id="history">
+      <h2>History</h2>
+      <p>The history is temporarily unavailable.</p>
+    </section>`
+  }
+}
+
+/** The admin page that lists catalog changes. */
+export const historyPages = [
+  adminPage('catalog:read').get('/admin/history', async ({ shop, context }) => {
+    const query = checkQuery(nonEmptyQuery(context), historyQuery)
+    const { items, next } = await shop.node.catalog.history(omitUndefined(query))
+    const { handle, limit } = query
+    const all = html`<p class="active-filters"><a href="/admin/history">Product: ${handle} ×</a></p>`
+    const body = html`<header class="page-head"><h1>Product history</h1></header>
+      ${handle === undefined ? '' : all} ${historyTable(shop, items)}
+      ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
+    return { title: 'History', body }
+  }),
+]

@@ -1,0 +1,113 @@
+import { html } from 'hono/html'
+import { productStatusSchema, type Product } from '../../../../node/shop/catalog/product.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
+import { adminProductsQuery } from '../../../core/routes/request-schemas.ts'
+import {
+  capitalize,
+  relativeTime,
+  rowCheckbox,
+  searchInput,
+  selectAllCheckbox,
+  tabs,
+} from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { toProductQuery } from '../api/store.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from '../storefront/filters.ts'
+import { bulkActions } from './bulk-page.ts'
+import { productHref } from './history.ts'
+
+const pageLength = 50
+
+function priceRange({ i18n }: AppContext, { variants }: Product): string {
+  const amounts = variants.map(({ price }) => price.amount)
+  const currency = variants[0]?.price.currency ?? 'USD'
+  const [lowest, highest] = [Math.min(...amounts), Math.max(...amounts)]
+  const money = (amount: number): string => i18n.money(amount, currency)
+  return lowest === highest ? money(lowest) : `${money(lowest)} – ${money(highest)}`
+}
+
+/** Returns the table cells that summarize a product in admin lists. */
+export function productRow(shop: AppContext, product: Product): Html[] {
+  const { handle, title, status, category, variants, images, updatedAt } = product
+  const skus = variants.length === 1 ? (variants[0]?.sku ?? '') : `${variants.length} variants`
+  const image = images[0]?.src ?? variants.find((variant) => variant.image !== null)?.image
+  const isOnSale = variants.some(({ price, compareAtPrice }) => (compareAtPrice?.amount ?? 0) > price.amount)
+  return [
+    html`<span class="thumb">${productImage(image, '')}</span>`,
+    html`<a href="${productHref(handle)}">${title}</a><small>${skus}</small>`,
+    html`<span class="badge ${status}">${status}</span>`,
+    html`${category}`,
+    relativeTime(shop, updatedAt),
+    html`${priceRange(shop, product)}${isOnSale ? html`<small>On sale</small>` : ''}`,
+  ]
+}
+
+/** Renders the link that makes a collection of the active filters. A collection has no search text. */
+function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: Filter): Html | '' {
+  const query = toQueryString({ category, tag, vendor, minPrice, maxPrice })
+  if (query === '' || q !== undefined) return ''
+  return html`<p class="needs-write">
+    <a href="/admin/add-collection${query}">Save this filter as a collection</a>
+  </p>`
+}
+
+function productsView({ shop, context }: AdminVisit): View {
+  const { catalog } = shop.node
+  const currency = catalog.currency()
+  const given = { limit: String(pageLength), ...parseFilterParams(context.req.url, currency) }
+  const query = checkQuery(given, adminProductsQuery)
+  const wanted = toProductQuery(query, query.status)
+  const found = catalog.products(wanted)
+  const filter = toFilter(query)
+  const path = '/admin/products'
+  const panel = { path, filter, currency, i18n: shop.branding.english, locale: shop.i18n.locale }
+  const links = [undefined, ...productStatusSchema.options].map((status) => ({
+    href: `${path}${toQueryString({ ...filter, status })}`,
+    text: status === undefined ? 'All' : capitalize(status),
+    isCurrent: status === query.status,
+  }))
+  const rows = found.items.map((text) => {
+    const product = JSON.parse(text) as Product
+    return [rowCheckbox(product.handle, product.title), ...productRow(shop, product)]
+  })
+  const { q: _q, ...others } = filter
+  const body = html`<header class="page-head">
+      <h1>Products <small>${found.total.toLocaleString('en')}</small></h1>
+      <div class="toolbar">
+        <a role="button" class="needs-write" href="/admin/new">New product</a>
+        <a role="button" class="needs-write secondary outline" href="/admin/import">Import</a>
+        <span
+          >Export <a href="/admin/export?format=csv">CSV</a> or
+          <a href="/admin/export?format=jsonl">JSON Lines</a></span
+        >
+      </div>
+    </header>
+    ${tabs('Status', links)}
+    <form class="filters" method="get" action="${path}" aria-label="Find products">
+      ${hidden(others)} ${searchInput(query.q, { placeholder: 'Search products' })}
+      <button class="secondary">Search</button>
+    </form>
+    <details class="filter-panel">
+      <summary>Filter</summary>
+      <div class="facets">${facetPanel(panel, catalog.facets(wanted))}</div>
+    </details>
+    ${activeFilters(panel)} ${saveFilterLink(filter)}
+    ${
+      rows.length === 0
+        ? html`<p class="empty-state">No products found.</p>`
+        : html`<form method="post" action="/admin/bulk" class="selectable">
+            ${bulkActions(filter, found.total, shop)}
+            ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}
+          </form>`
+    }
+    ${nextPageLink(path, filter, found.next)}`
+  return { title: 'Products', body }
+}
+
+/** The admin product list, with search, facets and bulk actions. */
+export const productListPages = [adminPage('catalog:read').get('/admin/products', productsView)]

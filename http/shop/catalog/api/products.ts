@@ -1,0 +1,172 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ProductChange, ProductOutcome } from '../../../../node/shop/catalog/product.ts'
+import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { parseHandle, type CommandId, type Handle } from '../../../../node/util/ids.ts'
+import type { Staff } from '../../../core/auth/roles.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { productSizeBytesMax } from '../../../core/limits.ts'
+import { administrator, catalogWriteProblems } from '../../../core/routes/endpoint.ts'
+import {
+  computeCommandId,
+  idempotencyKey,
+  invalidField,
+  pathHandle,
+  requireSameAsPath,
+} from '../../../core/routes/input.ts'
+import {
+  adminProductsQuery,
+  changeHeaders,
+  productBody,
+  productPatchBody,
+} from '../../../core/routes/request-schemas.ts'
+import { productResponse } from '../../../core/routes/response-schemas.ts'
+import { toProductFields, toProductPatch } from '../product-input.ts'
+import { serializeProductList, toProductResponse, productList } from './store.ts'
+
+type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
+
+/** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */
+function parseEtag(tag: string): number | null {
+  const digits = /^"(\d{1,15})(?:-[0-9a-f]{12})?"$/.exec(tag)?.[1]
+  return digits === undefined ? null : Number(digits)
+}
+
+/**
+ * Parses If-Match and If-None-Match (RFC 9110, 13.1.1 and 13.1.2). A change can require only one version, so of several
+ * ETags this prefers that of this node's copy. A weak or malformed ETag becomes version 0, which never matches.
+ */
+function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pick<ProductChange, 'ifMatch'> {
+  const ifMatch = context.req.header('if-match')?.trim()
+  const ifNoneMatch = context.req.header('if-none-match')?.trim()
+  if (ifNoneMatch !== undefined && (ifNoneMatch !== '*' || ifMatch !== undefined))
+    throw invalidField('If-None-Match', 'a write accepts only *, and not together with If-Match')
+  if (ifMatch === undefined) return ifNoneMatch === undefined ? {} : { ifMatch: 'none' }
+  if (ifMatch === '*') return { ifMatch }
+  const tags = ifMatch.split(',').map((tag) => tag.trim())
+  if (!tags.every((tag) => /^(W\/)?"[^"]*"$/.test(tag))) throw invalidField('If-Match', 'not an entity tag')
+  const versions = tags.map(parseEtag)
+  const local = shop.node.catalog.product(handle)?.catalogVersion
+  return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
+}
+
+/** The outcome of a product change, with the catalog version after it. */
+type AppliedChange = ProductOutcome & { readonly version: number }
+
+/**
+ * Commits one product change. A retry with the same command `id` returns the first attempt's result.
+ * @throws the code of the rejection, such as `precondition-failed` or `conflict`
+ */
+export async function commitProductChange(
+  shop: AppContext,
+  change: ProductChange,
+  by: string,
+  id?: CommandId,
+): Promise<AppliedChange> {
+  const { outcomes, version } = await shop.node.catalog.change([change], by, id)
+  const outcome = outcomes[0]
+  if (outcome === undefined) throw new Error('a change has no outcome')
+  if (outcome.outcome !== 'rejected') return { ...outcome, version }
+  throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
+}
+
+async function commit({ shop, context, staff }: AdminRequest, change: ProductChange): Promise<AppliedChange> {
+  const key = idempotencyKey(context)
+  const id = key === undefined ? undefined : computeCommandId('product', [key, context.req.method, change])
+  return await commitProductChange(shop, change, staff.name, id)
+}
+
+/** Responds with the product as it was at catalog `version`, even if it has been changed again since. */
+function changedProductResponse({ shop, context }: AdminRequest, handle: Handle, version: number): Response {
+  const { catalog } = shop.node
+  const product = catalog.productAt(handle, version) ?? catalog.product(handle)
+  if (product === null || catalog.version() < version)
+    throw new SoukError(
+      'outcome-unknown',
+      `changed in catalog version ${version}, which this node cannot return`,
+    )
+  return toProductResponse(shop, context, product)
+}
+
+function productNotFound(cause?: unknown): SoukError {
+  return new SoukError('not-found', 'there is no such product', {}, { cause })
+}
+
+const changeEndpoint = {
+  headers: changeHeaders.extend({
+    'If-Match': z.string().optional(),
+    'If-None-Match': z.literal('*').optional(),
+  }),
+  bodySizeBytesMax: productSizeBytesMax,
+  responses: { 200: productResponse },
+  problems: catalogWriteProblems,
+} as const
+
+/** The admin endpoints that list, read and change products of any status. */
+export const productRoutes = [
+  administrator('catalog:read').get('/api/admin/products', {
+    summary: 'List products of any status',
+    query: adminProductsQuery,
+    responses: { 200: productList },
+    handler: ({ shop, query }) =>
+      shop.responses.jsonText(serializeProductList(shop.node, query, query.status)),
+  }),
+  administrator('catalog:read').get('/api/admin/products/{handle}', {
+    summary: 'Get a product of any status',
+    responses: { 200: productResponse, 304: 'Not modified' },
+    problems: ['not-found'],
+    handler: ({ shop, context }) => {
+      const product = shop.node.catalog.product(pathHandle(context))
+      if (product === null) throw productNotFound()
+      return toProductResponse(shop, context, product)
+    },
+  }),
+  administrator('catalog:write').put('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Create or replace a product',
+    body: productBody,
+    handler: async (request) => {
+      const handle = parseHandle(request.context.req.param('handle'))
+      requireSameAsPath('handle', handle, request.body.handle)
+      const fields = toProductFields(request.body, request.shop.node.catalog.currency())
+      const change = { op: 'replace', handle, fields, ...parsePrecondition(request, handle) } as const
+      const { version } = await commit(request, change)
+      return changedProductResponse(request, handle, version)
+    },
+  }),
+  administrator('catalog:write').patch('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Update a product (JSON Merge Patch, RFC 7396)',
+    body: productPatchBody,
+    bodyTypes: ['application/merge-patch+json', 'application/json'],
+    handler: async (request) => {
+      const handle = pathHandle(request.context)
+      requireSameAsPath('handle', handle, request.body.handle)
+      const given = parsePrecondition(request, handle)
+      const fields = toProductPatch(request.body, request.shop.node.catalog.currency())
+      const change = { op: 'merge', handle, fields, ifMatch: '*', ...given } as const
+      const { version } = await commit(request, change).catch((error: unknown) => {
+        // If the client sent no precondition, the default `ifMatch: '*'` failed, so the product does not exist.
+        const isMissing =
+          given.ifMatch === undefined && isSoukError(error) && error.code === 'precondition-failed'
+        throw isMissing ? productNotFound(error) : error
+      })
+      return changedProductResponse(request, handle, version)
+    },
+  }),
+  administrator('catalog:write').delete('/api/admin/products/{handle}', {
+    ...changeEndpoint,
+    summary: 'Delete a product',
+    responses: { 204: 'Deleted' },
+    handler: async (request) => {
+      const handle = pathHandle(request.context)
+      const { outcome } = await commit(request, {
+        op: 'delete',
+        handle,
+        ...parsePrecondition(request, handle),
+      })
+      if (outcome === 'absent') throw productNotFound()
+      return request.shop.responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,51 @@
+import { html } from 'hono/html'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
+import { getBaseUrl } from '../storefront/sitemap.ts'
+import { feedPath } from './feed.ts'
+
+/** Returns the reasons for which Google would reject the whole feed. */
+function listWarnings({ publicUrl, node }: AppContext): string[] {
+  const { country, pricesIncludeTax, taxRates } = node.quotes.settings().value
+  const expectsTax = country !== 'US' && country !== 'CA'
+  const isTaxWrong = pricesIncludeTax !== expectsTax && taxRates.some(({ rate }) => rate !== '0')
+  const taxWarning = expectsTax
+    ? 'Your prices exclude tax. Outside the US and Canada, Google requires prices that include it.'
+    : 'Your prices include tax. In the US and Canada, Google requires prices without it.'
+  const urlWarning =
+    'Google needs your shop’s public address. Start the servers with --public-url, so that the feed and its links have it.'
+  return [...(publicUrl === null ? [urlWarning] : []), ...(isTaxWrong ? [taxWarning] : [])]
+}
+
+function feedView({ shop, context }: AdminVisit): View {
+  const body = html`${settingsHead('/admin/feed')}
+    <div class="settings">
+      ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
+      <section class="box">
+        <h2>Google Merchant Center</h2>
+        <p>The feed lists every variant of your active products, with its current price and availability.</p>
+        <label>Feed URL <input readonly value="${getBaseUrl(shop, context)}${feedPath}" /></label>
+        <ol>
+          <li>In <a href="https://merchants.google.com/">Merchant Center</a>, add products from a file.</li>
+          <li>Enter this URL, and have Google fetch it daily.</li>
+          <li>Enter your shipping rates and return policy there. They are not in the feed.</li>
+        </ol>
+        <a role="button" class="secondary outline" href="${feedPath}" download>Download feed</a>
+      </section>
+      <section class="box">
+        <h2>What Google needs</h2>
+        <ul>
+          <li>A photo of each product. Drawings in SVG, like those of the sample products, are rejected.</li>
+          <li>The vendor as the brand, and the barcode (GTIN, EAN or UPC) if the product has one.</li>
+          <li>Options named Color, Size, Material or Pattern, where they apply.</li>
+          <li>The total quantity of goods that are sold by weight, volume, length or area.</li>
+        </ul>
+      </section>
+    </div>`
+  return { title: 'Product feed', body }
+}
+
+/** The admin page that gives the URL of the product feed. */
+export const feedPages = [adminPage('catalog:read').get('/admin/feed', feedView)]

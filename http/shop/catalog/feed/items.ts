@@ -1,0 +1,138 @@
+/** A product as items of Google's product data specification: https://support.google.com/merchants/answer/7052112 */
+
+import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
+import { convertMeasure, type Measure, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { Money } from '../../../../node/util/money.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { escapeHtml } from '../../../core/ui/format.ts'
+import { formatPrice } from '../../../core/ui/i18n/price.ts'
+import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
+import { createPhotoFinder } from '../storefront/gallery.ts'
+import { variantPath } from '../storefront/options.ts'
+import { findFormerPrice } from '../storefront/price.ts'
+import { mapOptions, toFeedId, toGtin } from '../storefront/structured-data.ts'
+
+/** Google's limits, in characters. */
+const lengthsMax: { readonly [attribute: string]: number } = {
+  title: 150,
+  description: 5_000,
+  brand: 70,
+  product_type: 750,
+  color: 100,
+  size: 100,
+  material: 200,
+  pattern: 100,
+  attribute_name: 140,
+}
+const additionalImagesMax = 10
+
+/** Escapes text, and removes the characters that XML 1.0 forbids. One of them would make the whole feed unreadable. */
+export function escapeXml(text: string): string {
+  return escapeHtml(text.replace(/\p{Cc}/gu, ' ').replace(/[\p{Cs}\ufffe\uffff]/gu, ''))
+}
+
+/** Renders an attribute, cut to its limit. An empty one is left out. */
+function attribute(name: string, value: string | undefined): string {
+  return value ? `<g:${name}>${escapeXml(value.slice(0, lengthsMax[name]))}</g:${name}>` : ''
+}
+
+/** Shortens the product's title rather than the variant's, which tells the items apart. */
+function formatTitle({ title }: Product, { title: variantTitle }: Variant): string {
+  const excess = fullTitle({ title, variantTitle }).length - lengthsMax['title']!
+  const kept = excess > 0 ? title.slice(0, Math.max(title.length - excess, 70)) : title
+  return variantTitle === title ? title : fullTitle({ title: kept, variantTitle })
+}
+
+const unitCodes: { readonly [unit in Unit]?: string } = { m3: 'cbm', m2: 'sqm', ft2: 'sqft', item: 'ct' }
+const smallerUnits: { readonly [unit in Unit]?: Unit } = {
+  kg: 'g',
+  g: 'mg',
+  m3: 'l',
+  l: 'ml',
+  cl: 'ml',
+  m: 'cm',
+}
+const baseMeasures = /^(?:(?:1|2|4|8|10|100) \w+|75 cl|750 ml|50 kg|1000 kg)$/
+
+/** Google has no millimeters, and allows two decimals. */
+function formatMeasure(measure: Measure): string {
+  const isTooPrecise = /\.\d{3}/.test(String(measure.value))
+  const unit = measure.unit === 'mm' ? 'cm' : (isTooPrecise && smallerUnits[measure.unit]) || measure.unit
+  return `${Number(convertMeasure(measure, unit).toFixed(2))} ${unitCodes[unit] ?? unit}`
+}
+
+/** Google chooses a base measure itself if it does not support the variant's. */
+function renderUnitPricing({ unitPriceMeasurement: measurement }: Variant): string {
+  if (measurement === null) return ''
+  const quantity = formatMeasure({ value: measurement.quantityValue, unit: measurement.quantityUnit })
+  const base = formatMeasure({ value: measurement.referenceValue, unit: measurement.referenceUnit })
+  return (
+    attribute('unit_pricing_measure', quantity) +
+    attribute('unit_pricing_base_measure', baseMeasures.test(base) ? base : '')
+  )
+}
+
+function renderOffer({ node }: AppContext, variant: Variant): string {
+  const money = ({ amount, currency }: Money): string =>
+    `${formatPrice(amount, node.catalog.currency().digits)} ${currency}`
+  const { id, price, barcode, weightGrams, requiresShipping } = variant
+  const former = findFormerPrice(variant)
+  return [
+    attribute('availability', node.stock.isSoldOut(id) ? 'out_of_stock' : 'in_stock'),
+    attribute('price', money(former ?? price)),
+    attribute('sale_price', former === null ? '' : money(price)),
+    renderUnitPricing(variant),
+    barcode ? attribute('gtin', toGtin(barcode)) : attribute('identifier_exists', 'no'),
+    attribute('shipping_weight', requiresShipping && weightGrams ? `${weightGrams} g` : ''),
+  ].join('')
+}
+
+/** An option that Google has no attribute for becomes a product detail. */
+function renderOptions({ options }: Variant, properties: ReadonlyMap<string, string>): string {
+  const render = ([name, value]: [string, string]): string => {
+    const property = properties.get(name)
+    if (property !== undefined || value === '') return attribute(property ?? '', value)
+    const detail = attribute('attribute_name', name) + attribute('attribute_value', value)
+    return `<g:product_detail>${detail}</g:product_detail>`
+  }
+  return Object.entries(options).map(render).join('')
+}
+
+/** Returns the absolute URL of an image's largest size, or undefined if pages would show a placeholder. */
+function toImageLink(src: string | undefined, base: string): string | undefined {
+  if (src === undefined || findImageUrl(src) === null) return undefined
+  const url = fullImageUrl(src)
+  return URL.parse(url.startsWith('/') ? base + url : url)?.href
+}
+
+/** Renders one item per variant. `base` is the shop's URL. */
+export function* renderItems(shop: AppContext, product: Product, base: string): Generator<string> {
+  const { handle, title, description, seoDescription, vendor, category, variants, images } = product
+  const findPhoto = createPhotoFinder(product)
+  const properties = mapOptions(product)
+  const links = images.slice(0, additionalImagesMax + 1).flatMap(({ src }) => toImageLink(src, base) ?? [])
+  const shared = [
+    attribute('description', plainText(description, lengthsMax['description']) || seoDescription || title),
+    attribute('item_group_id', variants.length === 1 ? '' : toFeedId(handle)),
+    attribute('brand', vendor),
+    attribute('product_type', category),
+    attribute('condition', 'new'),
+  ].join('')
+  for (const variant of variants) {
+    const image = toImageLink(findPhoto(variant)?.src, base) ?? links[0]
+    const others = links.filter((link) => link !== image).slice(0, additionalImagesMax)
+    const parts = [
+      attribute('id', toFeedId(variant.id)),
+      attribute('title', formatTitle(product, variant)),
+      attribute('link', base + variantPath(product, variant)),
+      attribute('image_link', image),
+      ...others.map((link) => attribute('additional_image_link', link)),
+      shared,
+      renderOffer(shop, variant),
+      renderOptions(variant, properties),
+    ]
+    yield `<item>${parts.join('')}</item>\n`
+  }
+}

@@ -1,0 +1,153 @@
+/** Facet filters for product lists, shared by the storefront and the admin UI. */
+
+import type { z } from '@hono/zod-openapi'
+import { html, raw } from 'hono/html'
+import type { FacetCount, ProductFacets } from '../../../../node/shop/catalog/queries.ts'
+import type { Currency } from '../../../../node/util/currencies.ts'
+import { invalidField } from '../../../core/routes/input.ts'
+import type { productsQuery } from '../../../core/routes/request-schemas.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { formatPrice, getSeparators, parsePrice } from '../../../core/ui/i18n/price.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+
+/** The active filters, as URL query parameters. */
+export type Filter = { readonly [name: string]: string }
+/** What the facet menus need to render their links. */
+export type FacetPanel = {
+  readonly path: string
+  readonly filter: Filter
+  readonly currency: Currency
+  readonly i18n: I18n
+  /** The locale of the price inputs, if it is not that of `i18n`. */
+  readonly locale?: string
+}
+type Facet = 'category' | 'vendor' | 'tag'
+
+/** Returns the filters of a query, without pagination, for use in links. */
+export function toFilter(query: z.output<typeof productsQuery>): Filter {
+  const { limit: _limit, cursor: _cursor, facets: _facets, nearest: _nearest, ...filters } = query
+  const given = Object.entries(filters).filter(([, value]) => value !== undefined)
+  return Object.fromEntries(given.map(([name, value]) => [name, String(value)]))
+}
+
+/** Returns a URL's non-empty query parameters, with the typed prices `from` and `to` converted to minor units. */
+export function parseFilterParams(url: string, currency: Currency): { [name: string]: string } {
+  const given = [...new URL(url).searchParams].filter(([, value]) => value !== '')
+  const { from, to, ...rest } = Object.fromEntries(given)
+  return {
+    ...rest,
+    ...(from === undefined ? {} : { minPrice: parseMinorUnits('from', from, currency) }),
+    ...(to === undefined ? {} : { maxPrice: parseMinorUnits('to', to, currency) }),
+  }
+}
+
+/** Converts a typed price to minor units. Accepts both `$1,000.50` and `1.000,50 €`. */
+function parseMinorUnits(name: string, text: string, { digits }: Currency): string {
+  const plain = toPlainText(text).replace(/[\s'’\p{Sc}]/gu, '')
+  // A separator before three digits groups thousands, unless it is the last one and the currency has three decimals.
+  const whole = plain.replace(digits === 3 ? /[.,](?=\d{3}[.,])/g : /[.,](?=\d{3}(?!\d))/g, '')
+  const amount = parsePrice(whole.replace(',', '.'), digits)
+  if (typeof amount === 'number') return String(amount)
+  throw invalidField(name, amount)
+}
+
+/** Renders a link that toggles a filter value. */
+function filterLink({ path, filter }: FacetPanel, change: Filter, label: string, count: number | null): Html {
+  const isCurrent = Object.entries(change).every(([name, value]) => (filter[name] ?? '') === value)
+  const none = Object.fromEntries(Object.keys(change).map((name) => [name, '']))
+  return html`<li>
+    <a
+      href="${path}${toQueryString({ ...filter, ...(isCurrent ? none : change) })}"
+      ${isCurrent ? raw('aria-current="true"') : ''}
+    >
+      <span>${label}</span>${count === null ? '' : html`<small>${count}</small>`}
+    </a>
+  </li>`
+}
+
+/** Renders a collapsed filter menu, which keyboard users can skip. All menus share a `name`, so only one is open. */
+function menu(title: string, choices: Html): Html {
+  return html`<details class="facet" name="facet">
+    <summary>${title}</summary>
+    <div class="choices">${choices}</div>
+  </details>`
+}
+
+function facetMenu(panel: FacetPanel, name: Facet, counts: readonly FacetCount[]): Html | '' {
+  if (counts.length === 0) return ''
+  const { i18n } = panel
+  return menu(
+    i18n.t(`catalog.${name}`),
+    html`<ul>
+      ${filterLink(panel, { [name]: '' }, i18n.t('catalog.any'), null)}
+      ${counts.map(({ name: value, count }) => filterLink(panel, { [name]: value }, value, count))}
+    </ul>`,
+  )
+}
+
+function priceMenu(panel: FacetPanel, price: ProductFacets['price']): Html | '' {
+  const { path, currency, i18n } = panel
+  const { minPrice, maxPrice, ...others } = panel.filter
+  if (price === null && minPrice === undefined && maxPrice === undefined) return ''
+  const bands = (price?.bands ?? []).map(({ count, ...band }) => {
+    const [from, to] = [i18n.money(band.minPrice, currency.code), i18n.money(band.maxPrice, currency.code)]
+    const range = { minPrice: String(band.minPrice), maxPrice: String(band.maxPrice) }
+    return filterLink(panel, range, from === to ? from : `${from} – ${to}`, count)
+  })
+  const { decimal } = getSeparators(panel.locale ?? i18n.locale)
+  const field = (name: string, label: string, placeholder: string, amount: string | undefined): Html =>
+    html`<input
+      name="${name}"
+      inputmode="decimal"
+      placeholder="${placeholder}"
+      aria-label="${label}"
+      value="${amount === undefined ? '' : formatPrice(Number(amount), currency.digits).replace('.', decimal)}"
+    />`
+  return menu(
+    i18n.t('catalog.price'),
+    html`<ul>
+        ${bands}
+      </ul>
+      <form class="price-range" method="get" action="${path}">
+        ${hidden(others)} ${field('from', i18n.t('catalog.priceFrom'), i18n.t('catalog.from'), minPrice)}
+        ${field('to', i18n.t('catalog.priceTo'), i18n.t('catalog.to'), maxPrice)}
+        <button class="secondary outline">${i18n.t('catalog.go')}</button>
+      </form>`,
+  )
+}
+
+/** Renders the category, price, vendor and tag menus. */
+export function facetPanel(panel: FacetPanel, facets: ProductFacets): Html {
+  return html`${facetMenu(panel, 'category', facets.category)} ${priceMenu(panel, facets.price)}
+  ${facetMenu(panel, 'vendor', facets.vendor)} ${facetMenu(panel, 'tag', facets.tag)}`
+}
+
+function priceRange({ filter: { minPrice, maxPrice }, currency, i18n }: FacetPanel): string | undefined {
+  const money = (amount: string): string => i18n.money(Number(amount), currency.code)
+  if (minPrice === undefined)
+    return maxPrice === undefined ? undefined : i18n.t('catalog.upTo', { price: money(maxPrice) })
+  if (maxPrice === undefined) return i18n.t('catalog.over', { price: money(minPrice) })
+  return `${money(minPrice)} – ${money(maxPrice)}`
+}
+
+/** Renders the active filters, each as a link that removes it. */
+export function activeFilters(panel: FacetPanel): Html | '' {
+  const { path, filter, i18n } = panel
+  const { category, vendor, tag } = filter
+  const active = Object.entries({ category, vendor, tag, price: priceRange(panel) })
+  if (active.every(([, text]) => text === undefined)) return ''
+  return html`<p class="active-filters">
+    ${active.map(([name, text]) => {
+      if (text === undefined) return ''
+      const none = name === 'price' ? { minPrice: '', maxPrice: '' } : { [name]: '' }
+      return html`<a
+        href="${path}${toQueryString({ ...filter, ...none })}"
+        aria-label="${i18n.t('catalog.without', { choice: text })}"
+        >${text} ×</a
+      > `
+    })}
+  </p>`
+}

@@ -1,0 +1,117 @@
+/** Resolves a shopper's option selections (size, color) to a product variant. */
+
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { productPath, toQueryString } from '../../../core/ui/format.ts'
+
+/** The selected values, in the order of the product's options; undefined where none is selected. */
+type SelectedValues = readonly (string | undefined)[]
+type Fields = { readonly [name: string]: string | undefined }
+type IsSoldOut = (variant: Variant) => boolean
+/** A value of an option. A sold-out one can still be chosen, to see its price and photo. */
+export type OptionValue = {
+  readonly value: string
+  readonly isChosen: boolean
+  readonly isAvailable: boolean
+  readonly isSoldOut: boolean
+}
+/** A product option as a form control: its name, its form field and its values. */
+type OptionChoice = {
+  readonly name: string
+  readonly field: string
+  readonly values: readonly OptionValue[]
+}
+
+/** The variant that a selection resolves to, and the state of the option controls. */
+export type VariantSelection = {
+  readonly variant: Variant
+  /** False if no variant matches the selection and `variant` is the closest match. */
+  readonly isExact: boolean
+  /** Null if the options do not identify the variants uniquely; the page then lists variants by title. */
+  readonly options: readonly OptionChoice[] | null
+}
+
+const optionFieldName = (index: number): string => `option${index + 1}`
+
+/** Returns whether every variant has a complete and unique combination of option values. */
+function hasUniqueOptions({ options, variants }: Product): boolean {
+  const combinations = variants.map((variant) => options.map(({ name }) => variant.options[name]))
+  const isComplete = combinations.every((values) => values.every((value) => value !== undefined))
+  return (
+    options.length > 0 &&
+    isComplete &&
+    new Set(combinations.map((values) => JSON.stringify(values))).size === variants.length
+  )
+}
+
+/**
+ * Selects a variant by filtering on one option after another. An option value counts as available if some variant combines
+ * it with the values chosen for the earlier options, and as sold out if all of those variants are.
+ */
+function choose(
+  { options, variants }: Product,
+  wanted: SelectedValues,
+  isSoldOut: IsSoldOut,
+): VariantSelection {
+  let remaining: readonly Variant[] = variants
+  let isExact = true
+  const choices = options.map(({ name, values }, index): OptionChoice => {
+    const available = new Set(remaining.map((variant) => variant.options[name]))
+    const inStock = new Set(
+      remaining.filter((variant) => !isSoldOut(variant)).map((variant) => variant.options[name]),
+    )
+    const requested = wanted[index]
+    const chosen =
+      requested !== undefined && available.has(requested)
+        ? requested
+        : (values.find((value) => inStock.has(value)) ?? values.find((value) => available.has(value)))
+    if (requested !== undefined && requested !== chosen) isExact = false
+    const used = new Set(variants.map((variant) => variant.options[name]))
+    const shown = values.filter((value) => used.has(value))
+    remaining = remaining.filter((variant) => variant.options[name] === chosen)
+    return {
+      name,
+      field: optionFieldName(index),
+      values: shown.map((value) => ({
+        value,
+        isChosen: value === chosen,
+        isAvailable: available.has(value),
+        isSoldOut: available.has(value) && !inStock.has(value),
+      })),
+    }
+  })
+  return { variant: remaining[0] as Variant, isExact, options: choices }
+}
+
+/**
+ * Resolves form or query fields to a variant. Option fields take precedence over `variant`, and that over `sku`.
+ * Without any, it selects the first variant that is not sold out.
+ */
+export function selectVariant(
+  product: Product,
+  fields: Fields,
+  isSoldOut: IsSoldOut = () => false,
+): VariantSelection {
+  const wanted = fields['variant'] ?? fields['sku']
+  const byId = product.variants.find(({ id }) => id === wanted)
+  const bySku = product.variants.find(({ sku }) => sku === wanted)
+  const named = fields['variant'] === undefined ? (bySku ?? byId) : (byId ?? bySku)
+  const variant = named ?? product.variants.find((one) => !isSoldOut(one)) ?? (product.variants[0] as Variant)
+  const isExact = named !== undefined || wanted === undefined
+  if (!hasUniqueOptions(product)) return { variant, isExact, options: null }
+  const typed = product.options.map((_, index) => fields[optionFieldName(index)])
+  if (typed.some((value) => value !== undefined)) return choose(product, typed, isSoldOut)
+  const values = product.options.map(({ name }) => variant.options[name])
+  return { ...choose(product, values, isSoldOut), isExact }
+}
+
+/** Formats the option values in `fields` like a variant title: `M / Blue`. */
+export function formatSelection(product: Product, fields: Fields): string {
+  const values = product.options.map((_, index) => fields[optionFieldName(index)])
+  return values.filter((value) => value !== undefined).join(' / ')
+}
+
+/** Returns the path of the product's page with this variant selected. */
+export function variantPath({ handle, variants }: Product, { id }: Variant): string {
+  return productPath(handle) + (variants.length === 1 ? '' : toQueryString({ variant: id }))
+}

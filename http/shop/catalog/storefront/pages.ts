@@ -1,0 +1,212 @@
+/** The storefront's product list and search, served from the local replica of the catalog. */
+
+import { html } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type {
+  FacetCount,
+  ProductPage,
+  ProductQuery,
+  ProductSort,
+} from '../../../../node/shop/catalog/queries.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
+import { visitors, type Visit } from '../../../core/routes/page.ts'
+import { productsQuery } from '../../../core/routes/request-schemas.ts'
+import { hidden, select } from '../../../core/ui/components.ts'
+import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { collectionPath, type Collection } from '../../collections/collection.ts'
+import { toScopedQuery } from '../../collections/store-api.ts'
+import { findShownVariant } from '../../search/store-api.ts'
+import { describeCorrection, suggestionsList } from '../../search/storefront.ts'
+import { toProductQuery } from '../api/store.ts'
+import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
+import { listNotes, listShippingLink } from './price-notes.ts'
+import { cardPrice } from './price.ts'
+import { productPage } from './product-page.ts'
+
+const suggestedCategoriesMax = 12
+
+/** Renders a product of a list. */
+export function card(shop: AppContext, page: ProductPage, product: Product): Html {
+  const { i18n, node } = shop
+  const { variant, image } = findShownVariant(page, product)
+  const isSoldOut = product.variants.every(({ id }) => node.stock.isSoldOut(id))
+  return html`<a class="card" href="${productPath(product.handle)}${toQueryString({ variant })}">
+    ${productImage(image, '')}
+    <span class="card-text">
+      <span class="card-title">${product.title}</span>
+      <span class="card-price">${cardPrice(i18n, product)} ${listNotes(shop, product)}</span>
+    </span>
+    ${isSoldOut ? html`<span class="badge">${i18n.t('product.soldOut')}</span>` : ''}
+  </a>`
+}
+
+/** htmx attributes that replace only the list of products, leaving the rest of the page in place. */
+const swaps = html`hx-target="#results" hx-select="#results" hx-swap="outerMorph"`
+
+function sortForm({ i18n, path, filter }: FacetPanel, chosen: ProductSort, isManual: boolean): Html {
+  const { sort: _sort, ...rest } = filter
+  const isSearch = (rest['q']?.trim() ?? '') !== ''
+  const sorts = [
+    ['', i18n.t(isSearch ? 'catalog.best' : 'catalog.featured')],
+    ['title', i18n.t('catalog.byTitle')],
+    ['price', i18n.t('catalog.cheapest')],
+    ['-price', i18n.t('catalog.dearest')],
+    ['newest', i18n.t('catalog.newest')],
+  ] as const
+  const offered = isSearch || isManual ? sorts : sorts.slice(1)
+  return html`<form
+    class="sort"
+    action="${path}"
+    method="get"
+    hx-get="${path}"
+    autocomplete="off"
+    hx-trigger="change"
+    hx-sync="#results:replace"
+    ${swaps}
+    hx-push-url="true"
+  >
+    ${hidden(rest)}
+    <label
+      ><span>${i18n.t('catalog.sort')}</span>
+      ${select('sort', i18n.t('catalog.sort'), offered, chosen)}</label
+    >
+    <noscript><button>${i18n.t('catalog.go')}</button></noscript>
+  </form>`
+}
+
+/**
+ * Renders the "Show more" link. It reloads the product list with a higher `limit`, so that the Back button restores the
+ * scroll position. At the maximum `limit`, the link leads to the next page by cursor instead.
+ */
+function pagination(
+  { i18n, path, filter }: FacetPanel,
+  shown: ProductPage,
+  query: { limit: number; cursor?: string | undefined },
+): Html {
+  const { next, total, items } = shown
+  const { limit, cursor } = query
+  const first =
+    cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">${i18n.t('catalog.first')}</a>`
+  const isLong = limit >= listLimitMax
+  const more = isLong
+    ? { ...filter, cursor: next ?? '' }
+    : { ...filter, cursor, limit: String(Math.min(listLimitMax, limit + listLimitDefault)) }
+  const count = i18n.t('catalog.shown', { shown: items.length, total })
+  const link = html`<a
+    role="button"
+    class="next"
+    href="${path}${toQueryString(more)}${isLong ? '' : `#product-${items.length}`}"
+    ${isLong ? '' : html`hx-get="${path}${toQueryString(more)}" hx-sync="#results:abort" ${swaps} hx-replace-url="true"`}
+    >${i18n.t(isLong ? 'catalog.next' : 'catalog.more')}</a
+  >`
+  return html`<nav class="pages">
+    ${first} ${cursor === undefined ? html`<span>${count}</span>` : ''} ${next === null ? '' : link}
+  </nav>`
+}
+
+/** Renders links to the largest categories. */
+export function categoryLinks(categories: readonly FacetCount[]): Html {
+  const most = [...categories].sort((a, b) => b.count - a.count).slice(0, suggestedCategoriesMax)
+  return html`<ul class="suggested">
+    ${most.map(
+      ({ name, count }) =>
+        html`<li>
+          <a href="/products${toQueryString({ category: name })}">${name} <small>${count}</small></a>
+        </li>`,
+    )}
+  </ul>`
+}
+
+/** Renders the empty state: a link to the search without filters, and suggested categories. */
+function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
+  const { catalog } = shop.node
+  const { q, scope, sort, limit } = query
+  const { total } = catalog.products(
+    omitUndefined({ q, scope, nearest: true, status: 'active', sort, limit } as const),
+  )
+  const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
+  const message = isTooNarrow
+    ? i18n.t('catalog.noneFiltered')
+    : q === undefined
+      ? i18n.t('catalog.empty')
+      : i18n.t('catalog.none', { q })
+  const clearFilters = html`<p>
+    <a role="button" href="${path}${toQueryString({ q })}"
+      >${i18n.t('catalog.everywhere', { count: total })}</a
+    >
+  </p>`
+  const categories = catalog.categories()
+  return html`<div class="empty-state">
+    <p>${message}</p>
+    ${isTooNarrow ? clearFilters : ''}
+    ${
+      categories.length === 0
+        ? ''
+        : html`<p>${i18n.t('catalog.tips')}</p>
+            ${categoryLinks(categories)}`
+    }
+  </div>`
+}
+
+/** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. */
+export function productList({ shop, context }: Visit, collection: Collection | null) {
+  const { i18n, node } = shop
+  const { catalog } = node
+  const currency = catalog.currency()
+  const query = checkQuery(parseFilterParams(context.req.url, currency), productsQuery)
+  const wanted = {
+    ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
+    nearest: true,
+  }
+  const found = catalog.products(wanted)
+  const filter = toFilter(query)
+  const path = collection === null ? '/products' : collectionPath(collection)
+  const panel = { path, filter, currency, i18n }
+  const q = query.q?.trim() ?? ''
+  const named = collection?.title ?? query.category ?? query.tag ?? query.vendor
+  const title = q === '' ? (named ?? i18n.t('catalog.title')) : i18n.t('catalog.quoted', { q })
+  const correction = describeCorrection(i18n, q, found.nearest)
+  const products = found.items.map((text) => JSON.parse(text) as Product)
+  const heading = html`<div class="results-head">
+    <h1>
+      ${q === '' ? html`<span class="name">${title}</span>` : title}
+      <small>${i18n.t('catalog.count', { count: found.total })}</small>
+    </h1>
+  </div>`
+  const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
+      ${facetPanel(panel, catalog.facets(wanted))}
+      ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
+    </section>
+    ${activeFilters(panel)}
+    ${correction === '' ? '' : html`<p class="notice" role="status">${correction}</p>`}
+    ${found.total === 0 && found.nearest?.fits !== 'partial' ? noResults(shop, wanted, panel) : ''}
+    <ul class="grid-cards">
+      ${products.map((product, index) => html`<li id="product-${index}">${card(shop, found, product)}</li>`)}
+    </ul>
+    ${found.total === 0 ? '' : [pagination(panel, found, query), listShippingLink(shop)]}`
+  // Only whole lists and categories are indexed by search engines, not searches or other filters.
+  const isIndexable =
+    Object.keys(filter).every((name) => name === 'category' && collection === null) &&
+    query.cursor === undefined
+  const canonical = isIndexable ? { canonical: path + toQueryString(filter) } : {}
+  const menuPath = collection !== null || (q === '' && named === undefined) ? { menuPath: path } : {}
+  return { view: { title, q, ...canonical, ...menuPath }, heading, results, products }
+}
+
+/** Renders the list of all products, or the results of a search. */
+export function browse(visit: Visit): View {
+  const { view, heading, results } = productList(visit, null)
+  return { ...view, body: html`<section id="results">${heading} ${results}</section>` }
+}
+
+/** The product list, product and search suggestion pages. */
+export const catalogPages = [
+  visitors.get('/products', browse),
+  visitors.get('/products/:handle', productPage),
+  visitors.get('/suggestions', suggestionsList),
+]

@@ -1,0 +1,108 @@
+/** What stands beside a price: its unit price, and whether tax and shipping come on top (Directive 98/6/EC). */
+
+import { html } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { computeUnitPrice, type Measurement, type Unit } from '../../../../node/shop/catalog/unit-price.ts'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { Money } from '../../../../node/util/money.ts'
+import type { AppContext } from '../../../core/context.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { findCheapestVariant } from '../../../core/ui/i18n/price.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { contentPageHref } from '../../content/content-page.ts'
+import { findLegalPage, sellsInEea } from '../../content/legal.ts'
+import { formatUnit } from '../unit-price.ts'
+
+type Terms = {
+  readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'
+  readonly shipping: 'shippingAdded' | 'shippingFree'
+  /** False where shoppers expect tax and shipping on top of any price, as in the US. */
+  readonly isInLists: boolean
+}
+
+const termsBySettings = new WeakMap<CheckoutSettings, Terms>()
+
+/** Returns the terms of an ordinary product, or null while the shop has neither a location nor rates. */
+function getTerms({ node }: AppContext): Terms | null {
+  const settings = node.quotes.settings().value
+  const { country, taxRates, shippingRates, pricesIncludeTax } = settings
+  if (country === null && !hasRates(settings)) return null
+  return termsBySettings.getOrInsertComputed(settings, () => ({
+    tax: taxRates.every(({ rate }) => rate === '0') ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
+    shipping: shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
+    isInLists: pricesIncludeTax || sellsInEea(node),
+  }))
+}
+
+function nameUnit(i18n: I18n, count: number, unit: Unit): string {
+  return unit === 'item' ? i18n.t('product.items', { count }) : formatUnit(unit)
+}
+
+function formatMeasure(i18n: I18n, value: number, unit: Unit): string {
+  return i18n.t('product.measure', { value, unit: nameUnit(i18n, value, unit) })
+}
+
+/** Formats a unit price, such as `€19.60/kg` or `€1.96/100 g`. */
+export function formatUnitPrice(i18n: I18n, { amount, currency }: Money, measurement: Measurement): string {
+  const { referenceValue: value, referenceUnit: unit } = measurement
+  return i18n.t('product.perUnit', {
+    price: i18n.money(computeUnitPrice(amount, measurement), currency),
+    measure: value === 1 ? nameUnit(i18n, 1, unit) : formatMeasure(i18n, value, unit),
+  })
+}
+
+/** Renders a unit price on a line of its own, or nothing without a measurement. */
+export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement | null): Html | '' {
+  if (measurement === null) return ''
+  return html`<small class="price-note">${formatUnitPrice(i18n, price, measurement)}</small>`
+}
+
+/** Links a text to the shipping policy. Returns null if the shop has none. */
+function linkShipping({ node }: AppContext, text: string): Html | null {
+  const page = findLegalPage(node, 'shipping')
+  return page === null ? null : html`<a href="${contentPageHref(page)}">${text}</a>`
+}
+
+/** Renders the notes below the price on a product's page. */
+export function productNotes(shop: AppContext, variant: Variant): Html | '' {
+  const { i18n } = shop
+  const { price, unitPriceMeasurement: measurement, taxable, requiresShipping } = variant
+  const terms = getTerms(shop)
+  if (terms === null && measurement === null) return ''
+  const unitPrice =
+    measurement &&
+    html`${i18n.t('product.unitPrice', {
+        quantity: formatMeasure(i18n, measurement.quantityValue, measurement.quantityUnit),
+        price: formatUnitPrice(i18n, price, measurement),
+      })}<br />`
+  const tax = terms && i18n.t(`product.${taxable ? terms.tax : 'noTax'}`)
+  const shipping = terms !== null && requiresShipping ? i18n.t(`product.${terms.shipping}`) : null
+  return html`<p class="price-terms">
+    ${unitPrice} ${tax} ${shipping && (linkShipping(shop, shipping) ?? shipping)}
+  </p>`
+}
+
+/** Renders the notes below a product's lowest price in a list. They have no link, because the whole entry is one. */
+export function listNotes(shop: AppContext, product: Product): Html {
+  const { i18n } = shop
+  const { price, unitPriceMeasurement, taxable, requiresShipping } = findCheapestVariant(product)
+  const unitPrice = unitPriceNote(i18n, price, unitPriceMeasurement)
+  const terms = getTerms(shop)
+  if (terms?.isInLists !== true) return html`${unitPrice}`
+  const names = [taxable ? terms.tax : ('noTax' as const), ...(requiresShipping ? [terms.shipping] : [])]
+  const text = names.map((name) => i18n.t(`catalog.${name}`)).join(', ')
+  return html`${unitPrice} <small class="price-note">${text}</small>`
+}
+
+/** Renders the link to the shipping policy that follows a list whose notes mention shipping. */
+export function listShippingLink(shop: AppContext): Html | '' {
+  const link = getTerms(shop)?.isInLists === true ? linkShipping(shop, shop.i18n.t('catalog.shipping')) : null
+  return link === null ? '' : html`<p class="price-note">${link}</p>`
+}
+
+/** Renders the note below the totals of a seller who charges no tax. Other sellers' totals have a row for it. */
+export function noTaxNote(shop: AppContext): Html | '' {
+  if (getTerms(shop)?.tax !== 'noTax') return ''
+  return html`<small class="price-note">${shop.i18n.t('product.noTax')}</small>`
+}

@@ -1,0 +1,236 @@
+/** The product detail page. The server resolves the variant, so the page also works without JavaScript. */
+
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { singleVariantTitle, type Variant } from '../../../../node/shop/catalog/variant.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { parseHandle } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import type { Visit } from '../../../core/routes/page.ts'
+import { alert, hidden } from '../../../core/ui/components.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { safeDescription } from '../../../core/ui/description/sanitize.ts'
+import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { fullImageUrl } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { activeProduct } from '../api/store.ts'
+import { gallery, listPhotos, zoomDialog } from './gallery.ts'
+import {
+  selectVariant,
+  formatSelection,
+  variantPath,
+  type OptionValue,
+  type VariantSelection,
+} from './options.ts'
+import { productNotes } from './price-notes.ts'
+import { variantPrice } from './price.ts'
+import { toStructuredData } from './structured-data.ts'
+
+type Fields = { [name: string]: string }
+
+type Choice = OptionValue & { readonly label?: string }
+
+/** An option with more values is a menu, because its buttons would push "Add to cart" off the screen. */
+const buttonsMax = 16
+
+/** Returns why a choice can't be bought, or null. */
+function describeObstacle(i18n: I18n, { isAvailable, isSoldOut }: Choice): string | null {
+  if (!isAvailable) return i18n.t('product.missing')
+  return isSoldOut ? i18n.t('product.soldOut') : null
+}
+
+function buttons(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
+  const button = (choice: Choice): Html => {
+    const { value, label = value, isChosen, isAvailable } = choice
+    const obstacle = describeObstacle(i18n, choice)
+    const state = raw(`${isChosen ? 'checked' : ''} ${isAvailable ? '' : 'disabled'}`)
+    return html`<label>
+      <input type="radio" name="${field}" value="${value}" ${state} required />
+      <span>${label}${obstacle === null ? '' : html` <small>${obstacle}</small>`}</span>
+    </label>`
+  }
+  return html`<fieldset class="option">
+    <legend>${name}</legend>
+    ${choices.map(button)}
+  </fieldset>`
+}
+
+function menu(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
+  const item = (choice: Choice): Html => {
+    const { value, label = value, isChosen, isAvailable } = choice
+    const obstacle = describeObstacle(i18n, choice)
+    const state = isChosen ? 'selected' : isAvailable ? '' : 'disabled'
+    return html`<option value="${value}" ${state}>
+      ${obstacle === null ? label : `${label} (${obstacle})`}
+    </option>`
+  }
+  return html`<div class="option-menu">
+    <label for="${field}">${name}</label>
+    <select id="${field}" name="${field}">
+      ${choices.map(item)}
+    </select>
+  </div>`
+}
+
+function chooser(i18n: I18n, name: string, field: string, choices: readonly Choice[]): Html {
+  return (choices.length > buttonsMax ? menu : buttons)(i18n, name, field, choices)
+}
+
+/** Returns the name that shoppers see, which is never the variant's id. */
+function nameVariant(product: Product, { title, options, sku }: Variant): string {
+  if (title !== '' && title !== singleVariantTitle) return title
+  return Object.values(options).join(' / ') || (sku ?? product.title)
+}
+
+function variantChoice(
+  { i18n, node }: AppContext,
+  product: Product,
+  { variant, options }: VariantSelection,
+): Html {
+  if (product.variants.length === 1) return html`${hidden({ variant: variant.id })}`
+  if (options !== null)
+    return html`${hidden({ product: product.handle })}
+    ${options.map(({ name, field, values }) => chooser(i18n, name, field, values))}`
+  const choices = product.variants.map((one) => ({
+    value: one.id,
+    label: nameVariant(product, one),
+    isChosen: one === variant,
+    isAvailable: true,
+    isSoldOut: node.stock.isSoldOut(one.id),
+  }))
+  return chooser(i18n, i18n.t('product.choose'), 'variant', choices)
+}
+
+/**
+ * Renders the add-to-cart form. With JavaScript, changing an option updates the price and image at once. Without it, a
+ * button does, and the server resolves the variant on submit.
+ */
+function buyForm(shop: AppContext, product: Product, chosen: VariantSelection, quantity = '1'): Html {
+  const { i18n, node } = shop
+  const isSoldOut = node.stock.isSoldOut(chosen.variant.id)
+  const path = productPath(product.handle)
+  const showChoice = html`<noscript>
+    <button class="link" formmethod="get" formaction="${path}">${i18n.t('product.showChoice')}</button>
+  </noscript>`
+  return html`<p class="price" aria-live="polite">${variantPrice(i18n, chosen.variant)}</p>
+    ${productNotes(shop, chosen.variant)}
+    <form class="add" method="post" action="/cart/items" autocomplete="off">
+      <div
+        class="options"
+        hx-get="${path}"
+        hx-trigger="change"
+        hx-sync="this:replace"
+        hx-include="closest form"
+        hx-target="#product"
+        hx-select="#product"
+        hx-swap="outerMorph"
+      >
+        ${variantChoice(shop, product, chosen)}
+      </div>
+      ${hidden({ key: randomUUID() })}
+      <div class="buy">
+        <input
+          type="number"
+          name="quantity"
+          value="${quantity}"
+          min="1"
+          max="999"
+          hx-morph-skip
+          required
+          aria-label="${i18n.t('product.quantity')}"
+        />
+        <button id="add" ${isSoldOut ? 'disabled' : ''}>
+          ${i18n.t(isSoldOut ? 'product.soldOut' : 'product.add')}
+        </button>
+      </div>
+      ${product.variants.length === 1 ? '' : showChoice}
+    </form>`
+}
+
+function substitutionMessage(
+  i18n: I18n,
+  product: Product,
+  chosen: VariantSelection,
+  query: Fields,
+): string | null {
+  if (chosen.isExact) return null
+  const wanted = formatSelection(product, query) || (query['sku'] ?? '')
+  const instead = nameVariant(product, chosen.variant)
+  return wanted === ''
+    ? i18n.t('product.replaced', { instead })
+    : i18n.t('product.adjusted', { wanted, instead })
+}
+
+/** Renders a product with the variant that the query selects. @throws `not-found` */
+export function productPage({ shop, context }: Visit): View {
+  const { i18n } = shop
+  const product = activeProduct(shop, context)
+  const { handle, title, category, tags, vendor } = product
+  const query = context.req.query()
+  const chosen = selectVariant(product, query, ({ id }) => shop.node.stock.isSoldOut(id))
+  const { variant } = chosen
+  const photos = listPhotos(product, variant)
+  const body = html`<nav class="breadcrumbs" aria-label="${i18n.t('product.crumbs')}">
+      <ul>
+        <li><a href="/">${i18n.t('catalog.home')}</a></li>
+        ${category === '' ? '' : html`<li><a href="/products${toQueryString({ category })}">${category}</a></li>`}
+      </ul>
+    </nav>
+    <article class="product" id="product">
+      ${gallery(i18n, product, photos)}
+      <div>
+        <hgroup>
+          <h1>${title}</h1>
+          ${vendor === '' ? '' : html`<p><a href="/products${toQueryString({ vendor })}">${vendor}</a></p>`}
+        </hgroup>
+        ${alert(substitutionMessage(i18n, product, chosen, query))}
+        ${buyForm(shop, product, chosen, query['quantity'])}
+        ${variant.sku === null ? '' : html`<p class="sku">${i18n.t('product.sku', { sku: variant.sku })}</p>`}
+        <div class="description">${safeDescription(product.description)}</div>
+        ${
+          tags.length === 0
+            ? ''
+            : html`<nav class="tags" aria-label="${i18n.t('product.topics')}">
+                ${tags.map((tag) => html`<a href="/products${toQueryString({ tag })}">${tag}</a> `)}
+              </nav>`
+        }
+      </div>
+    </article>
+    ${zoomDialog(i18n)}`
+  // Put the variant in the URL, so that a shared link opens the same variant.
+  const isUpdate = context.req.header('hx-request') === 'true'
+  return {
+    title,
+    body,
+    headers: isUpdate ? { 'HX-Replace-Url': variantPath(product, variant) } : {},
+    canonical: productPath(handle),
+    seoTitle: product.seoTitle.trim(),
+    description: product.seoDescription.trim() || plainText(product.description),
+    isProduct: true,
+    image: fullImageUrl(photos[0]?.src),
+    structuredData: isUpdate ? [] : toStructuredData(shop, product, variant),
+    scripts: ['gallery.js'],
+    styles: ['gallery.css'],
+  }
+}
+
+/**
+ * Resolves the options of an add-to-cart form to a variant. If none matches or it is sold out, returns instead the URL of the
+ * product page, which says so.
+ * @throws `not-found`
+ */
+export function resolveVariant(
+  shop: AppContext,
+  fields: Fields,
+): { readonly fields: Fields } | { readonly page: string } {
+  const { product: name, ...others } = fields
+  if (name === undefined) return { fields }
+  const product = shop.node.catalog.product(parseHandle(name))
+  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  const { variant, isExact } = selectVariant(product, fields)
+  if (isExact && !shop.node.stock.isSoldOut(variant.id)) return { fields: { ...others, variant: variant.id } }
+  const typed = Object.entries(others).filter(([field]) => /^(option\d+|quantity)$/.test(field))
+  return { page: `${productPath(product.handle)}${toQueryString(Object.fromEntries(typed))}` }
+}

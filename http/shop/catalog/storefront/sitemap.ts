@@ -1,0 +1,98 @@
+import type { Context } from 'hono'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { serve } from '../../../core/routes/serve.ts'
+import { markCompressible } from '../../../core/server/compression.ts'
+import { escapeHtml, productPath, toQueryString } from '../../../core/ui/format.ts'
+import { collectionPath } from '../../collections/collection.ts'
+import { contentPageHref } from '../../content/content-page.ts'
+
+/** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
+const urlsPerPage = 10_000
+
+/** Private pages and fragments that crawlers should skip. */
+const disallowedPaths = [
+  '/admin',
+  '/cluster',
+  '/api/',
+  '/cart',
+  '/checkout',
+  '/orders',
+  '/find-order',
+  '/suggestions',
+  '/account',
+  '/login',
+  '/register',
+  '/forgot',
+  '/new-password',
+] as const
+
+/** Returns the configured public URL, or else the origin of the request. */
+export function getBaseUrl({ publicUrl }: AppContext, context: Context): string {
+  return publicUrl ?? new URL(context.req.url).origin
+}
+
+function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string[]): string {
+  const item = kind === 'urlset' ? 'url' : 'sitemap'
+  const items = urls.map((url) => `<${item}><loc>${escapeHtml(url)}</loc></${item}>`)
+  const xmlns = 'http://www.sitemaps.org/schemas/sitemap/0.9'
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<${kind} xmlns="${xmlns}">\n${items.join('\n')}\n</${kind}>\n`
+}
+
+/** Renders one page of the sitemap's product URLs. Page 1 also lists the home page, collections, categories and content pages. */
+function sitemapPage(shop: AppContext, base: string, page: number): string {
+  const { catalog } = shop.node
+  const first = (page - 1) * urlsPerPage
+  const products = catalog.activeHandles(first, urlsPerPage)
+  if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
+  const categories = catalog.categories().filter(({ name }) => name !== '')
+  const { published } = shop.collections
+  const others = [
+    '/',
+    '/products',
+    ...(published.length === 0 ? [] : ['/collections', ...published.map(collectionPath)]),
+    ...categories.map(({ name }) => `/products${toQueryString({ category: name })}`),
+    ...shop.branding.pages.map(contentPageHref),
+  ]
+  const more = page > 1 ? [] : others.map((path) => base + path)
+  const links = products.map((handle) => base + productPath(handle))
+  return renderSitemapXml('urlset', [...more, ...links])
+}
+
+function sitemap(shop: AppContext, context: Context): string {
+  const base = getBaseUrl(shop, context)
+  const page = context.req.query('page')
+  if (page !== undefined) {
+    if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
+    return sitemapPage(shop, base, Number(page))
+  }
+  const { total } = shop.node.catalog.products({ status: 'active', sort: 'title', limit: 1 })
+  const pages = Math.ceil(total / urlsPerPage)
+  if (pages <= 1) return sitemapPage(shop, base, 1)
+  const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)
+  return renderSitemapXml('sitemapindex', urls)
+}
+
+/** Registers /robots.txt and /sitemap.xml, which becomes a sitemap index for a large catalog. */
+export function searchEngineRoutes(shop: AppContext): void {
+  const text = (path: string, type: string, make: (context: Context) => string): void =>
+    serve(shop, 'get', path, (context) => {
+      const headers = {
+        'Content-Type': type,
+        'Cache-Control': 'public, max-age=3600',
+        Vary: 'Accept-Encoding',
+      }
+      const body = make(context)
+      return markCompressible(shop.responses.raw(body, 200, headers), body)
+    })
+  text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
+  text('/robots.txt', 'text/plain; charset=utf-8', (context) =>
+    [
+      'User-agent: *',
+      ...disallowedPaths.map((path) => `Disallow: ${path}`),
+      '',
+      `Sitemap: ${getBaseUrl(shop, context)}/sitemap.xml`,
+      '',
+    ].join('\n'),
+  )
+}

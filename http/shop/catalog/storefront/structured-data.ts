@@ -1,0 +1,252 @@
+/**
+ * The schema.org data of the storefront's pages. That of a product is as Google reads it for merchant listings:
+ * https://developers.google.com/search/docs/appearance/structured-data/product-variants
+ */
+
+import { hash } from 'node:crypto'
+import { fullTitle, type Product } from '../../../../node/shop/catalog/product.ts'
+import type { Measurement, Unit } from '../../../../node/shop/catalog/unit-price.ts'
+import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import type { Money } from '../../../../node/util/money.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import { formatPrice } from '../../../core/ui/i18n/price.ts'
+import { fullImageUrl } from '../../../core/ui/image.ts'
+import { collectionPath, type Collection } from '../../collections/collection.ts'
+import { createPhotoFinder, listPhotos } from './gallery.ts'
+import { variantPath } from './options.ts'
+import { findFormerPrice } from './price.ts'
+
+/** How many variants are described besides the chosen one. The others have only their URL, whose page describes them. */
+const describedVariantsMax = 100
+/** Google's limit for a product's description. */
+const descriptionLengthMax = 5_000
+
+/** The properties by which Google lets variants differ, and the option names that mean them. */
+const optionProperties = Object.entries({
+  color: /\b(colou?rs?|couleur|colore|kleur|cor)\b|farbe/i,
+  size: /\b(sizes?|taille|talla|taglia|maat|tamanho)\b|gr(ö|oe)(ß|ss)e/i,
+  material: /\b(materials?|materiale|materiaal|matière|fabric|stoff)\b/i,
+  pattern: /\b(pattern|muster|motif)\b/i,
+})
+
+/** Maps option names to schema.org properties. Each property is used once. */
+export function mapOptions({ options }: Product): ReadonlyMap<string, string> {
+  return new Map(
+    optionProperties.flatMap(([property, names]) => {
+      const option = options.find(({ name }) => names.test(name))
+      return option === undefined ? [] : [[option.name, property] as const]
+    }),
+  )
+}
+
+/** GS1's prefixes for use within a store or company, and for coupons, in a GTIN-13. Google rejects an item with one. */
+const restrictedPrefix = /^(?:0[245]|2|9[89])/
+
+/** Appends GS1's check digit. */
+function withCheckDigit(digits: string): string {
+  const weighted = Array.from(
+    digits.padStart(13, '0'),
+    (digit, index) => Number(digit) * (index % 2 === 0 ? 3 : 1),
+  )
+  return `${digits}${(10 - (weighted.reduce((sum, one) => sum + one) % 10)) % 10}`
+}
+
+function isIsbn10(code: string): boolean {
+  if (!/^\d{9}[\dx]$/i.test(code)) return false
+  const weighted = Array.from(code, (digit, index) => (/x/i.test(digit) ? 10 : Number(digit)) * (10 - index))
+  return weighted.reduce((sum, one) => sum + one) % 11 === 0
+}
+
+/**
+ * Returns a barcode as a GTIN-8, -12, -13 or -14, if its check digit is correct. It converts an ISBN-10, and restores the zero
+ * that a spreadsheet program drops from a UPC.
+ */
+export function toGtin(barcode: string | null): string | undefined {
+  const code = barcode?.replace(/[ -]/g, '') ?? ''
+  if (Number(code) === 0) return undefined
+  if (isIsbn10(code)) return withCheckDigit(`978${code.slice(0, -1)}`)
+  const digits = code.length === 11 ? `0${code}` : code
+  if (!/^(\d{8}|\d{12,14})$/.test(digits) || withCheckDigit(digits.slice(0, -1)) !== digits) return undefined
+  return restrictedPrefix.test(digits.padStart(14, '0').slice(1)) ? undefined : digits
+}
+
+/** Returns the id by which Google knows a variant or product. It allows 50 characters, and recommends ASCII. Any other id is replaced by its hash. */
+export function toFeedId(id: string): string {
+  return /^[\w.-]{1,50}$/.test(id) ? id : hash('sha256', id).slice(0, 32)
+}
+
+function toAbsolute({ publicUrl }: AppContext, url: string): string {
+  return url.startsWith('/') ? (publicUrl ?? '') + url : url
+}
+
+/** The UN/CEFACT codes of the units. */
+const unitCodes: { readonly [unit in Unit]: string } = {
+  mg: 'MGM',
+  g: 'GRM',
+  kg: 'KGM',
+  oz: 'ONZ',
+  lb: 'LBR',
+  ml: 'MLT',
+  cl: 'CLT',
+  l: 'LTR',
+  m3: 'MTQ',
+  floz: 'OZA',
+  pt: 'PTL',
+  qt: 'QTL',
+  gal: 'GLL',
+  mm: 'MMT',
+  cm: 'CMT',
+  m: 'MTR',
+  in: 'INH',
+  ft: 'FOT',
+  yd: 'YRD',
+  m2: 'MTK',
+  ft2: 'FTK',
+  item: 'C62',
+}
+
+/** The quantity that the price buys, and within it the reference of the unit price. */
+function describeQuantity(measurement: Measurement): object {
+  const describe = (value: number, unit: Unit) => ({
+    '@type': 'QuantitativeValue',
+    value,
+    unitCode: unitCodes[unit],
+  })
+  return {
+    ...describe(measurement.quantityValue, measurement.quantityUnit),
+    valueReference: describe(measurement.referenceValue, measurement.referenceUnit),
+  }
+}
+
+function describeOffer(shop: AppContext, variant: Variant, url: string): object {
+  const describePrice = ({ amount, currency }: Money) => ({
+    price: formatPrice(amount, shop.node.catalog.currency().digits),
+    priceCurrency: currency,
+  })
+  const former = findFormerPrice(variant)
+  const { price, unitPriceMeasurement: measurement } = variant
+  const specifications = [
+    measurement && { ...describePrice(price), referenceQuantity: describeQuantity(measurement) },
+    former && { priceType: 'https://schema.org/StrikethroughPrice', ...describePrice(former) },
+  ].flatMap((one) => (one === null ? [] : { '@type': 'UnitPriceSpecification', ...one }))
+  return {
+    '@type': 'Offer',
+    url,
+    ...describePrice(variant.price),
+    priceSpecification: specifications.length > 1 ? specifications : specifications[0],
+    availability: `https://schema.org/${shop.node.stock.isSoldOut(variant.id) ? 'OutOfStock' : 'InStock'}`,
+  }
+}
+
+function describeVariant(shop: AppContext, product: Product, variant: Variant): object {
+  const { id, barcode, weightGrams } = variant
+  const url = toAbsolute(shop, variantPath(product, variant))
+  return {
+    '@type': 'Product',
+    url,
+    // Google matches this with the feed's id. The merchant's own SKU is optional, may repeat, and may change.
+    sku: toFeedId(id),
+    gtin: toGtin(barcode),
+    weight: weightGrams ? { '@type': 'QuantitativeValue', value: weightGrams, unitCode: 'GRM' } : undefined,
+    offers: describeOffer(shop, variant, url),
+  }
+}
+
+function describeGroup(shop: AppContext, product: Product, chosen: Variant): object {
+  const properties = mapOptions(product)
+  const findPhoto = createPhotoFinder(product)
+  const describeMember = (variant: Variant, index: number): object => {
+    if (index >= describedVariantsMax && variant !== chosen)
+      return { url: toAbsolute(shop, variantPath(product, variant)) }
+    const others = Object.entries(variant.options).filter(([name]) => !properties.has(name))
+    return {
+      ...describeVariant(shop, product, variant),
+      name: fullTitle({ title: product.title, variantTitle: variant.title }),
+      image: toAbsolute(shop, fullImageUrl(findPhoto(variant)?.src)),
+      ...Object.fromEntries([...properties].map(([name, property]) => [property, variant.options[name]])),
+      additionalProperty:
+        others.length === 0
+          ? undefined
+          : others.map(([name, value]) => ({ '@type': 'PropertyValue', name, value })),
+    }
+  }
+  return {
+    '@type': 'ProductGroup',
+    url: toAbsolute(shop, productPath(product.handle)),
+    productGroupID: toFeedId(product.handle),
+    variesBy: product.options.map(({ name }) =>
+      properties.has(name) ? `https://schema.org/${properties.get(name)}` : name,
+    ),
+    hasVariant: product.variants.map(describeMember),
+  }
+}
+
+function describeBreadcrumbs(shop: AppContext, below: readonly { name: string; path: string }[]): object {
+  const steps = [{ name: shop.branding.brand.name, path: '/' }, ...below]
+  return {
+    '@type': 'BreadcrumbList',
+    itemListElement: steps.map(({ name, path }, index) => ({
+      '@type': 'ListItem',
+      position: index + 1,
+      name,
+      item: toAbsolute(shop, path),
+    })),
+  }
+}
+
+/** Returns a `ProductGroup`, or a `Product` if there is only one variant, and the `BreadcrumbList`. */
+export function toStructuredData(shop: AppContext, product: Product, chosen: Variant): object[] {
+  const { title, description, seoDescription, vendor, variants } = product
+  const photos = listPhotos(product, chosen).map(({ src }) => src)
+  const described = {
+    ...(variants.length === 1
+      ? describeVariant(shop, product, chosen)
+      : describeGroup(shop, product, chosen)),
+    name: title,
+    description: plainText(description, descriptionLengthMax) || seoDescription || undefined,
+    image: (photos.length === 0 ? [undefined] : photos).map((src) => toAbsolute(shop, fullImageUrl(src))),
+    brand: vendor === '' ? undefined : { '@type': 'Brand', name: vendor },
+  }
+  const { category, handle } = product
+  const categoryStep = { name: category, path: `/products${toQueryString({ category })}` }
+  const steps = [...(category === '' ? [] : [categoryStep]), { name: title, path: productPath(handle) }]
+  return [described, describeBreadcrumbs(shop, steps)]
+}
+
+/** Returns a `CollectionPage` that lists the shown products, and the `BreadcrumbList`. */
+export function toCollectionData(
+  shop: AppContext,
+  collection: Collection,
+  products: readonly Product[],
+): object[] {
+  const { title, description, image } = collection
+  const path = collectionPath(collection)
+  const itemListElement = products.map((product, index) => ({
+    '@type': 'ListItem',
+    position: index + 1,
+    name: product.title,
+    url: toAbsolute(shop, productPath(product.handle)),
+  }))
+  const page = {
+    '@type': 'CollectionPage',
+    name: title,
+    url: toAbsolute(shop, path),
+    description: plainText(description, descriptionLengthMax) || undefined,
+    image: image === null ? undefined : toAbsolute(shop, fullImageUrl(image.src)),
+    mainEntity: { '@type': 'ItemList', itemListElement },
+  }
+  return [page, describeBreadcrumbs(shop, [{ name: title, path }])]
+}
+
+/** Returns the `WebSite` and the `OnlineStore` of the home page, which give search engines the shop's name and logo. */
+export function toShopData(shop: AppContext): object[] {
+  const { name, description, logo } = shop.branding.brand
+  const url = toAbsolute(shop, '/')
+  const logoUrl = logo === undefined ? undefined : toAbsolute(shop, shop.assets.logoUrl())
+  return [
+    { '@type': 'WebSite', name, url },
+    { '@type': 'OnlineStore', name, url, description, logo: logoUrl },
+  ]
+}

@@ -1,0 +1,62 @@
+/** Units as people write them, and unit prices in the API. */
+
+import { z } from '@hono/zod-openapi'
+import {
+  checkMeasurement,
+  computeUnitPrice,
+  measurementShape,
+  unitNames,
+  type Measurement,
+  type Unit,
+} from '../../../node/shop/catalog/unit-price.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+
+const symbols: { readonly [unit in Unit]?: string } = { m2: 'm²', m3: 'm³', ft2: 'ft²', floz: 'fl oz' }
+
+/** Returns the symbol of a unit, such as `m²`. */
+export function formatUnit(unit: Unit): string {
+  return symbols[unit] ?? unit
+}
+
+const otherSpellings: { readonly [unit in Unit]?: string } = {
+  g: 'gr gram grams gramm',
+  kg: 'kilo kilogram kilograms kilogramm',
+  oz: 'ounce ounces',
+  lb: 'lbs pound pounds',
+  l: 'ltr liter liters litre litres',
+  m3: 'cbm',
+  m: 'meter meters metre metres',
+  m2: 'sqm qm',
+  ft2: 'sqft',
+  item: 'items ct count pc pcs piece pieces stück stk',
+}
+const unitsBySpelling = new Map(
+  unitNames.flatMap((unit) =>
+    [unit, ...(otherSpellings[unit]?.split(' ') ?? [])].map((spelling) => [spelling, unit] as const),
+  ),
+)
+
+/** Returns the unit that a symbol or name stands for, in any case, or undefined. */
+export function parseUnit(text: string): Unit | undefined {
+  const plain = text.toLowerCase().replace('²', '2').replace('³', '3')
+  return unitsBySpelling.get(plain.replace(/[\s._]/g, ''))
+}
+
+/** A variant's measurement in a request or a response. */
+export const measurementField = z
+  .strictObject(measurementShape)
+  .superRefine(checkMeasurement)
+  .nullable()
+  .describe('How much the variant contains, and the amount for which its unit price is shown')
+
+/** Serializes the unit price of something that costs `amount`. Returns undefined without a measurement. */
+export function serializePricePerUnit(
+  amount: number,
+  measurement: Measurement | null,
+  { code, digits }: Currency,
+) {
+  if (measurement === null) return undefined
+  const { referenceValue, referenceUnit } = measurement
+  const price = { amount: computeUnitPrice(amount, measurement), currency: code, digits }
+  return { price, referenceValue, referenceUnit }
+}

@@ -1,0 +1,98 @@
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { NodeApi } from '../../../node/api.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { parseNodeName, type NodeName } from '../../../node/util/ids.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { check, pathId } from '../../core/routes/input.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
+import { problemKinds } from '../../core/routes/problems.ts'
+import { alert, hidden } from '../../core/ui/components.ts'
+import type { View } from '../../core/ui/layouts/layout.ts'
+
+type Action = {
+  readonly title: (node: string) => string
+  readonly effect: string
+  readonly run: (cluster: NodeApi['cluster'], node: NodeName, confirm: string | undefined) => Promise<unknown>
+}
+
+const actions = {
+  primary: {
+    title: (node) => `Make ${node} the primary`,
+    effect: 'Orders pause for a few milliseconds during the transfer. No requests fail.',
+    run: (cluster, node) => cluster.handOver(node),
+  },
+  drain: {
+    title: (node) => `Drain ${node}`,
+    effect:
+      'The node moves its shoppers to other nodes and steps down if it is the primary. It keeps running, with its data and its vote.',
+    run: (cluster, node) => cluster.patchMember(node, { draining: true }),
+  },
+  take: {
+    title: (node) => `Undrain ${node}`,
+    effect: 'The node is assigned shoppers again within seconds.',
+    run: (cluster, node) => cluster.patchMember(node, { draining: false }),
+  },
+  succeed: {
+    title: (node) => `Mark ${node} as replaceable`,
+    effect:
+      'Use this only if the node’s disk is lost; otherwise restart the node. A new node with an empty data directory can then take over its name and its vote.',
+    run: (cluster, node, confirm) =>
+      cluster.patchMember(node, { replaceable: true }, false, confirm === 'data-loss'),
+  },
+  remove: {
+    title: (node) => `Remove ${node} permanently`,
+    effect:
+      'The node is removed once its images are replicated, and another member takes over its vote. Keep it running until its own cluster page says to stop it. It can rejoin only with an empty data directory, so don’t remove a node that you plan to restart.',
+    run: (cluster, node, confirm) =>
+      cluster.removeMember(node, confirm !== undefined, confirm === 'data-loss'),
+  },
+} as const satisfies { readonly [name: string]: Action }
+
+const actionSchema = z.enum(Object.keys(actions) as [keyof typeof actions])
+const formSchema = z.object({ confirm: z.enum(['one-disk', 'data-loss']).optional() })
+
+function parseAction({ context }: AdminVisit): { node: NodeName; action: Action; path: string } {
+  const node = pathId(context, 'node', parseNodeName, 'member')
+  const name = check(actionSchema, context.req.param('action'), 'action')
+  return { node, action: actions[name], path: `/admin/cluster/${node}/${name}` }
+}
+
+function confirmation(
+  { node, action: { title, effect }, path }: ReturnType<typeof parseAction>,
+  message: string | null = null,
+  confirm?: string,
+): View {
+  const name = title(node)
+  const body = html`<article class="narrow">
+    <h1>${name}?</h1>
+    ${alert(message)}
+    <p>${effect}</p>
+    <form method="post" action="${path}">
+      ${hidden({ confirm })}
+      <button>${confirm === undefined ? name : `${name} anyway`}</button>
+    </form>
+    <p><a href="/cluster">Back to cluster</a></p>
+  </article>`
+  return { title: name, body }
+}
+
+/** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
+export const memberPages = [
+  adminPage('system').get('/admin/cluster/:node/:action', (visit) => confirmation(parseAction(visit))),
+  adminPage('system').post('/admin/cluster/:node/:action', async (visit) => {
+    const { shop, context } = visit
+    const request = parseAction(visit)
+    const { confirm } = check(formSchema, await readForm(context), 'form')
+    try {
+      await request.action.run(shop.node.cluster, request.node, confirm)
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      // The member is already gone, typically because this is a retry after a lost response.
+      if (error.code === 'not-found') return seeOther(shop, '/cluster')
+      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : undefined
+      return { ...confirmation(request, error.message, needed), status: problemKinds[error.code].status }
+    }
+    return seeOther(shop, '/cluster')
+  }),
+]

@@ -1,0 +1,50 @@
+import { z } from '@hono/zod-openapi'
+import type { NodeApi } from '../../../../node/api.ts'
+import { administrator } from '../../../core/routes/endpoint.ts'
+import { createListSchema } from '../../../core/routes/response-schemas.ts'
+
+const ttlSecondsMax = 30 * 86_400
+
+const joinTokenResponse = z
+  .object({
+    id: z.string(),
+    cluster: z.string().describe('The id of the cluster'),
+    expiresAt: z.iso.datetime(),
+    usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
+  })
+  .openapi('JoinToken')
+/** A join token in the API. */
+export type JoinTokenResponse = z.infer<typeof joinTokenResponse>
+
+function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
+  return { ...token, expiresAt: new Date(expiresAtMs).toISOString() }
+}
+
+/** The endpoints that list, register and revoke join tokens. */
+export const joinTokenRoutes = [
+  administrator('system').get('/api/admin/cluster/join-tokens', {
+    summary: 'List the valid join tokens, without their secrets',
+    responses: { 200: createListSchema(joinTokenResponse) },
+    handler: ({ shop }) =>
+      shop.responses.json({ items: shop.node.joinTokens.list().map(serializeToken), next: null }),
+  }),
+  administrator('system').post('/api/admin/cluster/join-tokens', {
+    summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
+    body: z
+      .strictObject({ ttlSeconds: z.int().min(1).max(ttlSecondsMax, 'at most 30 days') })
+      .openapi('JoinTokenInput'),
+    responses: { 201: joinTokenResponse },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, body }) =>
+      shop.responses.json(serializeToken(await shop.node.joinTokens.create(body.ttlSeconds * 1_000)), 201),
+  }),
+  administrator('system').delete('/api/admin/cluster/join-tokens/{id}', {
+    summary: 'Revoke a join token',
+    responses: { 204: 'Revoked, or did not exist' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context }) => {
+      await shop.node.joinTokens.revoke(context.req.param('id') ?? '')
+      return shop.responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,147 @@
+import { z } from '@hono/zod-openapi'
+import { nodeResponse, timeField } from '../../../core/routes/response-schemas.ts'
+
+const healthProblemSchema = z.object({
+  kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),
+  nodes: z.array(z.string()).describe('The nodes that are affected or must be started'),
+  sentence: z.string(),
+  remedy: z.string().nullable(),
+})
+
+const backlogSchema = z.object({
+  kind: z.string().describe('The kind of data, such as `images`, `carts` or `log`'),
+  pending: z.int().describe('Items or log entries that the member has yet to fetch or hand off'),
+  total: z.int().optional(),
+  unavailable: z.int().optional().describe('Items that no reachable member has'),
+  isBehind: z.boolean().describe('Whether it lags by more than recent writes, or is not compared yet'),
+})
+
+/** The response schema of a cluster member. */
+export const memberResponse = z
+  .object({
+    node: z.string(),
+    peerId: z.string(),
+    url: z.string(),
+    p2p: z.string().describe('The `HOST:PORT` at which other nodes reach it'),
+    eligible: z.boolean(),
+    voter: z.boolean(),
+    alive: z.boolean(),
+    primary: z.boolean(),
+    draining: z
+      .boolean()
+      .describe(
+        'Its users are moving to other nodes: on request, or because its disk is full or its catalog is behind',
+      ),
+    replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
+    capacity: z.number(),
+    capacityInUse: z.number(),
+    zone: z.string().nullable(),
+    catalogVersion: z.int(),
+    catalogDigest: z.string(),
+    users: z.int().describe('The users whose home server it is. While it drains, only the active ones'),
+    carts: z.int(),
+    undeliveredCarts: z.int(),
+    underReplicatedCarts: z.int(),
+    oldestUndeliveredMs: z.int(),
+    oldestUnderReplicatedMs: z.int(),
+    backlogs: z.array(backlogSchema),
+    loadPercent: z.number(),
+    lastSeenMs: z.number(),
+    troubles: z.array(healthProblemSchema),
+  })
+  .openapi('Member')
+
+const certificateSchema = z.object({
+  names: z.array(z.string()),
+  source: z.enum(['acme', 'files']),
+  state: z.enum(['missing', 'valid', 'expired']),
+  expiresAt: timeField.nullable().describe('Null while there is none'),
+  renewsAt: timeField
+    .nullable()
+    .describe('When it is due for renewal. Null while the configured CA has issued none'),
+  error: z.string().nullable().describe('Why it is not renewed, and when the next attempt is'),
+})
+
+const healthSchema = z
+  .object({
+    state: z
+      .enum(['well', 'troubled', 'waiting'])
+      .describe('`waiting`: orders cannot be committed. `troubled`: degraded, but orders are committed'),
+    sentence: z.string().openapi({ example: 'Orders are waiting: 1 of 3 voters is alive. Start n2 or n3.' }),
+    remedy: z.string().nullable().describe('The action to take, if there is one'),
+    troubles: z.array(healthProblemSchema).describe('All health problems, worst first'),
+  })
+  .openapi('Condition', { description: 'The health of the cluster, as this node sees it' })
+
+/** The response schema of `GET /api/cluster/events`. */
+export const clusterEventsResponse = z.object({
+  items: z.array(
+    z
+      .object({
+        at: timeField.describe('Also the event’s id, unique per node'),
+        kind: z.string().describe('A stable code, such as `primary`, `dead` or `joined`'),
+        node: z.string().nullable().describe('The affected member'),
+        sentence: z.string().openapi({ example: 'n2 is the primary: n1 was killed or crashed.' }),
+      })
+      .openapi('ClusterEvent'),
+  ),
+})
+
+const series = z.array(z.number().nullable())
+/** The response schema of `GET /api/cluster/history`. */
+export const clusterHistoryResponse = z
+  .object({
+    intervalMs: z.int(),
+    orders: series.describe('New orders per interval, across the cluster'),
+    members: z.array(
+      z.object({
+        node: z.string(),
+        slowMs: series.describe('p95 latency of shoppers’ requests'),
+        failures: series.describe('Shoppers’ requests that failed (5xx)'),
+        loadPercent: series,
+        diskPercent: series.describe('Disk usage'),
+      }),
+    ),
+  })
+  .openapi('ClusterHistory', {
+    description: 'One value per interval, newest last; null where no heartbeat arrived',
+  })
+
+/** The response schema of `GET /api/cluster`. */
+export const clusterResponse = z
+  .object({
+    node: z.string(),
+    term: z.int(),
+    primary: nodeResponse.nullable(),
+    leaseRemainingMs: z.number(),
+    condition: healthSchema,
+    certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
+    commitIndex: z.int(),
+    appliedIndex: z.int(),
+    catalog: z.object({ version: z.int(), digest: z.string() }),
+    orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
+    settled: z.boolean().describe('Whether this node has nothing left to fetch or hand off'),
+    fetching: z
+      .array(z.string())
+      .describe('Members that are still fetching data that may have only one replica'),
+    backup: z
+      .object({
+        copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
+        ageMs: z
+          .int()
+          .nullable()
+          .describe('The age of the newest copy, which also grows while the shop is idle'),
+        lagMs: z.int().describe('How long the oldest change that is not in the bucket has waited'),
+        error: z.string().nullable().describe('Why the last attempt failed, if no voter can use the bucket'),
+        isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
+      })
+      .nullable()
+      .describe('Continuous backup, or null if `--backup-to` names no bucket'),
+    homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
+    halted: z.string().nullable(),
+    members: z.array(memberResponse),
+  })
+  .openapi('Cluster')
+
+/** The response schema of a primary transfer. */
+export const primaryTransferResponse = z.object({ node: z.string(), term: z.int() }).openapi('Primary')

@@ -1,0 +1,141 @@
+import { z } from '@hono/zod-openapi'
+import { omitUndefined, idSchema } from '../../../../node/util/id-schemas.ts'
+import { parseNodeName } from '../../../../node/util/ids.ts'
+import { administrator, anybody } from '../../../core/routes/endpoint.ts'
+import { pathId } from '../../../core/routes/input.ts'
+import { logLevelBody } from '../../../core/routes/request-schemas.ts'
+import { clusterEvents } from './events.ts'
+import {
+  clusterResponse,
+  clusterHistoryResponse,
+  primaryTransferResponse,
+  memberResponse,
+} from './response-schemas.ts'
+
+const primaryTransferBody = z
+  .strictObject({
+    node: idSchema(parseNodeName).optional().openapi({ type: 'string', minLength: 1, maxLength: 63 }),
+  })
+  .openapi('HandOver')
+
+const memberBody = z
+  .strictObject({
+    eligible: z.boolean().optional(),
+    draining: z.boolean().optional(),
+    capacity: z.number().min(0).max(1_000).optional(),
+    replaceable: z
+      .boolean()
+      .optional()
+      .describe('Let the next node that joins under this name replace the member. Only while it is down'),
+  })
+  .refine((patch) => Object.keys(patch).length > 0, 'eligible, draining, capacity or replaceable')
+  .openapi('MemberPatch')
+
+const memberChangeSpec = {
+  query: z.object({
+    confirm: z
+      .enum(['one-disk', 'data-loss'])
+      .optional()
+      .describe(
+        'The value from `needs-confirmation`: `one-disk` if orders may be left with one replica, `data-loss` if a member that is down may have the only replicas of some images',
+      ),
+  }),
+  problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
+} as const
+
+/** The endpoints for cluster status, membership changes and backups. */
+export const clusterRoutes = [
+  anybody.get('/api/cluster', {
+    summary: 'Get the cluster status, as this node sees it',
+    responses: { 200: clusterResponse },
+    handler: ({ shop }) => shop.responses.json(shop.node.cluster.view()),
+  }),
+  administrator('system').get('/api/admin/backup', {
+    summary: 'Download a backup of the whole shop, for `souk restore`',
+    responses: { 200: { 'application/octet-stream': z.string() } },
+    problems: ['no-primary', 'overloaded'],
+    handler: async ({ shop, context }) =>
+      shop.responses.download(context, 'shop.backup', await shop.node.backups.take(), {
+        'Content-Type': 'application/octet-stream',
+      }),
+  }),
+  clusterEvents,
+  anybody.get('/api/cluster/history', {
+    summary: 'Get the statistics of all members for the last hour',
+    responses: { 200: clusterHistoryResponse },
+    handler: ({ shop }) => shop.responses.json(shop.node.statsHistory.read()),
+  }),
+  administrator('system').post('/api/admin/cluster/primary', {
+    summary: 'Transfer the primary role to the given voter, or to the best candidate',
+    body: primaryTransferBody,
+    isBodyOptional: true,
+    responses: { 200: primaryTransferResponse },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, body }) =>
+      shop.responses.json(await shop.node.cluster.handOver(body.node ?? null)),
+  }),
+  administrator('system').post('/api/admin/cluster/clock-confirmation', {
+    summary:
+      'Confirm that the members’ clocks are right after a long downtime or a jump, and issue the held invoices',
+    responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) =>
+      shop.responses.json({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
+  }),
+  administrator('system').put('/api/admin/cluster/restart-lease', {
+    summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
+    query: z.object({
+      confirm: z
+        .enum(['downtime'])
+        .optional()
+        .describe('Accept that orders wait, with fewer than three voters'),
+    }),
+    responses: { 204: 'Acquired' },
+    problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, query }) => {
+      await shop.node.restartLease.acquire(query.confirm !== undefined)
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('system').delete('/api/admin/cluster/restart-lease', {
+    summary: 'Release this node’s restart lease, so that the next node can restart',
+    responses: { 204: 'Released' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) => {
+      await shop.node.restartLease.release()
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('system').patch('/api/admin/cluster/members/{node}', {
+    ...memberChangeSpec,
+    summary: 'Update a member',
+    body: memberBody,
+    responses: { 200: memberResponse },
+    handler: async ({ shop, context, query, body }) => {
+      const node = pathId(context, 'node', parseNodeName, 'member')
+      const confirmed = [query.confirm !== undefined, query.confirm === 'data-loss'] as const
+      return shop.responses.json(await shop.node.cluster.patchMember(node, omitUndefined(body), ...confirmed))
+    },
+  }),
+  administrator('system').put('/api/admin/cluster/members/{node}/log-level', {
+    summary: 'Set a member’s log level until it restarts or reloads its configuration',
+    body: logLevelBody,
+    responses: { 200: logLevelBody },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, body: { level } }) => {
+      await shop.node.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
+      return shop.responses.json({ level })
+    },
+  }),
+  administrator('system').delete('/api/admin/cluster/members/{node}', {
+    ...memberChangeSpec,
+    summary:
+      'Remove a member permanently. Returns `conflict` with `awaitedBy` while others still copy its data',
+    responses: { 204: 'Removed' },
+    handler: async ({ shop, context, query }) => {
+      const node = pathId(context, 'node', parseNodeName, 'member')
+      await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
+      return shop.responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,79 @@
+import { z } from '@hono/zod-openapi'
+import { SoukError } from '../../../../node/util/errors.ts'
+import type { Collector } from '../../../../node/util/metrics.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { isRestricted } from '../../../core/routes/audience.ts'
+import { administrator, anybody } from '../../../core/routes/endpoint.ts'
+import { logLevelBody } from '../../../core/routes/request-schemas.ts'
+
+const readyQuery = z.object({
+  orders: z.string().optional().describe('If present, also require that orders can be committed'),
+})
+
+/** Returns the metrics collector for the software version, HTTP connections, event streams and logged errors. */
+function httpCollector(shop: AppContext): Collector {
+  const { connections, bodies, streams, loadShedder, logger, version, node } = shop
+  return ({ gauge, counter }) => {
+    gauge('build_info', 'The running version.', 1, { version, node: node.self.node })
+    counter('http_received_bytes_total', 'Bytes received from clients.', connections.traffic.receivedBytes)
+    counter('http_sent_bytes_total', 'Bytes sent to clients.', connections.traffic.sentBytes)
+    gauge('http_connections', 'Open connections.', connections.size)
+    gauge('http_bodies_coming', 'Requests whose body is still arriving.', bodies.size)
+    gauge('http_event_streams', 'Open event streams.', streams.size)
+    gauge('http_requests_in_flight', 'Requests without a response yet.', loadShedder.inFlight)
+    counter('logged_errors_total', 'Log lines of level error.', logger.errorCount)
+  }
+}
+
+/** The endpoints for health checks, metrics, the log level and the OpenAPI document. */
+export const systemRoutes = [
+  anybody.get('/healthz', {
+    summary: 'Liveness probe',
+    responses: { 200: z.object({ status: z.literal('ok') }) },
+    handler: ({ shop }) => shop.responses.json({ status: 'ok' }),
+  }),
+  anybody.get('/readyz', {
+    summary: 'Readiness probe: the node is a member, up to date, and not shutting down',
+    query: readyQuery,
+    responses: { 200: z.object({ status: z.literal('ready') }) },
+    problems: ['no-primary'],
+    handler: ({ shop, query }) => {
+      const { ready, reason } = shop.node.cluster.ready()
+      const isBrief = isRestricted(shop, '/cluster')
+      if (!ready) throw new SoukError('behind', isBrief ? 'not ready' : `not ready: ${reason}`)
+      if (query.orders !== undefined) {
+        const { state, sentence } = shop.node.cluster.view().condition
+        if (state === 'waiting') throw new SoukError('no-primary', isBrief ? 'Orders are waiting.' : sentence)
+      }
+      return shop.responses.json({ status: 'ready' })
+    },
+  }),
+  anybody.get('/metrics', {
+    summary: 'Get metrics in the Prometheus text format',
+    responses: { 200: { 'text/plain': z.string() } },
+    handler: async ({ shop }) => {
+      const registry = shop.metrics.scrape(httpCollector(shop))
+      const headers = { 'Content-Type': registry.contentType, 'Cache-Control': 'no-store' }
+      return shop.responses.raw(await registry.metrics(), 200, headers)
+    },
+  }),
+  administrator('system').get('/api/admin/log-level', {
+    summary: 'Get this node’s log level',
+    responses: { 200: logLevelBody },
+    handler: ({ shop }) => shop.responses.json({ level: shop.logger.level }),
+  }),
+  administrator('system').put('/api/admin/log-level', {
+    summary: 'Set this node’s log level until it restarts or reloads its configuration',
+    body: logLevelBody,
+    responses: { 200: logLevelBody },
+    handler: ({ shop, body: { level } }) => {
+      shop.logger.level = level
+      return shop.responses.json({ level })
+    },
+  }),
+  anybody.get('/openapi.json', {
+    summary: 'Get this document',
+    responses: { 200: z.looseObject({ openapi: z.string() }) },
+    handler: ({ shop }) => shop.responses.json(shop.openApiDocument()),
+  }),
+]

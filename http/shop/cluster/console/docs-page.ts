@@ -1,0 +1,110 @@
+import { html } from 'hono/html'
+import type { AppContext } from '../../../core/context.ts'
+import { table } from '../../../core/ui/components.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+
+type Schema = { readonly $ref?: string; readonly type?: string | string[] } & {
+  readonly [name: string]: unknown
+}
+type Content = { readonly [media: string]: { readonly schema?: Schema } }
+type Operation = {
+  readonly summary?: string
+  readonly tags?: readonly string[]
+  readonly security?: readonly { readonly [name: string]: readonly string[] }[]
+  readonly parameters?: readonly {
+    readonly name: string
+    readonly in: string
+    readonly required?: boolean
+    readonly schema?: Schema
+    readonly description?: string
+  }[]
+  readonly requestBody?: { readonly content?: Content }
+  readonly responses: { readonly [status: string]: { description: string; content?: Content } }
+}
+type Document = {
+  readonly info?: { readonly description?: string; readonly version?: string }
+  readonly paths?: { readonly [path: string]: { readonly [method: string]: Operation } }
+  readonly components?: { readonly schemas?: { readonly [name: string]: Schema } }
+}
+
+/** Renders text in backticks as code, the only markup in the OpenAPI descriptions. */
+function codeHtml(text: string): (Html | string)[] {
+  return text.split('`').map((part, index) => (index % 2 === 0 ? part : html`<code>${part}</code>`))
+}
+
+function schemaLink(schema: Schema | undefined): Html | string {
+  const name = schema?.$ref?.split('/').at(-1)
+  if (name !== undefined) return html`<a href="#schema-${name}">${name}</a>`
+  return schema?.type === undefined ? '' : String(schema.type)
+}
+
+function contentHtml(content: Content | undefined): Html | string {
+  if (content === undefined) return ''
+  return html`${Object.entries(content).map(
+    ([media, { schema }]) => html`<span><code>${media}</code> ${schemaLink(schema)}</span> `,
+  )}`
+}
+
+/** Describes the accepted credentials, such as "session or an API key with the role operator or catalog". */
+function describeSecurity({ security = [] }: Operation): string {
+  const schemes = security.flatMap((entry) => Object.entries(entry))
+  const accepted = schemes.filter(([, roles]) => roles.length === 0).map(([name]) => name)
+  const roles = schemes.flatMap(([, allowed]) => allowed)
+  if (roles.length > 0) accepted.push(`an API key with the role ${roles.join(' or ')}`)
+  return accepted.join(' or ')
+}
+
+function operationHtml(path: string, method: string, operation: Operation): Html {
+  const needs = describeSecurity(operation)
+  const responses = Object.entries(operation.responses).map(([status, { description, content }]) => [
+    status,
+    description,
+    contentHtml(content),
+  ])
+  return html`<details class="operation">
+    <summary>
+      <span class="method ${method}">${method.toUpperCase()}</span>
+      <code>${path}</code> ${operation.summary ?? ''}
+    </summary>
+    ${needs === '' ? '' : html`<p>Requires: ${needs}</p>`}
+    ${(operation.parameters ?? []).map(
+      (parameter) =>
+        html`<p>
+          <code>${parameter.name}</code>
+          <small>${parameter.in}${parameter.required === true ? ', required' : ''}</small>
+          ${schemaLink(parameter.schema)} ${parameter.description ?? ''}
+        </p>`,
+    )}
+    ${operation.requestBody === undefined ? '' : html`<p>Body: ${contentHtml(operation.requestBody.content)}</p>`}
+    ${table('striped', [], responses)}
+  </details>`
+}
+
+/** Renders the OpenAPI document as an API reference that needs no scripts. */
+export function docsView(shop: AppContext): View {
+  const document: Document = shop.openApiDocument()
+  const operations = Object.entries(document.paths ?? {}).flatMap(([path, methods]) =>
+    Object.entries(methods).map(([method, operation]) => ({ path, method, operation })),
+  )
+  const groups = Map.groupBy(operations, ({ operation }) => operation.tags?.[0] ?? 'other')
+  const body = html`<h1>API reference</h1>
+    <p>${codeHtml(document.info?.description ?? '')}</p>
+    <p>
+      <a href="/openapi.json">OpenAPI 3.1 document</a> · <a href="/problems">problems</a> · version
+      ${document.info?.version ?? ''}
+    </p>
+    ${[...groups].map(
+      ([tag, list]) =>
+        html`<h2>${tag}</h2>
+          ${list.map(({ path, method, operation }) => operationHtml(path, method, operation))}`,
+    )}
+    <h2>Schemas</h2>
+    ${Object.entries(document.components?.schemas ?? {}).map(
+      ([name, schema]) =>
+        html`<details id="schema-${name}">
+          <summary>${name}</summary>
+          <pre><code>${JSON.stringify(schema, null, 2)}</code></pre>
+        </details>`,
+    )}`
+  return { title: 'API reference', body }
+}

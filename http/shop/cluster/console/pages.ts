@@ -1,0 +1,44 @@
+import { html } from 'hono/html'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { operators } from '../../../core/routes/page.ts'
+import { problemKinds } from '../../../core/routes/problems.ts'
+import { table } from '../../../core/ui/components.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { consoleView } from './console.ts'
+import { docsView } from './docs-page.ts'
+
+function problemsView(): View {
+  const rows = Object.entries(problemKinds).map(([name, { status, meaning }]) => [
+    status,
+    html`<a href="/problems/${name}">${name}</a>`,
+    meaning,
+  ])
+  const body = html`<h1>Problems</h1>
+    ${table('striped', ['Status', 'Name', 'Meaning'], rows)}`
+  return { title: 'Problems', body }
+}
+
+function problemView(name: string): View {
+  if (!Object.hasOwn(problemKinds, name)) throw new SoukError('not-found', 'there is no such problem')
+  const { title, status, meaning, remedy } = problemKinds[name as keyof typeof problemKinds]
+  const body = html`<article>
+    <hgroup>
+      <h1>${title}</h1>
+      <p><code>${name}</code> · HTTP status ${status}</p>
+    </hgroup>
+    <h2>What it means</h2>
+    <p>${meaning}</p>
+    <h2>What to do</h2>
+    <p>${remedy}</p>
+    <p><a href="/problems">All problems</a> · <a href="/docs">API</a></p>
+  </article>`
+  return { title, body }
+}
+
+/** The operations console, the API reference and the documentation of the problem types. */
+export const clusterPages = [
+  operators.get('/cluster', ({ shop }) => consoleView(shop)),
+  operators.get('/docs', ({ shop }) => docsView(shop)),
+  operators.get('/problems', problemsView),
+  operators.get('/problems/:name', ({ context }) => problemView(context.req.param('name') ?? '')),
+]

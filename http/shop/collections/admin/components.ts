@@ -1,0 +1,69 @@
+/** What the pages for collections and the home page share. */
+
+import { html } from 'hono/html'
+import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
+import { alert } from '../../../core/ui/components.ts'
+import { field, type FormState } from '../../../core/ui/forms/fields.ts'
+import { deleteButton } from '../../../core/ui/forms/settings-form.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { settingsView } from '../../quotes/admin/editing.ts'
+import { collectionPath, lengthsMax, type Collection } from '../collection.ts'
+
+/** The path of the list of collections. */
+export const listPath = '/admin/collections'
+/** The path of the form for a new collection. It is not below `listPath`, where `new` is a likely handle. */
+export const addPath = '/admin/add-collection'
+
+/** Returns the path of a collection's admin page. */
+export function editHref({ handle }: Pick<Collection, 'handle'>): string {
+  return `${listPath}/${encodeURIComponent(handle)}`
+}
+
+/** Returns the view of one of these pages. */
+export function toView(title: string, body: Html): View {
+  return { ...settingsView(title, body), styles: ['admin-collections.css'] }
+}
+
+/** Renders the heading and the tabs of a collection's pages. */
+export function collectionHead(collection: Collection, current: 'Details' | 'Products'): Html {
+  const href = editHref(collection)
+  const links = Object.entries({ Details: href, Products: `${href}/products` })
+  return html`${breadcrumb(listPath, 'Collections')}
+    <header class="page-head">
+      <h1>
+        ${collection.title} ${collection.published ? '' : html`<span class="badge draft">Unpublished</span>`}
+      </h1>
+      <div class="toolbar">
+        ${collection.published ? html`<a href="${collectionPath(collection)}">View in shop</a>` : ''}
+        ${deleteButton(`${href}/delete`, 'collection', 'Its products stay. Links to it will stop working.')}
+      </div>
+    </header>
+    ${tabs(
+      'Collection',
+      links.map(([text, link]) => ({ href: link, text, isCurrent: text === current })),
+    )}`
+}
+
+/** Renders a text area for HTML, which a script turns into an editor. */
+export function richTextField(form: FormState, name: string, label: string): Html {
+  const hint = 'Use HTML or plain text: a blank line starts a paragraph, and **text** is bold.'
+  // The editor hides the text area, and its error with it.
+  const attributes = form.errors?.[name] === undefined ? { attributes: html`class="rich"` } : {}
+  return field(form, {
+    name,
+    label,
+    lengthMax: lengthsMax.html,
+    rows: 5,
+    isOptional: true,
+    hint,
+    ...attributes,
+  })
+}
+
+/** Renders the message for a form whose subject somebody else has changed meanwhile. */
+export function staleAlert(what: string, href: string): Html | '' {
+  return alert(
+    html`Not saved. Someone else changed ${what} while you were editing.
+      <a href="${href}" target="_blank">View their changes</a>, or save again to overwrite them.`,
+  )
+}

@@ -1,0 +1,197 @@
+/** The products of a collection. Chosen products are added, moved and removed here, and those of a filter are listed. */
+
+import { html, raw } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limits.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { checkQuery, invalidRequest } from '../../../core/routes/input.ts'
+import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { productsQuery } from '../../../core/routes/request-schemas.ts'
+import { renderWithError, rowCheckbox, searchInput, selectedIds } from '../../../core/ui/admin-components.ts'
+import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { section } from '../../../core/ui/forms/settings-form.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { productHref } from '../../catalog/admin/history.ts'
+import { toProductQuery } from '../../catalog/api/store.ts'
+import { doneNotice } from '../../quotes/admin/editing.ts'
+import { chosenProductsMax, type Collection } from '../collection.ts'
+import { requireFound, toCollectionQuery } from '../collections.ts'
+import { collectionHead, editHref, listPath, toView } from './components.ts'
+import { describeMembers } from './list.ts'
+
+const pageLength = 50
+/** How many products the search for more shows at a time. */
+const foundPageLength = 20
+
+/** What the page shows: the search, the cursor of its results, and the page of the chosen products, from 1. */
+type Place = {
+  readonly q: string | undefined
+  readonly cursor: string | undefined
+  readonly page: string | undefined
+}
+
+function readPlace({ context }: AdminVisit): Place {
+  const { q, cursor } = checkQuery(context.req.query(), productsQuery)
+  return { q, cursor, page: /^[1-9]\d{0,2}$/.exec(context.req.query('page') ?? '')?.[0] }
+}
+
+function pageHref(collection: Collection, query: Partial<Place> & { done?: string } = {}): string {
+  return `${editHref(collection)}/products${toQueryString(query)}`
+}
+
+function productCells(product: Product | null, handle: string): Html[] {
+  const thumb = html`<span class="thumb">${productImage(product?.images[0]?.src, '', 'thumbnail')}</span>`
+  if (product === null) return [thumb, html`${handle} <span class="badge">deleted</span>`]
+  const { title, status, category } = product
+  const badge = status === 'active' ? '' : html`<span class="badge ${status}">${status}</span>`
+  return [
+    thumb,
+    html`<a href="${productHref(product.handle)}">${title}</a> ${badge}<small>${category}</small>`,
+  ]
+}
+
+function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
+  const query = toCollectionQuery(collection, pageLength)
+  const { items, total, next } = shop.node.catalog.products(
+    cursor === undefined ? query : { ...query, cursor },
+  )
+  const rows = items.map((text) => JSON.parse(text) as Product).map((one) => productCells(one, one.handle))
+  const list = html`${total === 0 ? html`<p class="empty-state">No active product matches this filter.</p>` : table('list members', ['', 'Product'], rows)}
+  ${nextPageLink(pageHref(collection), {}, next)}`
+  return section(formatCount(total, 'product'), list, describeMembers(shop, collection))
+}
+
+function chosenProducts(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
+  const { products, sort } = collection
+  if (products.length === 0) return html`<p class="empty-state">No products yet. Select some below.</p>`
+  const pages = Math.ceil(products.length / pageLength)
+  const page = Math.min(Number(place.page ?? 1), pages)
+  const first = (page - 1) * pageLength
+  const rows = products.slice(first, first + pageLength).map((handle, index) => {
+    const product = shop.node.catalog.product(handle as Handle)
+    const [title, position] = [product?.title ?? handle, String(first + index + 1)]
+    return [
+      html`${hidden({ [`was.${handle}`]: position })}<input
+          type="number"
+          name="position.${handle}"
+          value="${typed[`position.${handle}`] ?? position}"
+          min="1"
+          max="${chosenProductsMax}"
+          aria-label="Position of ${title}"
+        />`,
+      ...productCells(product, handle),
+      html`<input
+        type="checkbox"
+        name="remove.${handle}"
+        value="on"
+        aria-label="Remove ${title}"
+        ${raw(`remove.${handle}` in typed ? 'checked' : '')}
+      />`,
+    ]
+  })
+  const link = (to: number, text: string): Html | '' =>
+    to < 1 || to > pages
+      ? ''
+      : html`<a href="${pageHref(collection, { ...place, page: String(to) })}">${text}</a>`
+  const form = html`<form class="chosen" method="post" action="${pageHref(collection, place)}">
+    ${table('list members', ['Position', '', 'Product', 'Remove'], rows)}
+    <div class="actions">
+      <button>Save changes</button> ${link(page - 1, 'Previous page')} ${link(page + 1, 'Next page')}
+    </div>
+  </form>`
+  const intro =
+    sort === 'manual'
+      ? 'Change a number to move a product.'
+      : 'Positions apply only if the sort order is Manual.'
+  return section(formatCount(products.length, 'product'), form, `${intro} Shoppers see only active products.`)
+}
+
+function productPicker(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
+  const { q, cursor, page } = place
+  const found = shop.node.catalog.products(toProductQuery({ q, cursor, limit: foundPageLength }, undefined))
+  const chosen = new Set(collection.products)
+  const rows = found.items.map((text) => {
+    const product = JSON.parse(text) as Product
+    const { handle, title } = product
+    const box = chosen.has(handle)
+      ? html`<input type="checkbox" checked disabled aria-label="${title} is in the collection" />`
+      : rowCheckbox(handle, title, `pick.${handle}` in typed)
+    return [box, ...productCells(product, handle)]
+  })
+  const more =
+    found.next === null
+      ? ''
+      : html`<a href="${pageHref(collection, { ...place, cursor: found.next })}#add">More results</a>`
+  const results = html`<form method="post" action="${pageHref(collection, place)}">
+    ${table('list members', [], rows)}
+    <div class="actions"><button>Add selected</button> ${more}</div>
+  </form>`
+  const search = html`<form class="filters" method="get" action="${pageHref(collection)}#add">
+    ${hidden({ page })} ${searchInput(q, { placeholder: 'Search products', lengthMax: queryTextLengthMax })}
+    <button class="secondary">Search</button>
+  </form>`
+  return html`<div id="add" class="needs-write">
+    ${section('Add products', html`${search} ${rows.length === 0 ? html`<p class="empty-state">No products found.</p>` : results}`)}
+  </div>`
+}
+
+function productsView(visit: AdminVisit, message: Html | '', typed: FormValues = {}): View {
+  const { shop, context } = visit
+  const collection = shop.collections.require(context.req.param('handle'))
+  const place = readPlace(visit)
+  const products =
+    collection.filter === null
+      ? html`${chosenProducts(shop, collection, place, typed)}
+        ${productPicker(shop, collection, place, typed)}`
+      : matchingProducts(shop, collection, place)
+  return toView(collection.title, html`${collectionHead(collection, 'Products')} ${message} ${products}`)
+}
+
+/** Applies a form to the chosen products. It names each change by handle, so it keeps the changes of others. */
+function applyForm(products: readonly string[], typed: FormValues): string[] {
+  const kept = [...new Set([...products, ...selectedIds(typed)])].filter(
+    (handle) => !(`remove.${handle}` in typed),
+  )
+  const moves = new Map<string, number>()
+  for (const handle of kept) {
+    const position = typed[`position.${handle}`]?.trim() ?? ''
+    if (position === '' || position === typed[`was.${handle}`]) continue
+    if (!/^0*[1-9]\d*$/.test(position))
+      throw invalidRequest('not saved, because a position must be a whole number from 1')
+    moves.set(handle, Number(position))
+  }
+  const ordered = kept.filter((handle) => !moves.has(handle))
+  for (const [handle, position] of [...moves].sort(([, a], [, b]) => a - b))
+    ordered.splice(position - 1, 0, handle)
+  return ordered
+}
+
+async function save(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
+  const [typed, place] = [await readForm(context, productFormSizeBytesMax), readPlace(visit)]
+  try {
+    const saved = await shop.collections.put(context.req.param('handle') ?? '', (current) => {
+      const collection = requireFound(current)
+      return { ...collection, products: applyForm(collection.products, typed) }
+    })
+    return seeOther(shop, pageHref(saved, { ...place, done: 'saved' }))
+  } catch (error) {
+    return renderWithError(error, (reason) =>
+      productsView(visit, alert(reason.replace(/^Products[.\d]*: /, 'Not saved: ')), typed),
+    )
+  }
+}
+
+/** The admin pages for the products of a collection. */
+export const collectionProductPages = [
+  adminPage('catalog:read').get(`${listPath}/:handle/products`, (visit) =>
+    productsView(visit, doneNotice(visit, 'Collection')),
+  ),
+  adminPage('catalog:write').post(`${listPath}/:handle/products`, save),
+]

@@ -1,0 +1,105 @@
+/** Schemas and limits of collections and the home page. */
+
+import { z } from '@hono/zod-openapi'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { isCleanText } from '../../../node/util/ids.ts'
+import { priceAmountMax } from '../../../node/util/money.ts'
+
+/** The maximum number of collections. */
+export const collectionsMax = 250
+/** The maximum number of chosen products in a collection. A filter may match any number. */
+export const chosenProductsMax = 1_000
+/** The maximum number of categories, of tags and of vendors in a filter. */
+export const filterValuesMax = 20
+/** The maximum number of collections on the home page. */
+export const featuredCollectionsMax = 8
+/** The maximum length of each text. */
+export const lengthsMax = { handle: 100, title: 100, html: 10_000, name: 255, alt: 500, label: 60, href: 500 }
+
+const text = (lengthMax: number) =>
+  z.string().trim().max(lengthMax).refine(isCleanText, 'contains invalid characters')
+
+/** Validates the handle of a new collection. */
+export const collectionHandleSchema = text(lengthsMax.handle).regex(
+  /^[\p{L}\p{N}][\p{L}\p{M}\p{N}_-]*$/u,
+  'use letters, digits and hyphens',
+)
+
+/** The sort orders of a collection. `manual` is the order of its chosen products. */
+export const collectionSorts = ['manual', 'title', 'price', '-price', 'newest'] as const
+
+function defineSchemas(object: typeof z.object) {
+  const image = object({
+    src: text(2_000).regex(
+      /^([Hh][Tt][Tt][Pp][Ss]?:\/\/\S+|\/drawings\/[^/]+|\/pictures\/[0-9a-f]{32}\/\d{1,5}x\d{1,5}\.webp)$/,
+      'expected the `src` of an uploaded image, or an absolute URL',
+    ),
+    alt: text(lengthsMax.alt).default(''),
+  })
+  const names = z.array(text(lengthsMax.name).min(1)).max(filterValuesMax).default([])
+  const price = z.int().min(0).max(priceAmountMax).nullable().default(null).describe('Minor units')
+  const filter = object({ categories: names, tags: names, vendors: names, minPrice: price, maxPrice: price })
+  const collection = object({
+    title: text(lengthsMax.title).min(1),
+    description: text(lengthsMax.html).default('').describe('HTML'),
+    image: image.nullable().default(null),
+    filter: filter
+      .nullable()
+      .default(null)
+      .describe('A product must have one value of each list that is not empty, and a price in the range'),
+    products: z
+      .array(z.string().min(1).max(lengthsMax.name))
+      .max(chosenProductsMax)
+      .default([])
+      .describe('Without a `filter`: the handles of the chosen products, in order'),
+    sort: z.enum(collectionSorts),
+    published: z.boolean().default(true).describe('If false, shoppers do not see the collection'),
+    inMenu: z.boolean().default(true).describe('Whether the header links to the collection'),
+  })
+  const button = object({
+    label: text(lengthsMax.label).min(1),
+    href: text(lengthsMax.href).regex(
+      /^(\/|([Hh][Tt][Tt][Pp][Ss]?:\/\/[^\s\\]|\/[^\s\\/])[^\s\\]*)$/,
+      'expected a URL such as /collections/sale or https://example.com',
+    ),
+  })
+  const home = object({
+    heading: text(lengthsMax.title).default('').describe('If empty, the shop’s name'),
+    text: text(lengthsMax.html).default('').describe('HTML. If empty, the shop’s description'),
+    image: image.nullable().default(null),
+    button: button.nullable().default(null).describe('If null, the button leads to all products'),
+    collections: z
+      .array(text(lengthsMax.handle))
+      .max(featuredCollectionsMax)
+      .default([])
+      .describe('The handles of the collections to show, in order. If empty, the newest products are shown'),
+  })
+  return { image, collection, home }
+}
+
+/** The schemas of request bodies, which reject unknown fields. */
+export const bodySchemas = defineSchemas(z.strictObject as typeof z.object)
+const stored = defineSchemas(z.object)
+
+/** A stored collection. Its handle is not validated again, because an older Unicode version may lack its letters. */
+export const collectionSchema = stored.collection.extend({ handle: z.string() })
+/** A named list of products: those that match a filter, or chosen ones. */
+export type Collection = z.output<typeof collectionSchema>
+/** The welcome and the collections of the home page. */
+export type HomePage = z.output<typeof stored.home>
+/** The image of a collection or of the welcome. */
+export type Cover = z.output<typeof stored.image>
+/** The collections in menu order, and the home page. */
+export type Showcase = { collections: Collection[]; home: HomePage }
+
+/** One setting holds both, so that deleting a collection also takes it off the home page, atomically. */
+export const showcaseSetting: Setting<Showcase> = {
+  name: 'showcase',
+  schema: z.object({ collections: z.array(collectionSchema), home: stored.home }),
+  initial: { collections: [], home: stored.home.parse({}) },
+}
+
+/** Returns the storefront path of a collection. */
+export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
+  return `/collections/${encodeURIComponent(handle)}`
+}

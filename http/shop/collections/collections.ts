@@ -1,0 +1,169 @@
+import { hash } from 'node:crypto'
+import type { NodeApi } from '../../../node/api.ts'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import { invalidField } from '../../core/routes/input.ts'
+import {
+  chosenProductsMax,
+  collectionSchema,
+  collectionsMax,
+  showcaseSetting,
+  type Collection,
+  type HomePage,
+} from './collection.ts'
+
+const revisions = new WeakMap<object, number>()
+
+/** Returns the revision of a collection or of the home page: 48 bits of a hash of its content. */
+export function getRevision(value: object): number {
+  const compute = (): number => Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
+  return revisions.getOrInsertComputed(value, compute)
+}
+
+/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
+export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
+  if (expected === null) return
+  const accepted = next === null ? [expected] : [expected, getRevision(next)]
+  if (current === null || !accepted.includes(getRevision(current)))
+    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
+}
+
+/** Returns the catalog query for a collection's active products, in its own sort order. */
+export function toCollectionQuery(collection: Collection, limit: number): ProductQuery {
+  const { filter, products, sort } = collection
+  const key = String(getRevision(collection))
+  return {
+    scope: filter === null ? { key, handles: products } : { key, filter },
+    status: 'active',
+    sort,
+    limit,
+  }
+}
+
+/** Reads the collections and the home page from the local replica of the settings, and changes them. */
+export class Collections {
+  readonly #node: NodeApi
+
+  constructor(node: NodeApi) {
+    this.#node = node
+  }
+
+  /** All collections, in menu order. */
+  get all(): readonly Collection[] {
+    return this.#node.settings.read(showcaseSetting).value.collections
+  }
+
+  /** The collections that shoppers see, in menu order. */
+  get published(): readonly Collection[] {
+    return this.all.filter(({ published }) => published)
+  }
+
+  get home(): HomePage {
+    return this.#node.settings.read(showcaseSetting).value.home
+  }
+
+  find(handle: string | undefined): Collection | null {
+    return this.all.find((collection) => collection.handle === handle) ?? null
+  }
+
+  /** @throws `not-found` */
+  require(handle: string | undefined): Collection {
+    return requireFound(this.find(handle))
+  }
+
+  /** @throws `not-found`, also for a collection that is not published */
+  requirePublished(handle: string | undefined): Collection {
+    const collection = this.find(handle)
+    return requireFound(collection?.published === true ? collection : null)
+  }
+
+  /**
+   * Stores what `change` makes of the current collection, which is null if there is none. `position` counts from 1.
+   * @throws `invalid-request`, `conflict`, and the errors of `change` and of a setting's write
+   */
+  async put(
+    handle: string,
+    change: (current: Collection | null) => Collection,
+    position?: number,
+  ): Promise<Collection> {
+    const { collections: saved } = await this.#node.settings.update(
+      showcaseSetting,
+      ({ collections, home }) => {
+        const index = collections.findIndex((collection) => collection.handle === handle)
+        const current = collections[index] ?? null
+        const next = collectionSchema.parse(this.#validate(change(current), current))
+        const others = collections.filter((collection) => collection !== current)
+        if (others.length >= collectionsMax)
+          throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
+        const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
+        return { collections: others.toSpliced(at, 0, next), home }
+      },
+    )
+    return requireFound(saved.find((collection) => collection.handle === handle) ?? null)
+  }
+
+  /** Deletes a collection, and takes it off the home page. Its products stay. @throws `not-found`, `precondition-failed` */
+  async delete(handle: string, revision: number | null = null): Promise<void> {
+    await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
+      const current = requireFound(collections.find((collection) => collection.handle === handle) ?? null)
+      requireRevision(current, null, revision)
+      return {
+        collections: collections.filter((collection) => collection !== current),
+        home: { ...home, collections: home.collections.filter((featured) => featured !== handle) },
+      }
+    })
+  }
+
+  /** Replaces the home page. A null `revision` overwrites any. @throws `invalid-request`, `precondition-failed` */
+  async putHome(next: HomePage, revision: number | null = null): Promise<HomePage> {
+    const saved = await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
+      const exists = (handle: string): boolean => collections.some((one) => one.handle === handle)
+      requireValid(checkHandles('collections', next.collections, exists, 'collection'))
+      requireRevision(home, next, revision)
+      return { collections, home: next }
+    })
+    return saved.home
+  }
+
+  #validate(next: Collection, current: Collection | null): Collection {
+    const { filter, products, sort } = next
+    if (filter !== null) {
+      if (products.length > 0)
+        throw invalidField('products', 'a collection with a filter has no chosen products')
+      if (sort === 'manual') throw invalidField('sort', 'only chosen products have a manual order')
+      if ((filter.minPrice ?? 0) > (filter.maxPrice ?? Infinity))
+        throw invalidField('filter.maxPrice', 'must not be less than the minimum price')
+    }
+    if (products.length > chosenProductsMax)
+      throw invalidField('products', `a collection can have at most ${chosenProductsMax} chosen products`)
+    // A deleted product keeps its place, so that it returns with the next import.
+    const kept = new Set(current?.products)
+    const exists = (handle: string): boolean =>
+      kept.has(handle) || this.#node.catalog.hasProduct(handle as Handle)
+    requireValid(checkHandles('products', products, exists, 'product'))
+    return next
+  }
+}
+
+/** Returns the collection. @throws `not-found` if it is null */
+export function requireFound(collection: Collection | null): Collection {
+  if (collection === null) throw new SoukError('not-found', 'there is no such collection')
+  return collection
+}
+
+function checkHandles(
+  field: string,
+  handles: readonly string[],
+  exists: (handle: string) => boolean,
+  what: string,
+): FieldError[] {
+  const seen = new Set<string>()
+  return handles.flatMap((handle, index) => {
+    const path = `${field}.${index}`
+    if (seen.has(handle)) return [{ path, message: `this ${what} is listed twice` }]
+    seen.add(handle)
+    return exists(handle) ? [] : [{ path, message: `there is no ${what} “${handle}”` }]
+  })
+}

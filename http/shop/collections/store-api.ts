@@ -1,0 +1,73 @@
+import { z } from '@hono/zod-openapi'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { anybody } from '../../core/routes/endpoint.ts'
+import { productsQuery } from '../../core/routes/request-schemas.ts'
+import { productList, revalidate, serializeProductList, toProductQuery } from '../catalog/api/store.ts'
+import { bodySchemas, collectionSchema, type Collection } from './collection.ts'
+import { toCollectionQuery } from './collections.ts'
+
+const collectionResponse = collectionSchema
+  .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })
+  .required()
+  .openapi('Collection')
+
+/** Response schema of the home page. */
+export const homeResponse = bodySchemas.home.required().openapi('HomePage')
+
+function serializeCollection({ handle, title, description, image, sort, inMenu }: Collection): object {
+  return { handle, title, description, image, sort, inMenu }
+}
+
+/** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
+export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
+  const wanted = toProductQuery(query, 'active')
+  const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
+  return {
+    ...toCollectionQuery(collection, query.limit),
+    ...wanted,
+    ...(hasOrder ? {} : { sort: collection.sort }),
+  }
+}
+
+/** The public endpoints for collections and the home page. */
+export const collectionRoutes = [
+  anybody.get('/api/collections', {
+    summary: 'List the published collections, in menu order',
+    responses: { 200: z.object({ items: z.array(collectionResponse) }) },
+    handler: ({ shop }) =>
+      shop.responses.json({ items: shop.collections.published.map(serializeCollection) }, 200, {
+        ...revalidate,
+      }),
+  }),
+  anybody.get('/api/collections/{handle}', {
+    summary: 'Get a published collection',
+    responses: { 200: collectionResponse },
+    problems: ['not-found'],
+    handler: ({ shop, context }) => {
+      const collection = shop.collections.requirePublished(context.req.param('handle'))
+      return shop.responses.json(serializeCollection(collection), 200, { ...revalidate })
+    },
+  }),
+  anybody.get('/api/collections/{handle}/products', {
+    summary:
+      'List, search and filter the active products of a collection. The default order is the collection’s',
+    query: productsQuery,
+    responses: { 200: productList },
+    problems: ['not-found'],
+    handler: ({ shop, context, query }) => {
+      const wanted = toScopedQuery(shop.collections.requirePublished(context.req.param('handle')), query)
+      return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted), 200, {
+        ...revalidate,
+      })
+    },
+  }),
+  anybody.get('/api/home', {
+    summary: 'Get the home page: its welcome, and the handles of its published collections',
+    responses: { 200: homeResponse },
+    handler: ({ shop: { collections, responses } }) => {
+      const { home } = collections
+      const handles = home.collections.filter((handle) => collections.find(handle)?.published === true)
+      return responses.json({ ...home, collections: handles }, 200, { ...revalidate })
+    },
+  }),
+]

@@ -1,0 +1,100 @@
+/** The home page: a welcome, and the merchant's chosen collections or else the newest products. */
+
+import { html } from 'hono/html'
+import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { ProductPage } from '../../../../node/shop/catalog/queries.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { visitors, type Visit } from '../../../core/routes/page.ts'
+import { productsQuery } from '../../../core/routes/request-schemas.ts'
+import { plainText } from '../../../core/ui/description/plain-text.ts'
+import { safeDescription } from '../../../core/ui/description/sanitize.ts'
+import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { browse, card, categoryLinks } from '../../catalog/storefront/pages.ts'
+import { toShopData } from '../../catalog/storefront/structured-data.ts'
+import { collectionPath } from '../collection.ts'
+import { toCollectionQuery } from '../collections.ts'
+import { collectionTiles, toTile } from './pages.ts'
+
+/** How many products each of several rows shows, and how many a single one does. */
+const [rowLength, singleRowLength] = [4, 12]
+/** The query parameters that make `/` the product list. */
+const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
+
+function welcome({ collections, branding, i18n }: AppContext): Html {
+  const { heading, text, image, button } = collections.home
+  const { name, description = '' } = branding.brand
+  const { label, href } = button ?? { label: i18n.t('catalog.shopAll'), href: '/products' }
+  return html`<section class="welcome">
+    <div>
+      <h1>${heading || name}</h1>
+      ${text + description === '' ? '' : html`<div class="description">${text === '' ? description : safeDescription(text)}</div>`}
+      <a role="button" href="${href}">${label}</a>
+    </div>
+    ${image === null ? '' : productImage(image.src, image.alt, 'page')}
+  </section>`
+}
+
+function productRow(shop: AppContext, title: string, href: string, found: ProductPage): Html {
+  return html`<section class="featured">
+    <header>
+      <h2>${title}</h2>
+      <a href="${href}">${shop.i18n.t('catalog.viewAll')}<span class="visually-hidden">: ${title}</span></a>
+    </header>
+    <ul class="grid-cards">
+      ${found.items.map((text) => html`<li>${card(shop, found, JSON.parse(text) as Product)}</li>`)}
+    </ul>
+  </section>`
+}
+
+/** Renders the chosen collections that have products. Returns null if there are none. */
+function featuredCollections(shop: AppContext): Html | null {
+  const { collections, node } = shop
+  const chosen = collections.home.collections
+    .flatMap((handle) => collections.find(handle) ?? [])
+    .filter(({ published }) => published)
+  const limit = chosen.length === 1 ? singleRowLength : rowLength
+  const rows = chosen
+    .map((collection) => ({ collection, found: node.catalog.products(toCollectionQuery(collection, limit)) }))
+    .filter(({ found }) => found.total > 0)
+  if (rows.length === 0) return null
+  const tiles = html`<section class="featured">
+    <header><h2>${shop.i18n.t('catalog.collections')}</h2></header>
+    ${collectionTiles(rows.map(({ collection, found }) => toTile(collection, found)))}
+  </section>`
+  return html`${rows.length > 1 ? tiles : ''}
+  ${rows.map(({ collection, found }) => productRow(shop, collection.title, collectionPath(collection), found))}`
+}
+
+function newestProducts(shop: AppContext): Html {
+  const { i18n, node } = shop
+  const found = node.catalog.products({ status: 'active', sort: 'newest', limit: singleRowLength })
+  if (found.total === 0) return html`<p class="empty-state">${i18n.t('catalog.empty')}</p>`
+  const categories = node.catalog.categories()
+  const byCategory = html`<section class="featured">
+    <header><h2>${i18n.t('catalog.byCategory')}</h2></header>
+    ${categoryLinks(categories)}
+  </section>`
+  return html`${categories.length > 1 ? byCategory : ''}
+  ${productRow(shop, i18n.t('catalog.arrivals'), '/products?sort=newest', found)}`
+}
+
+function homePage(visit: Visit): View {
+  const { shop, context } = visit
+  const { collections, branding } = shop
+  const { searchParams } = new URL(context.req.url)
+  if (listParameters.some((name) => searchParams.has(name))) return browse(visit)
+  const { text, image } = collections.home
+  return {
+    title: branding.brand.name,
+    body: html`${welcome(shop)} ${featuredCollections(shop) ?? newestProducts(shop)}`,
+    canonical: '/',
+    description: branding.brand.description || plainText(text),
+    ...(image === null ? {} : { image: fullImageUrl(image.src) }),
+    structuredData: toShopData(shop),
+    styles: ['collections.css'],
+  }
+}
+
+/** The route of the home page. */
+export const homePages = [visitors.get('/', homePage)]

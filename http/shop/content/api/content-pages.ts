@@ -1,0 +1,32 @@
+import { z } from '@hono/zod-openapi'
+import { administrator } from '../../../core/routes/endpoint.ts'
+import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../../core/routes/versions.ts'
+import { brandSizeBytesMax } from '../../../core/ui/theme/brand.ts'
+import { contentPagesSetting, contentPagesSchema } from '../content-page.ts'
+
+const pagesBodySchema = z
+  .strictObject({
+    pages: contentPagesSchema,
+    revision: revisionField,
+  })
+  .openapi('OwnPages')
+
+/** The endpoints that read and replace all content pages. */
+export const contentPageRoutes = [
+  administrator('settings:read').get('/api/admin/pages', {
+    summary: 'List the content pages, such as a legal notice',
+    responses: { 200: pagesBodySchema },
+    handler: ({ shop }) => {
+      const { value, revision } = shop.node.settings.read(contentPagesSetting)
+      return shop.responses.json({ pages: value, revision }, 200, toEtagHeader(revision))
+    },
+  }),
+  administrator('settings:write').put('/api/admin/pages', {
+    ...replaceSpec,
+    summary: 'Replace all content pages. The footer lists them in this order',
+    body: pagesBodySchema.partial({ revision: true }).openapi('OwnPagesInput'),
+    bodySizeBytesMax: brandSizeBytesMax,
+    responses: { 200: pagesBodySchema },
+    handler: (request) => replaceSetting(request, contentPagesSetting, request.body.pages),
+  }),
+]

@@ -1,0 +1,54 @@
+/** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
+
+import { z } from '@hono/zod-openapi'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { isCleanText } from '../../../node/util/ids.ts'
+
+/** The maximum number of content pages. */
+export const contentPagesMax = 20
+/** The maximum length of a content page's title. */
+export const titleLengthMax = 100
+/** The maximum length of a page's HTML, enough for a privacy policy. All pages together must fit into one setting. */
+const contentLengthMax = 60_000
+
+const contentPageSchema = z.strictObject({
+  name: z
+    .string()
+    // Not a pattern, because the regular expressions of many clients lack Unicode properties.
+    .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
+    .openapi({
+      description: 'The last segment of its URL: `/pages/imprint`. Up to 100 letters, digits and hyphens',
+      example: 'imprint',
+    }),
+  title: z.string().trim().min(1).max(titleLengthMax).refine(isCleanText, 'contains invalid characters'),
+  text: z.string().max(contentLengthMax).refine(isCleanText, 'contains invalid characters').describe('HTML'),
+})
+/** A merchant-written page. `name` is its URL slug and `text` is HTML. */
+export type ContentPage = z.output<typeof contentPageSchema>
+
+/** Validates a list of content pages with unique names. */
+export const contentPagesSchema = z
+  .array(contentPageSchema)
+  .max(contentPagesMax)
+  .refine(
+    (pages) => new Set(pages.map(({ name }) => name)).size === pages.length,
+    'two pages have the same URL',
+  )
+
+/**
+ * The schema of stored content pages. It does not validate page names again, because a node with an older Unicode version
+ * would reject the whole list over one unknown letter.
+ */
+const storedPagesSchema = z.array(z.object({ ...contentPageSchema.shape, name: z.string() }))
+
+/** The setting that holds all content pages. */
+export const contentPagesSetting: Setting<ContentPage[]> = {
+  name: 'pages',
+  schema: storedPagesSchema,
+  initial: [],
+}
+
+/** Returns the storefront path of a content page. */
+export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
+  return `/pages/${encodeURIComponent(name)}`
+}

@@ -1,0 +1,78 @@
+/** The seller, the legal links and the legal texts in e-mails. */
+
+import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
+import { paragraph, section, type Block, type Frame, type MailContext } from '../../core/ui/mail/content.ts'
+import { contentPageHref } from './content-page.ts'
+import { findLegalPage, legalPageKinds, offersWithdrawal, sellsInEea, withdrawPath } from './legal.ts'
+
+/** Converts a page's HTML to text that keeps its paragraphs, list numbers and link targets. */
+function toLines(markup: string, shopUrl: string): string {
+  let text = ''
+  let link: { readonly url: string; readonly start: number } | null = null
+  /** The next number of each open list, or null if it has bullets. */
+  const lists: (number | null)[] = []
+  const breakAt = (name: string): void => {
+    if (name === 'td' || name === 'th') text += ' '
+    else if (blockElements.has(name) && name !== 'li') text += lists.length > 0 ? ' ' : '\n\n'
+  }
+  const isRead = parseMarkup(markup, {
+    open(name, { href, start = '1' }) {
+      breakAt(name)
+      if (name === 'br') text += '\n'
+      if (name === 'ul' || name === 'ol') lists.push(name === 'ol' ? Number(start) || 1 : null)
+      if (name === 'li') {
+        const number = lists.pop() ?? null
+        lists.push(number === null ? null : number + 1)
+        text += number === null ? '\n• ' : `\n${number}. `
+      }
+      const url =
+        name === 'a' && href !== undefined && !href.startsWith('#') ? URL.parse(href, shopUrl) : null
+      if (url?.protocol.startsWith('http') === true) link = { url: url.href, start: text.length }
+    },
+    close(name) {
+      if (name === 'ul' || name === 'ol') lists.pop()
+      if (name === 'a' && link !== null && !link.url.includes(text.slice(link.start)))
+        text += ` (${link.url})`
+      if (name === 'a') link = null
+      breakAt(name)
+    },
+    text: (part) => void (text += part.replaceAll(/\s+/g, ' ')),
+  })
+  const lines = text.split('\n').map((line) => line.replaceAll(/ +/g, ' ').trim())
+  return isRead
+    ? lines
+        .join('\n')
+        .replaceAll(/\n{3,}/g, '\n\n')
+        .trim()
+    : markup
+}
+
+/**
+ * Returns the withdrawal notice and the terms in full, if the shop sells in the EEA. The confirmation of a contract must be
+ * on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
+ */
+export function listLegalTexts({ node, orderLinks }: MailContext): Block[] {
+  if (!sellsInEea(node)) return []
+  const pages = new Set([findLegalPage(node, 'withdrawal'), findLegalPage(node, 'terms')])
+  return [...pages].flatMap((page) =>
+    page === null ? [] : section(page.title, paragraph(toLines(page.text, orderLinks.shopUrl))),
+  )
+}
+
+/** Returns the shop's name, its seller and a link to it. Customers also get the legal links. */
+export function createFrame(shop: MailContext, isForCustomer: boolean): Frame {
+  const { node, i18n, branding, orderLinks } = shop
+  const { name, footer } = branding.brand
+  const { seller } = node.quotes.settings().value
+  const pages = new Set(legalPageKinds.flatMap((kind) => findLegalPage(node, kind) ?? []))
+  const legal = [
+    ...[...pages].map((page) => ({ label: page.title, path: contentPageHref(page) })),
+    ...(offersWithdrawal(node) ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []),
+  ]
+  const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
+  return {
+    name,
+    footer: (seller === null ? `${name}\n${footer?.text ?? ''}` : `${seller.name}\n${seller.address}`).trim(),
+    links: links.map(({ label, path }) => ({ label, url: orderLinks.shopUrl + path })),
+  }
+}

@@ -1,0 +1,72 @@
+/** Which parts of the branding the role `catalog` may change: those that put no words on an order, an email or an invoice. */
+
+import { isDeepStrictEqual } from 'node:util'
+import type { NodeApi } from '../../../node/api.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import { invalidRequest } from '../../core/routes/input.ts'
+import { brandSetting, themeSetting, type Brand } from '../../core/ui/theme/brand.ts'
+
+const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])
+/** These texts of the catalog are also in the menu of every page, or in the list of orders. */
+const sharedTexts: ReadonlySet<string> = new Set([
+  'catalog.title',
+  'catalog.collections',
+  'catalog.allCollections',
+  'catalog.next',
+])
+
+/** Returns whether a text appears only where shoppers browse products. */
+export function isCatalogText(key: string): boolean {
+  return /^(catalog|product|suggestions)\./.test(key) && !sharedTexts.has(key)
+}
+
+/** Returns the parts of a brand that only an operator may change. A new field or text is among them by default. */
+export function pickRestricted({ texts = {}, ...fields }: Brand): Brand {
+  return {
+    ...Object.fromEntries(Object.entries(fields).filter(([name]) => !catalogFields.has(name))),
+    texts: Object.fromEntries(Object.entries(texts).filter(([key]) => !isCatalogText(key))),
+  }
+}
+
+function toPaths(brand: Brand): Map<string, unknown> {
+  const { texts = {}, ...fields } = pickRestricted(brand)
+  const entries = Object.entries(texts).map(([key, text]) => [`texts.${key}`, text] as const)
+  return new Map<string, unknown>([...Object.entries(fields), ...entries])
+}
+
+/** @throws `forbidden`, naming the fields, if two brands differ in a part that only an operator may change */
+function requireSameRestricted(before: Brand, after: Brand): void {
+  const [old, next] = [toPaths(before), toPaths(after)]
+  const changed = [...new Set([...old.keys(), ...next.keys()])].filter(
+    (path) => !isDeepStrictEqual(old.get(path), next.get(path)),
+  )
+  if (changed.length > 0)
+    throw new SoukError('forbidden', `only the role operator may change ${changed.slice(0, 10).join(', ')}`)
+}
+
+/**
+ * Stores the merchant's brand.
+ * @throws `forbidden`, `invalid-request` for a dark logo without a logo, and like `settings.write`
+ */
+export async function writeBrand(
+  settings: NodeApi['settings'],
+  staff: Staff,
+  brand: Brand,
+  revision: number,
+): Promise<void> {
+  if (!hasPermission(staff, 'settings:write')) {
+    // The comparison must be with the revision that the write replaces.
+    const current = settings.read(brandSetting)
+    if (current.revision !== revision)
+      throw new SoukError('precondition-failed', 'the branding has changed since', {
+        revision: current.revision,
+      })
+    requireSameRestricted(current.value, brand)
+  }
+  if (brand.darkLogo !== undefined && (brand.logo ?? settings.read(themeSetting).value.logo) === undefined) {
+    const message = 'a logo for dark mode needs a logo for light mode too'
+    throw invalidRequest(message, [{ path: 'darkLogo', message }])
+  }
+  await settings.write(brandSetting, brand, revision)
+}

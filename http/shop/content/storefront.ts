@@ -1,0 +1,34 @@
+import { html } from 'hono/html'
+import { SoukError } from '../../../node/util/errors.ts'
+import { visitors, type Visit } from '../../core/routes/page.ts'
+import { plainText } from '../../core/ui/description/plain-text.ts'
+import { safeDescription } from '../../core/ui/description/sanitize.ts'
+import type { View } from '../../core/ui/layouts/layout.ts'
+import { contentPageHref, type ContentPage } from './content-page.ts'
+
+type PageRequest = Pick<Visit, 'shop' | 'context'>
+
+/** Returns the content page that the path names, or null. */
+export function findPage({ shop, context }: PageRequest): ContentPage | null {
+  return shop.branding.pages.find(({ name }) => name === context.req.param('name')) ?? null
+}
+
+/** Returns the content page that the path names. @throws `not-found` */
+export function requirePage(request: PageRequest): ContentPage {
+  const found = findPage(request)
+  if (found === null) throw new SoukError('not-found', 'there is no such page')
+  return found
+}
+
+function contentPageView(page: ContentPage): View {
+  const body = html`<section class="content-page">
+    <h1>${page.title}</h1>
+    ${safeDescription(page.text)}
+  </section>`
+  return { title: page.title, canonical: contentPageHref(page), description: plainText(page.text), body }
+}
+
+/** The storefront route that shows a content page. */
+export const storefrontContentPages = [
+  visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
+]

@@ -1,0 +1,241 @@
+import { setTimeout } from 'node:timers/promises'
+import { html } from 'hono/html'
+import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
+import { ignoreExpected } from '../../../node/util/errors.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import { defaultAdminName } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { bestEffort } from '../../core/routes/page.ts'
+import { notice, relativeTime } from '../../core/ui/admin-components.ts'
+import { table } from '../../core/ui/components.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { productHref } from '../catalog/admin/history.ts'
+import { listMailProblems } from '../mail/admin/problems.ts'
+import { formatCustomer, itemsHtml, orderLink, refusalMessages } from '../orders/admin/components.ts'
+import { reviewNotice } from '../orders/admin/review.ts'
+import { listStripeProblems } from '../payments/admin/stripe.ts'
+import { checklistSection } from '../setup/admin.ts'
+import { soldOutSection } from '../stock/admin/summaries.ts'
+import { isFailing } from '../webhooks/admin.ts'
+import { openWithdrawalItems } from '../withdrawals/admin.ts'
+import { barChart } from './bars.ts'
+import { groupByDay, firstHour, sumSales, type DailySales } from './days.ts'
+
+const daysShown = 30
+const week = 7
+const ordersShown = 6
+const refusedShown = 3
+/** How long the dashboard waits for import, webhook and e-mail status from other nodes before it renders without them. */
+const remoteTimeoutMs = 400
+const fullDate = { dateStyle: 'full' } as const
+const recentMs = 2 * 86_400_000
+
+type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
+type Dashboard = Awaited<ReturnType<typeof loadDashboard>>
+
+/** Loads all sections. An unavailable one is null, so that it does not fail the page. */
+async function loadDashboard(shop: AppContext) {
+  const { orders } = shop.node
+  const nowMs = shop.now()
+  const { timeZone } = shop.i18n
+  const hasProvider = shop.payments.provider !== null
+  const [review, withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
+    shop.node.review.get({ isLinearizable: false }).catch(ignoreExpected),
+    shop.node.withdrawals.countOpen().catch(ignoreExpected),
+    shop.node.stripe.status(),
+    orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider }).catch(ignoreExpected),
+    orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown }).catch(ignoreExpected),
+    orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
+    bestEffort(shop.imports.newestFirst(), remoteTimeoutMs),
+    Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
+    shop.node.mail.isOn()
+      ? Promise.race([shop.node.mail.status(), setTimeout(remoteTimeoutMs, null, { ref: false })])
+      : null,
+  ])
+  const isRecent = (iso: string): boolean => nowMs - Date.parse(iso) < recentMs
+  return {
+    sales: summary === null ? null : { summary, days: groupByDay(summary.hours, nowMs, daysShown, timeZone) },
+    review,
+    withdrawals: withdrawals ?? 0,
+    stripe,
+    toShip: toShip?.items ?? null,
+    refused: (refused?.items ?? []).filter(({ createdAt }) => isRecent(createdAt)),
+    imports: (imports ?? []).filter(
+      ({ state, rejectedLines, dryRun, startedAt }) =>
+        !dryRun && isRecent(startedAt) && (state === 'failed' || rejectedLines > 0),
+    ),
+    mail: mail === null ? [] : listMailProblems(mail, nowMs),
+    webhooks: (webhooks ?? []).filter((webhook) => isFailing(webhook, nowMs)),
+  }
+}
+
+const listHref = (open: OpenOrders): string => `/admin/orders?open=${open}&sort=oldest`
+
+/** Formats the week-over-week change. Empty if the previous week had no sales. */
+function changeText(now: number, before: number): string {
+  if (before === 0) return ''
+  const percent = Math.round((now / before - 1) * 100)
+  return `${percent < 0 ? '−' : '+'}${Math.abs(percent)}% vs. previous week`
+}
+
+function figuresHtml(shop: AppContext, { days, summary }: Sales): Html {
+  const money = (amount: number): string => shop.i18n.money(amount, shop.node.catalog.currency().code)
+  const today = sumSales(days.slice(-1))
+  const thisWeek = sumSales(days.slice(-week))
+  const lastWeek = sumSales(days.slice(-2 * week, -week))
+  const { toShip, awaitingPayment: unpaid, onHold } = summary
+  const figure = (name: string, value: string, more: string | Html): Html =>
+    html`<div>
+      <dt>${name}</dt>
+      <dd>${value} <small>${more}</small></dd>
+    </div>`
+  return html`<dl class="figures">
+    ${figure(
+      'To ship',
+      toShip.toLocaleString('en'),
+      html`${toShip === 0 ? 'Nothing to ship' : html`<a href="${listHref('to-ship')}">View orders</a>`}
+      ${unpaid === 0 ? '' : html`· <a href="${listHref('awaiting-payment')}">${unpaid.toLocaleString('en')} awaiting payment</a>`}
+      ${onHold === 0 ? '' : html`· <a href="${listHref('on-hold')}">${onHold.toLocaleString('en')} on hold</a>`}`,
+    )}
+    ${figure('Today', money(today.total), formatCount(today.placed, 'order'))}
+    ${figure('Last 7 days', money(thisWeek.total), html`${formatCount(thisWeek.placed, 'order')} ${changeText(thisWeek.total, lastWeek.total)}`)}
+  </dl>`
+}
+
+function chartsHtml(shop: AppContext, { days }: Sales): Html {
+  const currency = shop.node.catalog.currency().code
+  const sales = days.map(({ day, total }) => ({ day, value: total, text: shop.i18n.money(total, currency) }))
+  const orders = days.map(({ day, placed }) => ({ day, value: placed, text: formatCount(placed, 'order') }))
+  return html`<div class="columns even">${barChart('Sales', sales)} ${barChart('Orders', orders)}</div>`
+}
+
+function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
+  const rows = (toShip ?? []).map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+  ])
+  const emptyText = toShip === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
+  return html`<section>
+    <h2>To ship <small>oldest first</small></h2>
+    ${rows.length === 0 ? html`<p class="empty-state">${emptyText}</p>` : table('list brief', [], rows)}
+  </section>`
+}
+
+function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: OrderSummary): Html {
+  const period = isComplete ? `${daysShown} days` : formatCount(lookedAt, 'order')
+  const currency = shop.node.catalog.currency().code
+  const rows = best.map((line) => {
+    const { sku, title, quantity, total } = line
+    const handle = shop.node.catalog.variant(line.variant)?.handle
+    const name = handle === undefined ? title : html`<a href="${productHref(handle)}">${title}</a>`
+    return [html`${name}<small>${sku}</small>`, quantity, shop.i18n.money(total, currency)]
+  })
+  return html`<section>
+    <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
+    ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}
+  </section>`
+}
+
+function deliveryProblems({ webhooks, mail }: Dashboard): Html[] {
+  return [
+    ...mail.map(({ title, remedy }) => html`<li><a href="/admin/mail">${title}</a>. ${remedy}</li>`),
+    ...webhooks.map(
+      ({ name, disabled }) =>
+        html`<li>
+          <a href="/admin/webhooks/${name}"
+            >Webhook ${name} ${disabled === null ? 'is failing' : 'was disabled'}</a
+          >, so its events are not being delivered
+        </li>`,
+    ),
+  ]
+}
+
+function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
+  const { refused, imports, sales, withdrawals, stripe } = dashboard
+  const { condition } = shop.node.cluster.view()
+  const problems: Html[] = refused.map(
+    (order) =>
+      html`<li>
+        Order ${orderLink(order)} was rejected ${relativeTime(shop, order.createdAt)}.
+        ${order.reason === undefined ? '' : refusalMessages[order.reason]}
+      </li>`,
+  )
+  problems.unshift(...openWithdrawalItems(withdrawals))
+  problems.unshift(...listStripeProblems(shop, stripe))
+  const refundDue = (sales?.summary.refundDue ?? 0) - (stripe.backlog?.refundedSoon ?? 0)
+  if (refundDue > 0)
+    problems.unshift(
+      html`<li>
+        <a href="/admin/orders?status=&payment=refund-due">${formatCount(refundDue, 'order')}</a>
+        ${refundDue === 1 ? 'needs' : 'need'} a refund
+      </li>`,
+    )
+  const count = sumSales(sales?.days.slice(-2) ?? []).refused
+  if (count > refused.length)
+    problems.push(
+      html`<li>
+        <a href="/admin/orders?status=refused">${formatCount(count, 'order')} rejected since yesterday</a>
+      </li>`,
+    )
+  for (const { id, state, rejectedLines, startedAt } of imports)
+    problems.push(
+      html`<li>
+        <a href="/admin/imports/${id}"
+          >${state === 'failed' ? 'An import failed' : `An import skipped ${formatCount(rejectedLines, 'line')}`}</a
+        >, ${relativeTime(shop, startedAt)}
+      </li>`,
+    )
+  problems.push(...deliveryProblems(dashboard))
+  // The health line shows only the worst problem, and a host that is down would hide a failing renewal or backup.
+  for (const { kind, sentence, remedy } of condition.troubles.slice(1))
+    if (kind === 'certificate' || kind === 'backup-behind')
+      problems.unshift(html`<li><a href="/cluster">${sentence}</a> ${remedy ?? ''}</li>`)
+  // Hide a healthy cluster status if other problems are listed, since it would seem to contradict them.
+  const isHealthHidden = problems.length > 0 && condition.state === 'well'
+  const health = html`<p class="condition-line ${condition.state}">
+    <a href="/cluster">${condition.sentence}</a> ${condition.remedy ?? ''}
+  </p>`
+  return html`<section>
+    <h2>Needs attention</h2>
+    ${isHealthHidden ? '' : health}
+    ${
+      problems.length === 0
+        ? html`<p class="empty-state">No rejected orders or failed imports.</p>`
+        : html`<ul class="problems">
+            ${problems}
+          </ul>`
+    }
+  </section>`
+}
+
+async function dashboardView(visit: AdminVisit): Promise<View> {
+  const { shop, staff } = visit
+  const [checklist, dashboard, soldOut] = await Promise.all([
+    checklistSection(visit),
+    loadDashboard(shop),
+    soldOutSection(shop),
+  ])
+  const { sales, toShip } = dashboard
+  const date = shop.branding.english.date(shop.now(), fullDate)
+  const noSales = notice('Sales figures are temporarily unavailable.')
+  const body = html`<header class="page-head">
+      <h1>
+        Dashboard <small>${date}${staff.name === defaultAdminName ? '' : html` · ${staff.name}`}</small>
+      </h1>
+    </header>
+    ${reviewNotice(dashboard.review)} ${checklist}
+    ${sales === null ? noSales : html`${figuresHtml(shop, sales)} ${chartsHtml(shop, sales)}`}
+    <div class="columns even">
+      ${toShipHtml(shop, toShip)}
+      <div>
+        ${problemsHtml(shop, dashboard)} ${soldOut}
+        ${sales === null ? '' : bestSellersHtml(shop, sales.summary)}
+      </div>
+    </div>`
+  return { title: 'Dashboard', body }
+}
+
+/** The admin dashboard: orders to ship, sales, best sellers and recent problems. */
+export const dashboardPages = [adminPage('orders:read').get('/admin', dashboardView)]

@@ -1,0 +1,74 @@
+import { html } from 'hono/html'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { parseOrderNumber } from '../../../node/shop/orders/order-number.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { hasPermission } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { checkQuery } from '../../core/routes/input.ts'
+import { seeOther } from '../../core/routes/page.ts'
+import { adminProductsQuery } from '../../core/routes/request-schemas.ts'
+import { relativeTime } from '../../core/ui/admin-components.ts'
+import { table } from '../../core/ui/components.ts'
+import { toQueryString } from '../../core/ui/format.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { productRow } from '../catalog/admin/list.ts'
+import { toProductQuery } from '../catalog/api/store.ts'
+import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from '../orders/admin/components.ts'
+
+const shownMax = 10
+
+async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderRecord | undefined> {
+  const number = parseOrderNumber(q)
+  return number === null ? undefined : (await shop.node.orders.list({ number, limit: 1 })).items[0]
+}
+
+function section(title: string, href: string, rows: (Html | string)[][], hasMore: boolean): Html {
+  return html`<section>
+    <h2>${title}</h2>
+    ${rows.length === 0 ? html`<p class="empty-state">No results.</p>` : table('list brief amounts', [], rows)}
+    ${hasMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
+  </section>`
+}
+
+async function ordersSection(shop: AppContext, q: string): Promise<Html> {
+  const orders = await shop.node.orders.list({ q, limit: shownMax })
+  const rows = orders.items.map((order) => [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+    statusBadge(shop, order),
+    shop.i18n.money(order.total, order.currency),
+  ])
+  return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
+}
+
+/** Does not wait for a search index that is being built, so that the orders appear at once. */
+async function productsSection(shop: AppContext, q: string): Promise<Html> {
+  const { catalog } = shop.node
+  const href = `/admin/products${toQueryString({ q })}`
+  await catalog.preparingLists(q, true)
+  if (catalog.preparingLists(q) !== null)
+    return html`<section>
+      <h2>Products</h2>
+      <p class="empty-state">The search index is being built. <a href="${href}">Wait for the results</a></p>
+    </section>`
+  const { items, next } = catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
+  const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
+  return section('Products', href, rows, next !== null)
+}
+
+async function searchView({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+  const q = context.req.query('q')?.trim() ?? ''
+  checkQuery({ q }, adminProductsQuery)
+  if (q === '') return seeOther(shop, '/admin')
+  const mayReadOrders = hasPermission(staff, 'orders:read')
+  const numbered = mayReadOrders ? await findOrderByNumber(shop, q) : undefined
+  if (numbered !== undefined) return seeOther(shop, orderHref(numbered.id))
+  const body = html`<h1>“${q}”</h1>
+    ${mayReadOrders ? await ordersSection(shop, q) : ''} ${await productsSection(shop, q)}`
+  return { title: q, body, q }
+}
+
+/** The admin search page, which finds products, and orders by number, name, email or content. */
+export const searchPages = [adminPage('catalog:read').get('/admin/search', searchView)]

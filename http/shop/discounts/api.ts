@@ -1,0 +1,212 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import {
+  discountCodeLengthMax,
+  discountStatuses,
+  getDiscountStatus,
+  normalizeCode,
+  type Discount,
+  type DiscountFields,
+} from '../../../node/shop/discounts/discount.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import {
+  optionalMoneyBody,
+  optionalMoneyResponse,
+  percentBody,
+  serializeOptionalMoney,
+  toAmount,
+  toOptionalAmount,
+} from '../../core/routes/amounts.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { requireSameAsPath } from '../../core/routes/input.ts'
+import { pageQuery, priceBody } from '../../core/routes/request-schemas.ts'
+import { createListSchema, moneyResponse, timeField } from '../../core/routes/response-schemas.ts'
+import type { HeaderList } from '../../core/routes/responses.ts'
+import { serializeMoney } from '../../core/routes/serializers.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+
+const codeField = z
+  .string()
+  .max(4 * discountCodeLengthMax)
+  .transform(normalizeCode)
+  .openapi({ type: 'string', description: 'Case and spaces do not matter', example: 'WELCOME10' })
+const instantField = z.iso
+  .datetime({ offset: true, error: 'must be an RFC 3339 time, such as 2027-01-31T00:00:00+01:00' })
+  .transform((time) => new Date(time).toISOString())
+  .nullable()
+  .default(null)
+const amountMeaning = 'It includes tax if prices do'
+
+const discountBody = z.strictObject({
+  code: codeField.optional(),
+  value: z.discriminatedUnion('type', [
+    z.strictObject({ type: z.literal('percent'), percent: percentBody }),
+    z.strictObject({ type: z.literal('amount'), amount: priceBody.describe(amountMeaning) }),
+    z.strictObject({ type: z.literal('free-shipping') }),
+  ]),
+  enabled: z.boolean().default(true),
+  subtotalMin: optionalMoneyBody.describe('The smallest subtotal, before the discount'),
+  startsAt: instantField,
+  endsAt: instantField.describe('The first instant at which the code is no longer valid'),
+  usesMax: z.int().min(1).nullable().default(null),
+  oncePerCustomer: z.boolean().default(false).describe('By account, guest session and e-mail address'),
+  uses: z.int().optional().describe('Ignored, so that a response can be sent back'),
+  status: z.string().optional().describe('Ignored'),
+})
+
+/** The response schema of a discount. */
+export const discountResponse = z
+  .object({
+    code: z.string(),
+    value: z.discriminatedUnion('type', [
+      z.object({ type: z.literal('percent'), percent: z.string() }),
+      z.object({ type: z.literal('amount'), amount: moneyResponse }),
+      z.object({ type: z.literal('free-shipping') }),
+    ]),
+    enabled: z.boolean(),
+    subtotalMin: optionalMoneyResponse,
+    startsAt: timeField.nullable(),
+    endsAt: timeField.nullable(),
+    usesMax: z.int().nullable(),
+    oncePerCustomer: z.boolean(),
+    uses: z
+      .int()
+      .describe('An order that is canceled, expires or is refunded before shipping gives its use back'),
+    status: z.enum(discountStatuses),
+  })
+  .openapi('Discount')
+
+/** Serializes a discount for the API and the feed, with its status at the instant `at`. */
+export function serializeDiscount(
+  discount: Discount,
+  currency: Currency,
+  at: string,
+): z.output<typeof discountResponse> {
+  const { code, value, startsAt, endsAt, usesMax, uses } = discount
+  return {
+    code,
+    value: value.type === 'amount' ? { ...value, amount: serializeMoney(value.amount, currency) } : value,
+    enabled: discount.isEnabled,
+    subtotalMin: serializeOptionalMoney(discount.subtotalMin, currency),
+    startsAt,
+    endsAt,
+    usesMax,
+    oncePerCustomer: discount.isOncePerCustomer,
+    uses,
+    status: getDiscountStatus(discount, at),
+  }
+}
+
+function serializeNow({ node, now }: AppContext, discount: Discount): object {
+  return serializeDiscount(discount, node.catalog.currency(), new Date(now()).toISOString())
+}
+
+function toResponse(shop: AppContext, discount: Discount, status = 200, headers: HeaderList = {}): Response {
+  return shop.responses.json(serializeNow(shop, discount), status, {
+    ...headers,
+    ...toEtagHeader(discount.revision),
+  })
+}
+
+function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
+  const { value, startsAt, endsAt, usesMax } = body
+  const currency = node.catalog.currency()
+  return {
+    code,
+    value:
+      value.type === 'amount'
+        ? { ...value, amount: toAmount(value.amount, 'value.amount', currency) }
+        : value,
+    isEnabled: body.enabled,
+    subtotalMin: toOptionalAmount(body.subtotalMin, 'subtotalMin', currency),
+    startsAt,
+    endsAt,
+    usesMax,
+    isOncePerCustomer: body.oncePerCustomer,
+  }
+}
+
+/** Returns the discount code in the path. */
+export function pathCode(context: Context): string {
+  return normalizeCode((context.req.param('code') ?? '').slice(0, 4 * discountCodeLengthMax))
+}
+
+/** Returns the discount that the path names. @throws `not-found` */
+export async function requireDiscount({ node }: AppContext, context: Context): Promise<Discount> {
+  const discount = await node.discounts.get(pathCode(context))
+  if (discount === null) throw new SoukError('not-found', 'there is no such discount code')
+  return discount
+}
+
+/** Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code. */
+function readRevision(context: Context): number | undefined {
+  const revision = readIfMatch(context)
+  return revision === 0 ? Number.MAX_SAFE_INTEGER : (revision ?? undefined)
+}
+
+async function replace(shop: AppContext, context: Context, fields: DiscountFields): Promise<Discount> {
+  try {
+    const mustExist = context.req.header('if-match')?.trim() === '*'
+    const revision = mustExist ? (await requireDiscount(shop, context)).revision : readRevision(context)
+    return await shop.node.discounts.put(fields, revision)
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    throw new SoukError('precondition-failed', error.message, {}, { cause: error })
+  }
+}
+
+const listPath = '/api/admin/discounts'
+const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
+
+/** The endpoints that list, read and change discount codes. */
+export const discountRoutes = [
+  administrator('catalog:read').get(listPath, {
+    summary: 'List the discount codes, by code',
+    query: pageQuery.extend({ cursor: z.string().min(1).max(discountCodeLengthMax).optional() }),
+    responses: { 200: createListSchema(discountResponse) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query: { cursor = '', limit } }) => {
+      const { items, next } = await shop.node.discounts.list(cursor, limit)
+      return shop.responses.json({ items: items.map((discount) => serializeNow(shop, discount)), next })
+    },
+  }),
+  administrator('catalog:write').post(listPath, {
+    summary: 'Create a discount code. Fails if the code exists',
+    body: discountBody.extend({ code: codeField }),
+    responses: { 201: discountResponse },
+    problems: writeProblems,
+    handler: async ({ shop, body }) => {
+      const discount = await shop.node.discounts.put(toFields(shop, body.code, body), 0)
+      return toResponse(shop, discount, 201, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
+    },
+  }),
+  administrator('catalog:read').get(`${listPath}/{code}`, {
+    summary: 'Get a discount code',
+    responses: { 200: discountResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) => toResponse(shop, await requireDiscount(shop, context)),
+  }),
+  administrator('catalog:write').put(`${listPath}/{code}`, {
+    ...replaceSpec,
+    summary: 'Create or replace a discount code. Its uses stay',
+    body: discountBody,
+    responses: { 200: discountResponse },
+    handler: async ({ shop, context, body }) => {
+      const code = pathCode(context)
+      requireSameAsPath('code', code, body.code)
+      return toResponse(shop, await replace(shop, context, toFields(shop, code, body)))
+    },
+  }),
+  administrator('catalog:write').delete(`${listPath}/{code}`, {
+    summary: 'Delete a discount code. The orders that used it keep their totals',
+    headers: ifMatchHeader,
+    responses: { 204: 'Deleted' },
+    problems: ['not-found', 'precondition-failed', ...writeProblems],
+    handler: async ({ shop, context }) => {
+      await shop.node.discounts.delete(pathCode(context), readRevision(context))
+      return shop.responses.empty(204)
+    },
+  }),
+]

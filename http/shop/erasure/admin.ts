@@ -1,0 +1,113 @@
+import { html } from 'hono/html'
+import type { ErasureReport } from '../../../node/shop/erasure/erasure.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { check } from '../../core/routes/input.ts'
+import { readForm } from '../../core/routes/page.ts'
+import { notice } from '../../core/ui/admin-components.ts'
+import { descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { orderHref } from '../orders/admin/components.ts'
+import { erasePerson, erasureBody } from './api.ts'
+
+const path = '/admin/erasures'
+
+function searchView(message: Html | '' = ''): View {
+  return narrowView(
+    'Erase customer data',
+    html`${message}
+      <p>
+        Find a customer’s account and orders by email address. You can review them before anything is erased.
+      </p>
+      <form method="post" action="${path}/preview">
+        <label>
+          Email
+          <input name="email" inputmode="email" required minlength="3" maxlength="254" autocomplete="off" />
+        </label>
+        <button>Find</button>
+      </form>`,
+  )
+}
+
+function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport): Html | '' {
+  if (invoices === 0) return ''
+  if (until === null)
+    return html`<p>
+      Invoices lose the name and address with their orders, because the shop has no retention period.
+    </p>`
+  return html`<p>
+    Invoices and credit notes keep the name and address for your retention period, the newest through December
+    31, ${until.slice(0, 4)}. Only staff can see them. They are then erased automatically.
+  </p>`
+}
+
+function formerAccountsHtml({ formerAccounts }: ErasureReport): Html | '' {
+  if (formerAccounts.length === 0) return ''
+  return html`<p>
+    This is a previous address of ${formatCount(formerAccounts.length, 'account')}, from which only the
+    address is erased. To erase such an account, enter its current address.
+  </p>`
+}
+
+function reportHtml(report: ErasureReport): Html {
+  const { account, closedOrders, openOrders, pending, invoices, withdrawals } = report
+  const facts = descriptionList({
+    Account: account === null ? 'none' : 'yes',
+    'Closed orders': closedOrders,
+    'Open orders': openOrders,
+    Invoices: invoices,
+    Withdrawals: withdrawals,
+  })
+  const counts = html`${facts} ${formerAccountsHtml(report)} ${retentionHtml(report)}`
+  if (openOrders === 0) return counts
+  return html`${counts}
+    <p>
+      These open orders keep their contact details until they are shipped, canceled or refunded. An invoice
+      that is issued by then keeps the name and address for your retention period.
+    </p>
+    <ul>
+      ${pending.map(({ id, number }) => html`<li><a href="${orderHref(id)}">${number ?? id}</a></li>`)}
+      ${openOrders > pending.length ? html`<li>and ${openOrders - pending.length} more</li>` : ''}
+    </ul>`
+}
+
+async function readEmail({ context }: AdminVisit): Promise<string> {
+  return check(erasureBody, await readForm(context), 'form').email
+}
+
+async function preview(visit: AdminVisit): Promise<View> {
+  const email = await readEmail(visit)
+  const report = await visit.shop.node.erasures.preview(email)
+  if (
+    report.account === null &&
+    report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals === 0
+  )
+    return searchView(notice(`No account or orders found for ${email}.`))
+  return narrowView(
+    `Erase ${email}?`,
+    html`${reportHtml(report)}
+      <p>
+        This deletes the account, its addresses and its cart. Orders are kept without contact details, notes
+        or tracking numbers, and withdrawals without their statements. This can’t be undone.
+      </p>
+      <form method="post" action="${path}">${hidden({ email })}<button>Yes, erase</button></form>
+      <p><a href="${path}">Back</a></p>`,
+  )
+}
+
+async function erase(visit: AdminVisit): Promise<View> {
+  const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
+  return narrowView(
+    'Customer data erased',
+    html`${reportHtml(report)}
+      <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
+      <p><a href="${path}">Erase another customer</a></p>`,
+  )
+}
+
+/** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */
+export const erasurePages = [
+  adminPage('system').get(path, () => searchView()),
+  adminPage('system').post(`${path}/preview`, preview),
+  adminPage('system').post(path, erase),
+]

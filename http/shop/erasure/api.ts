@@ -1,0 +1,58 @@
+/** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
+
+import { z } from '@hono/zod-openapi'
+import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
+import type { Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+
+/** The body of an erasure request. The email's format is not validated, because orders accept any text as email. */
+export const erasureBody = z
+  .strictObject({ email: z.string().trim().min(3).max(254) })
+  .openapi('ErasureRequest')
+
+const erasureReportSchema = z
+  .object({
+    account: z.string().nullable().describe('The id of the account with this email'),
+    formerAccounts: z
+      .array(z.string())
+      .describe('Accounts that had this email before. They lose only this previous address'),
+    closedOrders: z.int().describe('Orders whose personal data is erased immediately'),
+    openOrders: z.int().describe('Orders whose personal data is erased when they close'),
+    pending: z
+      .array(z.object({ id: z.string(), number: z.string().nullable() }))
+      .describe(`The oldest ${openOrdersListedMax} open orders`),
+    withdrawals: z.int().describe('The withdrawals whose statement has this email'),
+    invoices: z.int().describe('The invoices and credit notes of these orders'),
+    invoicesRetainedUntil: z
+      .string()
+      .nullable()
+      .describe('The last day on which one of them keeps the name and address. Null if none does'),
+  })
+  .openapi('Erasure')
+
+/** Erases a person's data, and logs who did it but not the email. Throws what `ErasureService.erase` throws. */
+export async function erasePerson(shop: AppContext, staff: Staff, email: string): Promise<ErasureReport> {
+  const report = await shop.node.erasures.erase(email)
+  const { account, closedOrders, openOrders } = report
+  shop.logger.info({ by: staff.name, account, closedOrders, openOrders }, 'erased a person')
+  return report
+}
+
+/** The endpoints that preview and perform an erasure. Operators only. */
+export const erasureRoutes = [
+  administrator('system').post('/api/admin/erasures/preview', {
+    summary: 'Preview an erasure, without changing anything',
+    body: erasureBody,
+    responses: { 200: erasureReportSchema },
+    problems: ['conflict', 'no-primary'],
+    handler: async ({ shop, body }) => shop.responses.json(await shop.node.erasures.preview(body.email)),
+  }),
+  administrator('system').post('/api/admin/erasures', {
+    summary: 'Erase the account and the personal data in all orders for an email. Idempotent',
+    body: erasureBody,
+    responses: { 200: erasureReportSchema },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, staff, body }) => shop.responses.json(await erasePerson(shop, staff, body.email)),
+  }),
+]

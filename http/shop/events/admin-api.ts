@@ -1,0 +1,139 @@
+import { z } from '@hono/zod-openapi'
+import type { ShopEvent } from '../../../node/api.ts'
+import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { eventsPageDefault, eventsPageMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import type { EventStream } from '../../core/routes/event-streams.ts'
+import { check } from '../../core/routes/input.ts'
+import { createLimitSchema } from '../../core/routes/request-schemas.ts'
+import { openStream, streamEndpoint } from '../../core/routes/streams.ts'
+import {
+  eventResponse,
+  serializeEvent,
+  parseFeedCursor,
+  feedCursorSchema,
+  eventTypeFilter,
+} from './event-serializer.ts'
+
+const feedQuery = z.object({
+  after: feedCursorSchema
+    .default('oldest')
+    .describe(
+      'An event `id` or a page’s `next`, to resume after it. `latest` returns only the cursor of the feed’s end',
+    ),
+  types: z
+    .string()
+    .max(500)
+    .transform((types) => types.split(',').filter((type) => type !== ''))
+    .pipe(z.array(eventTypeFilter))
+    .default([])
+    .openapi({
+      type: 'string',
+      description: 'Comma-separated event types or subjects, such as `order.placed,product`',
+    }),
+  limit: createLimitSchema(eventsPageMax, eventsPageDefault),
+})
+
+/** Export URLs from which a client resynchronizes when its cursor is no longer valid. */
+const exports = {
+  orders: '/api/admin/orders/export?format=jsonl',
+  accounts: '/api/admin/accounts/export',
+  products: '/api/admin/export?format=jsonl',
+}
+
+async function read(shop: AppContext, query: FeedQuery): Promise<FeedPage> {
+  try {
+    return await shop.node.feed.read(query)
+  } catch (error) {
+    if (!isSoukError(error) || !['too-old', 'other-timeline'].includes(error.code)) throw error
+    const { newest, fork } = error.data as { newest: number; fork?: number | null }
+    const forkMember = fork === undefined ? {} : { fork: fork?.toString() ?? null }
+    throw new SoukError(error.code, error.message, { ...forkMember, exports, latest: String(newest) })
+  }
+}
+
+/** Sends `first` and then every later event to one client, page by page, with backpressure. Returns the stop function. */
+function streamFeed(
+  shop: AppContext,
+  stream: EventStream,
+  query: Omit<FeedQuery, 'after'>,
+  first: FeedPage,
+  serialize: (event: ShopEvent) => ReturnType<typeof serializeEvent>,
+): () => void {
+  let cursor = first.next
+  let isSending = false
+  let hasMore = false
+  const send = ({ events }: FeedPage): void =>
+    stream.sendAll(
+      events.map(serialize).map((one) => ({ id: one.id, event: one.type, data: JSON.stringify(one) })),
+    )
+  // Reads new events and sends them to the client. A call during a read sets `hasMore`, which causes another read.
+  const poll = async (): Promise<void> => {
+    hasMore = true
+    if (isSending) return
+    isSending = true
+    try {
+      while (hasMore && (await stream.waitForCapacity())) {
+        // Clear `hasMore` before reading, so that an event that arrives during the read sets it again and is not missed.
+        hasMore = false
+        const page = await shop.node.feed.read({ ...query, after: cursor, isLinearizable: false })
+        if (!page.isEnd) hasMore = true
+        cursor = page.next
+        send(page)
+      }
+    } catch (error) {
+      // After `no-primary`, the next poll retries. Other errors close the stream, and the client gets the error when it
+      // reconnects.
+      if (!isSoukError(error) || error.code !== 'no-primary') stream.close()
+      if (!isSoukError(error)) shop.logger.error({ err: error }, 'an event feed stream failed')
+    } finally {
+      isSending = false
+    }
+  }
+  send(first)
+  const stop = shop.node.feed.follow(() => void poll())
+  if (!first.isEnd) void poll()
+  return stop
+}
+
+/** The endpoint for the shop's event feed, as JSON pages or as server-sent events. */
+export const feedRoutes = [
+  administrator('orders:read').get('/api/admin/events', {
+    summary:
+      'Read the event feed of orders, accounts and products, in order. Streams with `Accept: text/event-stream`',
+    query: feedQuery,
+    headers: streamEndpoint.headers,
+    responses: {
+      200: {
+        'application/json': z.object({
+          items: z.array(eventResponse),
+          next: z.string().describe('The next `after`, also if `items` is empty'),
+          more: z.boolean().describe('Whether more events are available now'),
+        }),
+        ...streamEndpoint.responses[200],
+      },
+    },
+    problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
+    handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
+      const links = staff.role === 'operator' ? shop.passwordLinks : null
+      const isStream = (context.req.header('accept') ?? '').includes('text/event-stream')
+      const last = isStream ? (context.req.header('last-event-id') ?? '') : ''
+      const after = parseFeedCursor(last === '' ? given : check(feedCursorSchema, last, 'Last-Event-ID'))
+      const wanted = { types, limit }
+      const page = await read(shop, { ...wanted, after })
+      const serialize = (event: ShopEvent) => serializeEvent(event, shop.node.catalog.currency(), links)
+      if (!isStream)
+        return shop.responses.json({
+          items: page.events.map(serialize),
+          next: String(page.next),
+          more: !page.isEnd,
+        })
+      const client = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
+      return openStream(shop, context, client, [], (stream) =>
+        streamFeed(shop, stream, wanted, page, serialize),
+      )
+    },
+  }),
+]

@@ -1,0 +1,32 @@
+import { cartEvent } from '../../../node/shop/carts/cart.ts'
+import { orderEvent } from '../../../node/shop/orders/order.ts'
+import { isGuest } from '../../../node/util/ids.ts'
+import { shopper } from '../../core/routes/endpoint.ts'
+import { serializeCart, serializeOrderForShopper } from '../../core/routes/serializers.ts'
+import { streamEndpoint, eventStreamResponse } from '../../core/routes/streams.ts'
+
+/** The endpoint that streams a shopper's cart and order events. */
+export const eventRoutes = [
+  shopper.get('/api/events', {
+    ...streamEndpoint,
+    summary: 'Stream the user’s `cart` and `order` events, starting with the current cart',
+    problems: ['no-home', 'overloaded', 'too-many-requests'],
+    handler: ({ shop, context, user, session }) => {
+      const { catalog, carts } = shop.node
+      return eventStreamResponse(shop, context, {
+        kind: isGuest(user) ? 'guest' : 'account',
+        subject: user,
+        isAuthorized: () => shop.auth.isSessionValid(session.claims),
+        subscribe: (channel) =>
+          shop.node.cartSubscriptions.listen(user, (event) => {
+            const publish = (data: object): void => channel.publish(event.kind, JSON.stringify(data))
+            if (cartEvent.is(event)) publish(serializeCart(shop, event.data))
+            if (orderEvent.is(event)) publish(serializeOrderForShopper(event.data, catalog.currency()))
+          }),
+        snapshot: async () => [
+          { event: 'cart', data: JSON.stringify(serializeCart(shop, await carts.view(user))) },
+        ],
+      })
+    },
+  }),
+]

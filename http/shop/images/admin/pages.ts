@@ -1,0 +1,84 @@
+/** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
+
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import { isCleanText } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import {
+  imageFormSizeBytesMax,
+  imageUploadSizeBytesMax,
+  productFormSizeBytesMax,
+} from '../../../core/limits.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import {
+  contentType,
+  invalidRequest,
+  readBytes,
+  requireBody,
+  requireType,
+} from '../../../core/routes/input.ts'
+import { readForm, readMultipart } from '../../../core/routes/page.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { imageTypes } from '../types.ts'
+import type { Image } from './fields.ts'
+import { imageRow } from './section.ts'
+
+/** A submitted product form. If `remark` is set, the form is shown again with that message instead of being saved. */
+type ProductForm = {
+  readonly form: FormValues
+  readonly uploaded: readonly Image[]
+  readonly remark: string | null
+}
+
+/** Uploads the valid files and reports the others in `remark`. */
+async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Image[]; remark: string }> {
+  const images: Image[] = []
+  const errors: string[] = []
+  for (const file of files) {
+    try {
+      const { src } = await shop.uploads.addFile(file)
+      images.push({ src, alt: '' })
+    } catch (error) {
+      if (!isSoukError(error)) throw error
+      errors.push(`${file.name}: ${error.message}.`)
+    }
+  }
+  const uploaded = `${formatCount(images.length, 'image')} uploaded. Save the product to apply your changes.`
+  const summary = images.length === 0 ? 'No images were added.' : uploaded
+  return { images, remark: [...errors, summary].join(' ') }
+}
+
+/** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
+export async function readProductForm({ shop, context }: AdminVisit): Promise<ProductForm> {
+  if (contentType(context) !== 'multipart/form-data') {
+    const fields = await readForm(context, productFormSizeBytesMax)
+    // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
+    const hasUnsentFiles = (fields['files'] ?? '') !== ''
+    const remark = hasUnsentFiles ? 'Not saved yet. Select the images again and click “Upload” first.' : null
+    return { form: fields, uploaded: [], remark }
+  }
+  const form = await readMultipart(context, imageFormSizeBytesMax)
+  const files = form.getAll('files').filter((value) => value instanceof File)
+  const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
+  if (!fields.every(([, value]) => isCleanText(value)))
+    throw invalidRequest('the form contains invalid characters')
+  // An empty file input submits one nameless, empty file.
+  const chosen = files.filter(({ size, name }) => size > 0 || name !== '')
+  const { images, remark } = await uploadAll(shop, chosen)
+  return { form: Object.fromEntries(fields), uploaded: images, remark }
+}
+
+/** Stores one uploaded image and responds with its form row as an HTML fragment. */
+async function receive({ shop, context }: AdminVisit): Promise<Response> {
+  await requireBody(context)
+  requireType(context, imageTypes)
+  const index = Number(context.req.query('index') ?? 0)
+  if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
+  const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
+  const remark = added.acks < added.wanted ? 'This image is not fully replicated yet.' : ''
+  const row = await imageRow({ src: added.src, alt: '' }, index, remark)
+  return shop.responses.html(row.toString(), 201)
+}
+
+/** The route to which the product form's script uploads an image. */
+export const imageUploadPages = [adminPage('catalog:write').post('/admin/pictures', receive)]

@@ -1,0 +1,71 @@
+/** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
+
+import { html } from 'hono/html'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { imageTypes } from '../types.ts'
+import type { Image } from './fields.ts'
+
+/** Renders the inputs of one image. `remark` is an optional warning. */
+export function imageRow({ src, alt }: Image, index: number, remark = ''): Html {
+  const name = `picture.${index}`
+  const number = index + 1
+  return html`<li>
+    ${productImage(src, '', 'thumbnail')}
+    <div>
+      <input type="hidden" name="${name}.src" value="${src}" />
+      <input
+        name="${name}.alt"
+        value="${alt}"
+        maxlength="500"
+        placeholder="Alt text"
+        aria-label="Alt text for image ${number}"
+      />
+      <div class="image-tools">
+        <label class="position"
+          >Position <input type="number" name="${name}.place" value="${number}" min="1" max="250"
+        /></label>
+        <button type="button" class="move secondary outline" value="-1" aria-label="Move image ${number} up">
+          ↑
+        </button>
+        <button type="button" class="move secondary outline" value="1" aria-label="Move image ${number} down">
+          ↓
+        </button>
+        <label><input type="checkbox" name="${name}.remove" value="yes" /> Remove</label>
+      </div>
+      ${remark === '' ? '' : html`<small class="error">${remark}</small>`}
+    </div>
+  </li>`
+}
+
+/** Renders the image section. `error` is the validation message of the images. */
+export function imageSection(images: readonly Image[], error = ''): Html {
+  return html`<section class="box images" data-next="${images.length}">
+    <h2>Images</h2>
+    ${error === '' ? '' : html`<small class="error">${error}</small>`}
+    <ol>
+      ${images.map((image, index) => imageRow(image, index))}
+    </ol>
+    <div class="drop">
+      <label
+        >Add images <small class="hint">or drop them anywhere on this page</small>
+        <input type="file" name="files" accept="${imageTypes.join()}" multiple
+      /></label>
+      <button
+        class="secondary outline upload"
+        name="step"
+        value="pictures"
+        formenctype="multipart/form-data"
+        formnovalidate
+      >
+        Upload
+      </button>
+    </div>
+    <ul class="uploads"></ul>
+    <p class="upload-status" role="status"></p>
+    <details>
+      <summary>Add image from URL</summary>
+      <input name="picture.address" type="url" placeholder="https://" aria-label="Image URL" />
+    </details>
+  </section>`
+}

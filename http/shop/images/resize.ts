@@ -1,0 +1,97 @@
+import type { OutputInfo } from 'sharp'
+import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { Semaphore } from '../../../node/util/semaphore.ts'
+import { imagePixelsMax } from '../../core/limits.ts'
+
+const sideMax = Math.max(...imageWidths)
+/** WebP quality. Nearly indistinguishable from the original, at about a fifth of the size of a typical JPEG. */
+const quality = 80
+/** The allowlist of libvips loaders. SVG is excluded because it can contain scripts and reference files and URLs. */
+const loaders = ['Jpeg', 'Png', 'Webp', 'Heif', 'Nsgif'].map((format) => `VipsForeignLoad${format}`)
+
+/** Lets a process resize only one image at a time, which bounds memory and leaves the other CPU cores to shoppers. */
+const resizing = new Semaphore(1)
+
+type Sharp = (typeof import('sharp'))['default']
+let loading: Promise<Sharp> | null = null
+
+/** Loads the image library on first use. This saves memory, and lets a node start without sharp's native binary. */
+async function loadSharp(): Promise<Sharp> {
+  const { default: sharp } = await import('sharp')
+  sharp.cache(false)
+  sharp.block({ operation: ['VipsForeignLoad'] })
+  sharp.unblock({ operation: loaders })
+  return sharp
+}
+
+async function getSharp(): Promise<Sharp> {
+  try {
+    return await (loading ??= loadSharp())
+  } catch (cause) {
+    const message = 'image processing is unavailable on this node; try another'
+    throw new SoukError('overloaded', message, {}, { cause })
+  }
+}
+
+function toDecodeError(cause: unknown): SoukError {
+  if (cause instanceof Error && /pixel limit/.test(cause.message))
+    return new SoukError('too-large', `an image can have at most ${imagePixelsMax / 1_000_000} megapixels`)
+  const message = 'the file is damaged or is not a supported image: JPEG, PNG, WebP, AVIF or GIF'
+  return new SoukError('invalid-request', message, {}, { cause })
+}
+
+/** Decodes to raw sRGB pixels, rotated by the EXIF orientation and scaled down to the largest size needed. */
+async function decode(sharp: Sharp, bytes: Uint8Array): Promise<{ data: Buffer; info: OutputInfo }> {
+  const inside = { width: sideMax, height: sideMax, fit: 'inside', withoutEnlargement: true } as const
+  try {
+    const image = sharp(bytes, { limitInputPixels: imagePixelsMax, failOn: 'error' })
+    return await image.autoOrient().resize(inside).raw().toBuffer({ resolveWithObject: true })
+  } catch (error) {
+    throw toDecodeError(error)
+  }
+}
+
+/**
+ * Encodes an image as WebP in every responsive width, smallest first. Strips metadata (EXIF, GPS) and keeps only the first
+ * frame of an animation.
+ * @throws `invalid-request`, `too-large`, `overloaded` if sharp cannot be loaded
+ */
+export async function resizeImage(bytes: Uint8Array): Promise<ImageSize[]> {
+  return await resizing.run(() => encodeSizes(bytes))
+}
+
+async function encodeSizes(bytes: Uint8Array): Promise<ImageSize[]> {
+  const sharp = await getSharp()
+  const { data, info } = await decode(sharp, bytes)
+  const { width, height, channels } = info
+  const sizes: ImageSize[] = []
+  for (const each of [...imageWidths.filter((one) => one < width), width]) {
+    const resized = await sharp(data, { raw: { width, height, channels } })
+      .resize({ width: each })
+      .webp({ quality, alphaQuality: quality })
+      .toBuffer({ resolveWithObject: true })
+    sizes.push({ width: each, height: resized.info.height, bytes: resized.data })
+  }
+  return sizes
+}
+
+/**
+ * Encodes a logo for e-mails, as a PNG of twice its displayed size. It gets an opaque `background` and a margin, so that it
+ * stays visible when a mail client darkens the page.
+ * @throws like `resizeImage`
+ */
+export async function flattenLogo(bytes: Uint8Array, background: string): Promise<ImageSize> {
+  return await resizing.run(async () => {
+    const sharp = await getSharp()
+    const { data, info } = await decode(sharp, bytes)
+    const { width, height, channels } = info
+    const logo = await sharp(data, { raw: { width, height, channels } })
+      .resize({ width: 480, height: 96, fit: 'inside' })
+      .flatten({ background })
+      .extend({ top: 12, right: 12, bottom: 12, left: 12, background })
+      .png()
+      .toBuffer({ resolveWithObject: true })
+    return { width: logo.info.width, height: logo.info.height, bytes: logo.data }
+  })
+}

@@ -1,0 +1,49 @@
+import type { NodeApi } from '../../../node/api.ts'
+import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { imageUploadSizeBytesMax, uploadsMax } from '../../core/limits.ts'
+import { resizeImage } from './resize.ts'
+
+/** A stored image. `src` is its URL. `acks` counts the replicas that stored it, and `wanted` is the target count. */
+export type UploadedImage = {
+  readonly src: string
+  readonly width: number
+  readonly height: number
+  readonly acks: number
+  readonly wanted: number
+}
+
+/** Resizes and stores uploaded images, with a limit on concurrent uploads. */
+export class ImageUploader {
+  readonly #images: NodeApi['images']
+  #count = 0
+
+  constructor(images: NodeApi['images']) {
+    this.#images = images
+  }
+
+  /**
+   * Resizes and stores an image. Calls `read` only if the limit of concurrent uploads allows, which bounds memory use.
+   * @throws `invalid-request`, `too-large`, `overloaded`, `disk-full`
+   */
+  async add(read: () => Promise<Uint8Array>): Promise<UploadedImage> {
+    if (this.#count >= uploadsMax)
+      throw new SoukError('overloaded', 'too many concurrent uploads', {}, { retryAfterSeconds: 2 })
+    this.#count += 1
+    try {
+      const bytes = await read()
+      const sizes = await resizeImage(bytes)
+      const { name, acks, wanted } = await this.#images.add(sizes)
+      const { width, height } = sizes.at(-1) as ImageSize
+      return { src: formatImageUrl({ name, width, height }), width, height, acks, wanted }
+    } finally {
+      this.#count -= 1
+    }
+  }
+
+  /** Like `add`, for a file from a form. */
+  async addFile(file: File): Promise<UploadedImage> {
+    if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
+    return await this.add(() => file.bytes())
+  }
+}

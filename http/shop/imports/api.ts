@@ -1,0 +1,93 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { importSizeBytesMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../core/routes/input.ts'
+import { changeHeaders, exportQuery, importQuery } from '../../core/routes/request-schemas.ts'
+import { importResponse, importJobResponse, createListSchema } from '../../core/routes/response-schemas.ts'
+import { eventStreamResponse, streamEndpoint } from '../../core/routes/streams.ts'
+import { exportCatalog } from './catalog-export.ts'
+import { receiveImport } from './import.ts'
+
+const importTypes = ['text/csv', 'application/jsonl'] as const
+
+/** Returns whether the request has `Prefer: respond-async` (RFC 7240, section 4.1). */
+function wantsAsync(context: Context): boolean {
+  const preferences = (context.req.header('prefer') ?? '').toLowerCase().split(',')
+  return preferences.some((preference) => preference.trim().split(';')[0]?.trim() === 'respond-async')
+}
+
+/** The endpoints for catalog import, import progress and catalog export. */
+export const importRoutes = [
+  administrator('catalog:write').post('/api/admin/import', {
+    summary:
+      'Import products from Shopify CSV, WooCommerce CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
+    query: importQuery,
+    headers: changeHeaders.extend({
+      Prefer: z
+        .string()
+        .optional()
+        .describe('`respond-async`: respond with 202 and Location after the upload'),
+    }),
+    body: z.string(),
+    bodyTypes: importTypes,
+    isUpload: true,
+    responses: { 200: importResponse, 202: importJobResponse },
+    problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
+    handler: async ({ shop, context, staff, query }) => {
+      await requireBody(context)
+      const type = requireType(context, importTypes)
+      const key = idempotencyKey(context)
+      const [dryRun, deletesVariants] = [query.dryRun === true, query.deleteVariants === true]
+      const options = {
+        type,
+        key,
+        dryRun,
+        deletesVariants,
+        copiesImages: query.copyImages !== false,
+        by: staff.name,
+      }
+      const { id, ended } = await shop.imports.start(() =>
+        receiveImport(shop, bodyChunks(context, importSizeBytesMax), options),
+      )
+      if (!wantsAsync(context)) return shop.responses.json(await ended)
+      const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
+      return shop.responses.json(await shop.imports.get(id), 202, headers)
+    },
+  }),
+  administrator('catalog:read').get('/api/admin/imports', {
+    summary: 'List recent imports, newest first, without the lists in their results',
+    responses: { 200: createListSchema(importJobResponse) },
+    handler: async ({ shop }) => shop.responses.json({ items: await shop.imports.newestFirst(), next: null }),
+  }),
+  administrator('catalog:read').get('/api/admin/imports/{id}', {
+    summary: 'Get an import’s progress, and its result or problem once it has finished',
+    responses: { 200: importJobResponse },
+    problems: ['not-found'],
+    handler: async ({ shop, context }) =>
+      shop.responses.json(await shop.imports.get(context.req.param('id') ?? '')),
+  }),
+  administrator('catalog:read').get('/api/admin/imports/{id}/events', {
+    ...streamEndpoint,
+    summary: 'Stream an import’s `progress` events, starting with its current state',
+    problems: ['not-found', 'overloaded'],
+    handler: async ({ shop, context }) => {
+      const { imports } = shop
+      const { id } = await imports.get(context.req.param('id') ?? '')
+      return await eventStreamResponse(shop, context, {
+        kind: 'administrator',
+        subject: `import ${id}`,
+        isAuthorized: () => true,
+        subscribe: (channel) =>
+          imports.subscribe(id, (job) => channel.publish('progress', JSON.stringify(job))),
+        snapshot: async () => [{ event: 'progress', data: JSON.stringify(await imports.get(id)) }],
+      })
+    },
+  }),
+  administrator('catalog:read').get('/api/admin/export', {
+    summary: 'Export the catalog',
+    query: exportQuery,
+    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    handler: ({ shop, context, query }) => exportCatalog(shop, context, query.format),
+  }),
+]

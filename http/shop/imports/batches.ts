@@ -1,0 +1,241 @@
+/** Splits the product changes of an import into batches and commits each batch as one log entry. */
+
+import { createHash } from 'node:crypto'
+import { setTimeout } from 'node:timers/promises'
+import { catalogChangeSizeBytesMax, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import type { ImportedProduct } from '../../../node/shop/stock/stock.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { parseCommandId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import {
+  importBatchProductsMax,
+  importBatchesInFlightMax,
+  importBatchSizeBytesMax,
+  importDetailsSizeBytesMax,
+  importDiffMax,
+  importRetryMs,
+  importRetryPauseMs,
+  rejectedLinesMax,
+} from '../../core/limits.ts'
+import type { ImportResponse } from '../../core/routes/response-schemas.ts'
+import { previewBatch, type BatchResult as Result } from './stock.ts'
+import { Warnings } from './warnings.ts'
+
+/** An input line that was skipped, and why. */
+type RejectedLine = { readonly line: number; readonly reason: string }
+/** A product change with its stock, and the input line on which it starts. */
+export type LineChange = Readonly<ImportedProduct> & { readonly line: number }
+
+/** The size limit of one product's change. It is the limit of a log command, minus room for its other fields. */
+export const changeSizeBytesMax = catalogChangeSizeBytesMax - 4_096
+
+type Difference = NonNullable<ImportResponse['diff']>[number]
+
+/** A list that drops further items once it reaches a count or size limit. */
+class BoundedList<T> {
+  readonly items: T[] = []
+  readonly #max: number
+  #leftBytes = importDetailsSizeBytesMax
+
+  constructor(max: number) {
+    this.#max = max
+  }
+
+  push(detail: T): void {
+    if (this.items.length === this.#max || this.#leftBytes < 0) return
+    this.#leftBytes -= Buffer.byteLength(JSON.stringify(detail))
+    if (this.#leftBytes >= 0) this.items.push(detail)
+  }
+}
+
+/** Accumulates the outcome of an import: counts, rejected lines, what was not kept, and the dry-run diff. */
+export class ImportTally {
+  readonly counts = { done: 0, created: 0, updated: 0, unchanged: 0, rejectedLines: 0 }
+  catalogVersion: number
+  /** The number of values that were not kept, by the title of their CSV column. */
+  readonly ignoredValues = new Map<string, number>()
+  readonly warnings = new Warnings()
+  #variantsKept = 0
+  #variantsDeleted = 0
+  #stockUpdated = 0
+  readonly #rejected = new BoundedList<RejectedLine>(rejectedLinesMax)
+  readonly #differences = new BoundedList<Difference>(importDiffMax)
+  /** The highest catalog version among the results so far. */
+  #newest = 0
+
+  constructor(catalogVersion: number) {
+    this.catalogVersion = catalogVersion
+  }
+
+  reject(rejected: RejectedLine): void {
+    this.counts.rejectedLines += 1
+    this.#rejected.push(rejected)
+  }
+
+  /**
+   * Records a batch's result. Call it in file order. Returns the items to retry one by one: items rejected because the
+   * batch was too large, and items with an id conflict if this batch committed ahead of an earlier batch, because that
+   * batch may have freed the variant id.
+   */
+  add(items: readonly LineChange[], { version, outcomes, history = [] }: Result): LineChange[] {
+    const isReordered = version < this.#newest
+    this.#newest = Math.max(this.#newest, version)
+    this.catalogVersion = Math.max(this.catalogVersion, version)
+    const retries = items.filter((item, index) => {
+      const code = outcomes[index]?.code
+      if ((code === 'too-large' && items.length > 1) || (code === 'conflict' && isReordered)) return true
+      this.#count(item, outcomes[index])
+      return false
+    })
+    const lines = new Map(items.map(({ change, line }) => [change.handle, line]))
+    for (const { handle, change, fields } of history)
+      if (change !== 'deleted')
+        this.#differences.push({ handle, line: lines.get(handle) ?? 0, change, fields })
+    return retries
+  }
+
+  #count({ line }: LineChange, result: Result['outcomes'][number] | undefined): void {
+    this.counts.done += 1
+    this.#variantsKept += result?.variantsKept ?? 0
+    this.#variantsDeleted += result?.variantsDeleted ?? 0
+    const stockUpdated = result?.stockUpdated ?? 0
+    this.#stockUpdated += stockUpdated
+    const outcome = result?.outcome === 'unchanged' && stockUpdated > 0 ? 'updated' : result?.outcome
+    if (outcome === 'rejected') this.reject({ line, reason: result?.reason ?? 'rejected' })
+    else if (outcome === 'created' || outcome === 'updated') this.counts[outcome] += 1
+    else this.counts.unchanged += 1
+  }
+
+  /** Returns the import report, which includes `diff` only for a dry run. */
+  toReport(isDryRun: boolean): ImportResponse {
+    const { created, updated, unchanged } = this.counts
+    const rejected = this.#rejected.items.toSorted((a, b) => a.line - b.line)
+    const { catalogVersion, ignoredValues } = this
+    const warnings = this.warnings.list()
+    return {
+      created,
+      updated,
+      unchanged,
+      rejected,
+      catalogVersion,
+      ...(this.#variantsKept > 0 && { variantsKept: this.#variantsKept }),
+      ...(this.#variantsDeleted > 0 && { variantsDeleted: this.#variantsDeleted }),
+      ...(this.#stockUpdated > 0 && { stockUpdated: this.#stockUpdated }),
+      ...(ignoredValues.size > 0 && {
+        ignoredColumns: [...ignoredValues.keys()],
+        ignoredValues: Object.fromEntries(ignoredValues),
+      }),
+      ...(warnings.length > 0 && { warnings }),
+      ...(isDryRun && { diff: this.#differences.items }),
+    }
+  }
+}
+
+/** Groups lines, each `[line, change, stock?]` as JSON, into batches limited by count and size. */
+async function* splitIntoBatches(lines: AsyncIterable<string>): AsyncGenerator<LineChange[]> {
+  let batch: LineChange[] = []
+  let sizeBytes = 0
+  let stockCount = 0
+  for await (const text of lines) {
+    const [line, change, stock] = JSON.parse(text) as [number, ProductChange, ImportedProduct['stock']]
+    const textSizeBytes = Buffer.byteLength(text)
+    const isFull =
+      batch.length >= importBatchProductsMax ||
+      sizeBytes + textSizeBytes > importBatchSizeBytesMax ||
+      stockCount + (stock?.length ?? 0) > variantsMax
+    if (batch.length > 0 && isFull) {
+      yield batch
+      batch = []
+      sizeBytes = 0
+      stockCount = 0
+    }
+    batch.push({ line, change, stock })
+    stockCount += stock?.length ?? 0
+    sizeBytes += textSizeBytes
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** Sends one batch. `isFirst` means that the import has not changed anything yet. */
+type Send = (batch: readonly LineChange[], isFirst: boolean) => Promise<Result>
+
+type SendOptions = { readonly by: string; readonly keyHash: string; readonly copiesImages?: boolean }
+
+/** Errors after which a batch can be retried with the same command id. */
+const retryableCodes = new Set(['no-primary', 'overloaded', 'outcome-unknown', 'behind'])
+
+/**
+ * Returns a function that commits one batch. It rethrows an error of the first batch. It retries a later batch for
+ * `importRetryMs` and then throws `outcome-unknown`, because earlier batches have already changed the catalog.
+ */
+function createLogSender(shop: AppContext, { keyHash, by, copiesImages = false }: SendOptions): Send {
+  // The catalog version of the last committed batch. A new batch waits only for this node to apply that version.
+  let ownVersion = 0
+  const importId = Number.parseInt(keyHash.slice(0, 12), 16)
+  return async (batch, isFirst) => {
+    const changes = batch.map(({ change }) => change)
+    const products = batch.map(({ change, stock }) => (stock === undefined ? { change } : { change, stock }))
+    // Derive the command id from the batch's product handles, not its index: a retried import may batch differently.
+    const handles = changes.map(({ handle }) => handle).join(' ')
+    const id = parseCommandId(`batch:${createHash('sha256').update(keyHash).update(handles).digest('hex')}`)
+    const deadlineMs = performance.now() + importRetryMs
+    for (;;) {
+      try {
+        const result = batch.some(({ stock }) => stock !== undefined)
+          ? await shop.node.stock.import(products, id, { by, importId, ownVersion, copiesImages })
+          : await shop.node.catalog.change(changes, by, id, { ownVersion, copiesImages })
+        ownVersion = Math.max(ownVersion, result.version)
+        return result
+      } catch (error) {
+        if (isFirst || !isSoukError(error)) throw error
+        if (!retryableCodes.has(error.code) || performance.now() > deadlineMs) {
+          const message = `some changes were applied before an error occurred: ${error.message}; retry with the same Idempotency-Key`
+          throw new SoukError('outcome-unknown', message, {}, { cause: error })
+        }
+        await setTimeout(importRetryPauseMs)
+      }
+    }
+  }
+}
+
+/**
+ * Commits all changes (each line is `[line, change, stock?]` as JSON) in pipelined batches, and waits until this node has applied
+ * them. A dry run changes nothing. Calls `onProgress` after each batch.
+ */
+export async function sendAll(
+  shop: AppContext,
+  lines: AsyncIterable<string>,
+  { dryRun, ...options }: SendOptions & { readonly dryRun: boolean },
+  tally: ImportTally,
+  onProgress: () => void = () => undefined,
+): Promise<void> {
+  const preview: Send = async (batch) => await previewBatch(shop, batch)
+  const send = dryRun ? preview : createLogSender(shop, options)
+  const inFlight: { readonly batch: readonly LineChange[]; readonly result: Promise<Result> }[] = []
+  const begin = (batch: readonly LineChange[], isFirst = false): void => {
+    const result = send(batch, isFirst)
+    // Avoids an unhandled rejection; `finish` awaits the result later.
+    result.catch(() => undefined)
+    inFlight.push({ batch, result })
+  }
+  const finish = async (): Promise<void> => {
+    const oldest = inFlight.shift()
+    if (oldest === undefined) return
+    for (const item of tally.add(oldest.batch, await oldest.result))
+      tally.add([item], await send([item], false))
+    onProgress()
+  }
+  let isFirst = true
+  try {
+    for await (const batch of splitIntoBatches(lines)) {
+      begin(batch, isFirst)
+      if (isFirst || inFlight.length >= importBatchesInFlightMax) await finish()
+      isFirst = false
+    }
+    while (inFlight.length > 0) await finish()
+  } finally {
+    await Promise.allSettled(inFlight.map(({ result }) => result))
+  }
+  if (!dryRun) await shop.node.catalog.waitForVersion(tally.catalogVersion)
+}

@@ -1,0 +1,200 @@
+/** Turns a product from a file into the patch that changes the catalog's product, and nothing that the file leaves out. */
+
+import {
+  descriptionLengthMax,
+  type ProductFields,
+  type ProductPatch,
+} from '../../../../node/shop/catalog/product.ts'
+import { matchVariants } from '../../../../node/shop/catalog/variant-matching.ts'
+import {
+  variantTitle,
+  variantsMax,
+  type Variant,
+  type VariantPatch,
+} from '../../../../node/shop/catalog/variant.ts'
+import { deriveOptions } from '../../catalog/product-input.ts'
+import type { FileProduct, FileVariant } from '../formats/format.ts'
+import { quote, type Warn } from '../warnings.ts'
+import { looksConverted } from './cells.ts'
+import { LineError } from './table.ts'
+
+/** The limits of `productFieldsSchema`. What exceeds them is shortened, so that it does not cost the whole product. */
+const textLimits = [
+  ['title', 'Titles', 500],
+  ['description', 'Descriptions', descriptionLengthMax],
+  ['vendor', 'Vendors', 255],
+  ['category', 'Categories', 255],
+  ['seoTitle', 'SEO titles', 500],
+  ['seoDescription', 'SEO descriptions', 2_000],
+] as const
+const listLengthMax = 250
+const urlLengthMax = 2_000
+
+function shorten(text: string, lengthMax: number, name: string, warn: Warn): string {
+  if (text.length <= lengthMax) return text
+  warn('shortened', `${name} were cut to ${lengthMax} characters.`)
+  return text.slice(0, lengthMax).replace(/\p{Cs}$/u, '')
+}
+
+function fitList<Item>(items: Item[], name: string, warn: Warn): Item[] {
+  if (items.length > listLengthMax) warn('shortened', `Only the first ${listLengthMax} ${name} were kept.`)
+  return items.slice(0, listLengthMax)
+}
+
+function isUrlKept(url: string, warn: Warn): boolean {
+  if (url.length > urlLengthMax)
+    warn('shortened', `Image URLs of more than ${urlLengthMax} characters were not kept.`)
+  return url.length <= urlLengthMax
+}
+
+function fitFields(given: FileProduct['fields'], warn: Warn): ProductPatch {
+  const fields = { ...given }
+  const { description = '', tags } = fields
+  if (description.length > descriptionLengthMax && description.includes(';base64,')) {
+    warn('shortened', 'Images that were embedded in very long descriptions were not kept.')
+    fields.description = description.replace(/<img\b[^<>]{0,500};base64,[^<>]*>/gi, '')
+  }
+  for (const [field, name, lengthMax] of textLimits) {
+    const text = fields[field]
+    if (text !== undefined) fields[field] = shorten(text, lengthMax, name, warn)
+  }
+  if (/[ÃÂ][\u0080-\u00bf]|â€/.test(`${fields.title} ${fields.description}`))
+    warn(
+      'assumption',
+      'Texts have characters such as "Ã©", which were kept. A program has probably misread the file as it opened it.',
+    )
+  if (tags !== undefined)
+    fields.tags = fitList([...new Set(tags)], 'tags', warn).map((tag) => shorten(tag, 255, 'Tags', warn))
+  return fields
+}
+
+function warnOfConversions({ fields, variants }: FileProduct, warn: Warn): void {
+  const isConverted = ({ patch }: FileVariant): boolean =>
+    looksConverted(patch.sku) || Object.values(patch.options ?? {}).some(looksConverted)
+  if (
+    [fields.title, fields.description, fields.seoDescription].some(looksConverted) ||
+    variants.some(isConverted)
+  )
+    warn(
+      'assumption',
+      'Values such as "#NAME?" or "4-Mar" were kept. A spreadsheet program has probably taken text for a formula or a date.',
+    )
+}
+
+/** Returns a variant's title if it is more than its option values, and otherwise an empty string. */
+export function getCustomTitle({ title, options }: Pick<Variant, 'title' | 'options'>): string {
+  return title === variantTitle(options) ? '' : title
+}
+
+/** Finds the variant that each patch changes. A file has no ids, and its titles count only if it has a column for them. */
+function findMatches(patches: readonly VariantPatch[], known: readonly Variant[]): (Variant | undefined)[] {
+  if (known.length === 0) return []
+  const hasTitles = patches.some(({ title }) => title !== undefined)
+  const byId = new Map(known.map((variant) => [variant.id, variant]))
+  const comparable = known.map((variant) => ({ ...variant, title: hasTitles ? getCustomTitle(variant) : '' }))
+  return matchVariants(patches, comparable).map((match) => match && byId.get(match.id))
+}
+
+/** @throws LineError if two rows name a variant by nothing but the same SKU, as a list by warehouse does */
+function checkRepeatedSkus(variants: readonly FileVariant[]): void {
+  const lines = new Map<string, number>()
+  for (const { line, patch } of variants) {
+    if (!patch.sku || patch.options !== undefined || patch.title !== undefined) continue
+    const first = lines.getOrInsert(patch.sku, line)
+    if (first !== line) throw new LineError(line, `the SKU ${quote(patch.sku)} is also in line ${first}`)
+  }
+}
+
+/** Puts the variants of a price or stock list, which has no product title, into the order that the product already has. */
+export function keepVariantOrder(product: FileProduct, before: ProductFields | null): FileProduct {
+  if (before === null || product.fields.title !== undefined) return product
+  const positions = new Map(before.variants.map(({ id }, position) => [id, position]))
+  const matches = findMatches(
+    product.variants.map(({ patch }) => patch),
+    before.variants,
+  )
+  const positioned = product.variants.map((variant, index) => {
+    const match = matches[index]
+    return { variant, position: (match && positions.get(match.id)) ?? positions.size }
+  })
+  positioned.sort((one, other) => one.position - other.position)
+  return { ...product, variants: positioned.map(({ variant }) => variant) }
+}
+
+function chooseTitle({ title, options }: VariantPatch, match: Variant | undefined): string | undefined {
+  if (title) return title
+  if (match === undefined) return variantTitle(options ?? {})
+  const derived = variantTitle(options ?? match.options)
+  if (getCustomTitle(match) !== '') return title === undefined ? undefined : derived
+  return derived === variantTitle(match.options) ? undefined : derived
+}
+
+/** Returns the product's options in the order of the file's columns, or undefined if no variant's options change. */
+function chooseOptions(
+  { optionNames, variants }: FileProduct,
+  matches: readonly (Variant | undefined)[],
+  known: readonly Variant[],
+): ProductPatch['options'] {
+  const all = variants.map(({ patch }, index) => ({ options: patch.options ?? matches[index]?.options }))
+  const isSame = all.every(
+    ({ options }, index) =>
+      known[index] !== undefined && JSON.stringify(options) === JSON.stringify(known[index].options),
+  )
+  if (isSame || variants.every(({ patch }) => patch.options === undefined)) return undefined
+  return deriveOptions(all).sort((a, b) => optionNames.indexOf(a.name) - optionNames.indexOf(b.name))
+}
+
+/** A file that has only some of a product's rows adds its images to the product's. Any other replaces them. */
+function chooseImages(
+  product: FileProduct,
+  kept: ProductFields['images'],
+  warn: Warn,
+): ProductPatch['images'] {
+  const known = new Set(kept.map(({ src }) => src))
+  const added = product.images.filter(({ src }) => !known.has(src) && isUrlKept(src, warn))
+  if (added.length === 0) return undefined
+  const images = added.map(({ src, alt }) => ({ src, alt: shorten(alt, 500, 'Alt texts', warn) }))
+  return fitList([...kept, ...images], 'images', warn)
+}
+
+/** Returns the patch for a product that begins on `line`. @throws LineError */
+export function toPatch(
+  product: FileProduct,
+  before: ProductFields | null,
+  { line, warn, deletesVariants }: { line: number; warn: Warn; deletesVariants: boolean },
+): ProductPatch {
+  const { fields, variants } = product
+  if (before === null) {
+    if (fields.title === undefined)
+      throw new LineError(line, 'there is no such product, and a new one needs a title')
+    const unpriced =
+      variants.length === 0 ? { line } : variants.find(({ patch }) => patch.price === undefined)
+    if (unpriced !== undefined) throw new LineError(unpriced.line, 'the price is missing')
+  }
+  if (variants.length > variantsMax)
+    throw new LineError(
+      line,
+      `the product has ${variants.length} variants, and Souk allows ${variantsMax}; split it`,
+    )
+  if (fields.title === undefined) checkRepeatedSkus(variants)
+  const known = before?.variants ?? []
+  const matches = findMatches(
+    variants.map(({ patch }) => patch),
+    known,
+  )
+  warnOfConversions(product, warn)
+  const patch = fitFields(fields, warn)
+  const keepsVariants =
+    variants.length > 0 && !deletesVariants && matches.filter(Boolean).length < known.length
+  const isPartial = keepsVariants || product.isContinuation === true
+  patch.images = chooseImages(product, isPartial ? (before?.images ?? []) : [], warn)
+  if (variants.length === 0) return patch
+  patch.options = chooseOptions(product, matches, known)
+  patch.variants = variants.map(({ patch: variant }, index) => ({
+    ...variant,
+    id: matches[index]?.id,
+    title: chooseTitle(variant, matches[index]),
+    image: variant.image && !isUrlKept(variant.image, warn) ? undefined : variant.image,
+  }))
+  return patch
+}

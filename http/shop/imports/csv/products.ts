@@ -1,0 +1,213 @@
+/** Converts a CSV file of any supported format to catalog changes, in two passes. */
+
+import { setImmediate } from 'node:timers/promises'
+import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
+import type { Currency } from '../../../../node/util/currencies.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import { isCleanText, type Handle } from '../../../../node/util/ids.ts'
+import { ignoredColumnsMax, importProductsMax } from '../../../core/limits.ts'
+import type { ImportTally, LineChange } from '../batches.ts'
+import { checkFileType, openFormat } from '../formats/detect.ts'
+import type { FormatContext, FormatReader, ParentReference, RowOwner } from '../formats/format.ts'
+import type { Spool } from '../spool.ts'
+import { quote, type Warn } from '../warnings.ts'
+import { readHead, type ByteSource } from './encoding.ts'
+import { NumberReader } from './numbers.ts'
+import { keepVariantOrder, toPatch } from './patch.ts'
+import { readCsv, type CsvFile } from './records.ts'
+import { LineError, Row, type Column } from './table.ts'
+import { ValueReader } from './values.ts'
+
+/** A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by product. */
+export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>
+
+/** What a CSV import needs to know about the shop and the request. */
+export type CsvOptions = FormatContext & { readonly currency: Currency; readonly deletesVariants: boolean }
+
+/** The most characters that a CSV import buffers for products whose rows have not all been read yet. */
+const bufferedLengthMax = 64 * 1024 * 1024
+/** How many references to parents are resolved between yields to the event loop. */
+const referencesPerTick = 10_000
+
+class CsvImport {
+  readonly #file: CsvFile
+  readonly #options: CsvOptions
+  readonly #tally: ImportTally
+  readonly #reader: FormatReader
+  readonly #numbers: NumberReader
+  /** The number of values that were not kept, by column. */
+  readonly #ignored = new Map<number, number>()
+
+  constructor(file: CsvFile, options: CsvOptions, tally: ImportTally) {
+    this.#file = file
+    this.#options = options
+    this.#tally = tally
+    this.#reader = openFormat(file.header, options)
+    this.#numbers = new NumberReader(options.currency, file.delimiter)
+  }
+
+  readonly #ignore = (column: Column): void => {
+    if (column !== undefined) this.#ignored.set(column, (this.#ignored.get(column) ?? 0) + 1)
+  }
+
+  /** Runs `read`. On a LineError it rejects the line and returns null. */
+  #orReject<T>(read: () => T): T | null {
+    try {
+      return read()
+    } catch (error) {
+      if (!(error instanceof LineError)) throw error
+      this.#tally.reject({ line: error.line, reason: error.message })
+      return null
+    }
+  }
+
+  /** Pass 1: spools all rows, learns the number notation, and returns the number of rows per product. */
+  async countRows(spool: RowSpool): Promise<Map<Handle, number>> {
+    const { header, priceColumns, identify } = this.#reader
+    const unread = [...header.titles.keys()].filter((column) => !header.isKept(column))
+    const counts = new Map<Handle, number>()
+    const references = new Map<string, number>()
+    for await (const row of this.#file.rows) {
+      for (const column of unread) if (row.isFilled(column)) this.#ignore(column)
+      for (const column of priceColumns) this.#numbers.observe(row.text(column))
+      const owner = this.#orReject(() => identify(row))
+      if (owner === null) continue
+      if (typeof owner === 'string') counts.set(owner, (counts.get(owner) ?? 0) + 1)
+      else {
+        const key = JSON.stringify(owner)
+        references.set(key, (references.get(key) ?? 0) + 1)
+      }
+      if (Math.max(counts.size, references.size) > importProductsMax)
+        throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
+      await spool.appendLine(JSON.stringify([owner, row.line, row.cells]))
+    }
+    let resolved = 0
+    for (const [reference, count] of references) {
+      const handle = this.#resolve(JSON.parse(reference) as ParentReference)
+      if (handle !== undefined) counts.set(handle, (counts.get(handle) ?? 0) + count)
+      resolved += 1
+      if (resolved % referencesPerTick === 0) await setImmediate()
+    }
+    return counts
+  }
+
+  /** Pass 2: yields each product's change once all of its rows are read. */
+  async *readProducts(spool: RowSpool, counts: ReadonlyMap<Handle, number>): AsyncGenerator<LineChange> {
+    const buffered = new Map<Handle, { rows: Row[]; length: number }>()
+    let bufferedLength = 0
+    for await (const text of spool.lines()) {
+      const [owner, line, cells] = JSON.parse(text) as [RowOwner, number, string[]]
+      const handle = typeof owner === 'string' ? owner : this.#findParent(owner, line)
+      if (handle === undefined) continue
+      const group = buffered.getOrInsert(handle, { rows: [], length: 0 })
+      group.rows.push(new Row(line, cells))
+      group.length += text.length
+      bufferedLength += text.length
+      if (bufferedLength > bufferedLengthMax)
+        throw new SoukError('too-large', 'the rows of a product are too far apart: sort the file by product')
+      if (group.rows.length < (counts.get(handle) ?? 1)) continue
+      buffered.delete(handle)
+      bufferedLength -= group.length
+      const found = this.#readProduct(handle, group.rows as [Row, ...Row[]])
+      if (found !== null) yield found
+    }
+  }
+
+  #resolve({ parent, fallback }: ParentReference): Handle | undefined {
+    return this.#reader.findParent?.(parent) ?? fallback
+  }
+
+  #findParent(reference: ParentReference, line: number): Handle | undefined {
+    const handle = this.#resolve(reference)
+    if (handle === undefined)
+      this.#tally.reject({
+        line,
+        reason: `the variation's parent ${quote(reference.parent)} is not in the file`,
+      })
+    return handle
+  }
+
+  /** Returns why a row is malformed, or null. Spreadsheet programs add and omit empty cells at the end of a row. */
+  #checkRow({ line, cells }: Row): string | null {
+    const width = this.#file.header.titles.length
+    const isCutOff = cells.length < width && this.#file.isUnterminated(line)
+    if (isCutOff || (cells.length > width && cells.slice(width).some((cell) => cell.trim() !== '')))
+      return `the line has ${formatCount(cells.length, 'field')}, the header has ${width}`
+    return cells.every(isCleanText) ? null : 'the line contains a NUL character'
+  }
+
+  /** Returns the product's change, or rejects its faulty lines and returns null. */
+  #readProduct(handle: Handle, rows: readonly [Row, ...Row[]]): LineChange | null {
+    let isMalformed = false
+    for (const row of rows) {
+      const reason = this.#checkRow(row)
+      if (reason !== null) this.#tally.reject({ line: row.line, reason })
+      isMalformed ||= reason !== null
+    }
+    if (isMalformed) return null
+    const { current, deletesVariants } = this.#options
+    const { header, read } = this.#reader
+    const { line } = rows[0]
+    const warnings: Parameters<Warn>[] = []
+    const warn: Warn = (code, message) => void warnings.push([code, message])
+    if (rows.some(({ cells }) => header.titles[cells.length]))
+      warn(
+        'assumption',
+        'Lines have fewer cells than the header. The missing ones were taken to be the last.',
+      )
+    const before = current(handle)
+    const found = this.#orReject(() => {
+      const values = new ValueReader(header, this.#numbers, warn, this.#ignore)
+      const product = keepVariantOrder(read(rows, values, before), before)
+      const fields = toPatch(product, before, { line, warn, deletesVariants })
+      return { fields, stock: product.variants.map(({ stock }) => stock) }
+    })
+    if (found === null) return null
+    for (const [code, message] of warnings) this.#tally.warnings.add(code, message, { handle, line })
+    const change: ProductChange = { op: 'merge', handle, fields: found.fields }
+    return { line, change, stock: found.stock }
+  }
+
+  /** Reports the columns with values that were not kept, in file order. */
+  reportIgnored(): void {
+    const columns = [...this.#ignored].sort(([one], [other]) => one - other)
+    const { ignoredValues, warnings } = this.#tally
+    for (const [column, count] of columns.slice(0, ignoredColumnsMax)) {
+      const title = this.#reader.header.describe(column)
+      ignoredValues.set(title, (ignoredValues.get(title) ?? 0) + count)
+    }
+    if (columns.length > ignoredColumnsMax)
+      warnings.add('unsupported', `${columns.length - ignoredColumnsMax} more filled columns were not kept.`)
+  }
+}
+
+/**
+ * Yields one change per product, and reports to `tally` what it does not keep. A product is accepted or rejected as a whole.
+ * @throws `invalid-request` before the first change if the file can't be read, or `too-large`
+ */
+export async function* readCsvProducts(
+  source: ByteSource,
+  spool: RowSpool,
+  options: CsvOptions,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  checkFileType(await readHead(source))
+  const file = await readCsv(source)
+  if (file.guess !== null) {
+    const { encoding, example } = file.guess
+    const advice = 'If that is wrong, save it as CSV UTF-8 and import it again.'
+    tally.warnings.add(
+      'assumption',
+      `The file is not UTF-8, and was read as ${encoding}, as in ${quote(example)}. ${advice}`,
+    )
+  }
+  if (file.wasWrapped)
+    tally.warnings.add(
+      'assumption',
+      'A spreadsheet program had put each line into its first column. The columns were restored, but texts may have lost quotes and semicolons.',
+    )
+  const csv = new CsvImport(file, options, tally)
+  yield* csv.readProducts(spool, await csv.countRows(spool))
+  csv.reportIgnored()
+}

@@ -1,0 +1,117 @@
+import { SoukError } from '../../../../node/util/errors.ts'
+import { quote } from '../warnings.ts'
+import { unescapeText } from './cells.ts'
+
+/** The 0-based position of a column, or undefined if the file lacks it. */
+export type Column = number | undefined
+
+/** Returns the error for a file that can't be imported at all. `column` is 1-based. */
+export function unreadable(why: string, at?: { line: number; column: number; title?: string }): SoukError {
+  if (at === undefined) return new SoukError('invalid-request', `the file can't be imported: ${why}`)
+  const { line, column, title = '' } = at
+  const place = `line ${line}, column ${column}${title === '' ? '' : ` (${quote(title)})`}`
+  return new SoukError('invalid-request', `the file can't be imported: ${place}: ${why}`, { line, column })
+}
+
+/** An error in one line. The import skips the product that the line belongs to, and continues. */
+export class LineError extends Error {
+  readonly line: number
+  constructor(line: number, reason: string) {
+    super(reason)
+    this.line = line
+  }
+}
+
+/** Reduces a column title to lowercase letters and digits without accents, so that editions and spellings compare equal. */
+export function normalizeTitle(title: string): string {
+  return title
+    .slice(0, 200)
+    .replace('ï»¿', '')
+    .normalize('NFKD')
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, '')
+}
+
+/** The header row. It records which columns a reader keeps, so that all others can be reported. */
+export class Header {
+  readonly titles: readonly string[]
+  readonly line: number
+  readonly #columns: ReadonlyMap<string, readonly number[]>
+  readonly #kept = new Set<number>()
+
+  /** `names` are the titles by which columns are looked up, if they differ from those in the file. */
+  constructor(titles: readonly string[], line: number, names = titles) {
+    this.titles = titles.map((title) => title.trim())
+    this.line = line
+    this.#columns = Map.groupBy(names.keys(), (column) => normalizeTitle(names[column] ?? ''))
+  }
+
+  /** Returns the column with the first of these titles that the file has. */
+  find(...titles: readonly string[]): Column {
+    return this.#findAll(titles)[0]
+  }
+
+  has(...titles: readonly string[]): boolean {
+    return this.find(...titles) !== undefined
+  }
+
+  /** Like `find`, for a column whose values reach the catalog. @throws `invalid-request` if the file has it twice */
+  keep(...titles: readonly string[]): Column {
+    const [, second] = this.#findAll(titles)
+    if (second === undefined) return this.keepFirst(...titles)
+    const at = { line: this.line, column: second + 1, title: this.titles[second] ?? '' }
+    throw unreadable('the file has this column twice; delete one of them', at)
+  }
+
+  /** Like `keep`, but a second column with the same title is only reported as ignored. */
+  keepFirst(...titles: readonly string[]): Column {
+    const column = this.find(...titles)
+    if (column !== undefined) this.#kept.add(column)
+    return column
+  }
+
+  #findAll(titles: readonly string[]): readonly number[] {
+    return titles.map((title) => this.#columns.get(normalizeTitle(title))).find(Boolean) ?? []
+  }
+
+  isKept(column: number): boolean {
+    return this.#kept.has(column)
+  }
+
+  /** Returns a column's title for a report. */
+  describe(column: Column = 0): string {
+    return this.titles[column]?.slice(0, 100).toWellFormed() || `column ${column + 1}`
+  }
+}
+
+/** One record of a CSV file. */
+export class Row {
+  /** The line on which the record begins, counted from 1. */
+  readonly line: number
+  readonly cells: readonly string[]
+
+  constructor(line: number, cells: readonly string[]) {
+    this.line = line
+    this.cells = cells
+  }
+
+  /** Returns a cell as it is in the file, or undefined if there is none. */
+  cell(column: Column): string | undefined {
+    return column === undefined ? undefined : this.cells[column]
+  }
+
+  /** Returns a cell's text with its white space, or undefined if there is no such cell. */
+  verbatim(column: Column): string | undefined {
+    const cell = this.cell(column)
+    return cell && unescapeText(cell)
+  }
+
+  /** Returns a cell's trimmed text, or undefined if there is no such cell. */
+  text(column: Column): string | undefined {
+    return this.verbatim(column)?.trim()
+  }
+
+  isFilled(column: Column): boolean {
+    return Boolean(this.cell(column)?.trim())
+  }
+}

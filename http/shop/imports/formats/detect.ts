@@ -1,0 +1,94 @@
+/** Chooses the reader for a file, or names the format that it has instead. */
+
+import type { SoukError } from '../../../../node/util/errors.ts'
+import { unreadable, type Header } from '../csv/table.ts'
+import { quote } from '../warnings.ts'
+import type { CsvFormat, FormatContext, FormatReader } from './format.ts'
+import { shopify } from './shopify.ts'
+import { woocommerce } from './woocommerce.ts'
+
+const formats: readonly CsvFormat[] = [woocommerce, shopify]
+const supported =
+  'Souk reads the product CSV of Shopify and of WooCommerce, and its own CSV and JSON Lines exports'
+
+const saveAsCsv = 'open it in a spreadsheet program and save it as CSV UTF-8'
+const unpack = 'unpack it and import the CSV file inside'
+/** Files that are not CSV, by their first bytes read as Latin-1. */
+const fileTypes: readonly (readonly [start: RegExp, description: string])[] = [
+  [/^PK[^]*(?:\[Content_Types\]\.xml|xl\/work)/, `an Excel workbook (XLSX); ${saveAsCsv}`],
+  [/^PK[^]{0,100}opendocument/, `an OpenDocument spreadsheet (ODS); ${saveAsCsv}`],
+  [/^PK[^]*Index\/Document\.iwa/, `a Numbers spreadsheet; ${saveAsCsv}`],
+  [/^PK\p{Cc}{2}/u, `a ZIP archive; ${unpack}`],
+  [/^\p{Cc}\x8b/u, `a gzip archive; ${unpack}`],
+  [/^\xd0\xcf.\xe0/, `an Excel workbook (XLS); ${saveAsCsv}`],
+  [/^%PDF-/, 'a PDF document'],
+  [/^(?:\x89PNG|\xff\xd8\xff|GIF8)/, 'an image'],
+  [/^\s*<[^]*wordpress\.org\/export/, 'a WordPress export (WXR); use Products > Export in WooCommerce'],
+  [/^\s*<[^]*base\.google\.com\/ns/, 'a Google Merchant Center feed'],
+  [/^\s*<[?!a-z]/i, 'XML or HTML'],
+  [/^\s*(?:\[\s*)?\{/, 'JSON; JSON Lines needs the extension .jsonl or the type application/jsonl'],
+]
+
+/** CSV formats that Souk does not read, each with columns that it has together, and that no product CSV has. */
+const otherFormats: { readonly [description: string]: readonly string[] } = {
+  'Shopify’s inventory export; import its available units as a file with the columns SKU and Quantity': [
+    'Handle|HS Code|COO',
+    'Handle|Location|On hand',
+    'Handle|Location|Available',
+    'Handle|Location|On hand (current)',
+  ],
+  'Shopify’s order export': ['Financial Status|Lineitem name'],
+  'Shopify’s customer export': ['First Name|Email|Total Spent', 'Email|Accepts Email Marketing'],
+  'Shopify’s translation export': ['Identification|Locale|Translated content'],
+  'Shopify’s redirect export': ['Redirect from|Redirect to'],
+  'a Magento export': ['sku|attribute_set_code', 'sku|_attribute_set', 'sku|store_view_code'],
+  'a BigCommerce export': ['Item Type|Product Name', 'Product Code/SKU', 'Item|Type|Inventory Tracking'],
+  'a PrestaShop export': ['Active (0/1)', 'Price tax excluded', 'Price (tax excl.)', 'Reference #'],
+  'an Etsy export': ['TITLE|CURRENCY_CODE|IMAGE1'],
+  'a Wix export': ['handleId|fieldType', 'handle|fieldType'],
+  'a Squarespace export': ['Product ID [Non Editable]', 'Product URL|Product Page', 'Hosted Image URLs'],
+  'a Square export': ['Item Name|Variation Name'],
+  'a Google Merchant Center or Meta feed': ['id|title|image_link', 'id|title|link|availability'],
+  'an Amazon listing report': ['item-name|seller-sku', 'item_sku|item_name'],
+  'an eBay listing report': ['Item number|Title|Start price', 'Title|StartPrice'],
+  'a Shopware export': ['product_number|price_gross', 'ordernumber|mainnumber'],
+  'an OpenCart export': ['product_id|model'],
+  'an Odoo export': ['list_price|default_code', 'Internal Reference|Sales Price'],
+  'Souk’s order export': ['Number|Line SKU|Line total'],
+  'an Ecwid export': ['product_internal_id|product_name'],
+  'a Lightspeed export': ['handle|supply_price|retail_price'],
+  'a WordPress plugin’s export; use Products > Export in WooCommerce': [
+    'post_title',
+    'ID|Title|Content',
+    'ID|Title|Post Type',
+    'ID|Title|Permalink',
+  ],
+}
+
+function refuse(description: string): SoukError {
+  return unreadable(`it is ${description}. ${supported}`)
+}
+
+/** @throws `invalid-request` if a file that begins with these bytes is not CSV */
+export function checkFileType(head: Buffer): void {
+  const text = head.toString('latin1').replace(/^\xef\xbb\xbf/, '')
+  const type = fileTypes.find(([start]) => start.test(text))
+  if (type !== undefined) throw refuse(type[1])
+}
+
+/** Returns the reader for a file with this header. @throws `invalid-request` if there is none */
+export function openFormat(header: Header, context: FormatContext): FormatReader {
+  // A product CSV may have any further columns, so its own unmistakable ones come first.
+  const isProductCsv =
+    header.has('Variant Price', 'Body (HTML)', 'URL handle') ||
+    (header.has('Regular price') && header.has('Name'))
+  const hasAll = (titles: string): boolean => titles.split('|').every((title) => header.has(title))
+  const other = Object.entries(otherFormats).find(([, signatures]) => signatures.some(hasAll))
+  if (other !== undefined && !isProductCsv) throw refuse(other[0])
+  for (const open of formats) {
+    const reader = open(header, context)
+    if (reader !== null) return reader
+  }
+  const why = `the header has no Handle column, and is not that of a known format: it begins with ${header.titles.slice(0, 3).map(quote).join(', ')}`
+  throw unreadable(`${why}. ${supported}`, { line: header.line, column: 1 })
+}

@@ -1,0 +1,68 @@
+/** Text as WordPress stores it and WooCommerce exports it. */
+
+import { escapeHtml } from '../../../core/ui/format.ts'
+
+const entities: { readonly [entity: string]: string } = {
+  amp: '&',
+  lt: '<',
+  gt: '>',
+  quot: '"',
+  '#039': "'",
+  '#8217': '’',
+  '#8211': '–',
+  nbsp: ' ',
+}
+const blockTag =
+  '</?(?:p|div|ul|ol|li|dl|dt|dd|h[1-6]|table|thead|tbody|tfoot|tr|th|td|blockquote|pre|hr|figure|section|style|script)\\b'
+const startsWithBlock = new RegExp(`^(?:${blockTag}|<!--)`, 'i')
+const endsWithBreak = new RegExp(`(?:${blockTag}[^<>]*>|<br ?/?>|-->)$`, 'i')
+
+/** Decodes the entities with which WordPress stores names. */
+export function decodeName(text: string): string {
+  return text.replace(/&(amp|lt|gt|quot|nbsp|#039|#8217|#8211);/g, (_, name: string) => entities[name] ?? '')
+}
+
+/** Splits a list at its commas. A comma inside an item is written `\,`. */
+export function splitList(text: string): string[] {
+  const items = text.split(/(?<!\\),/).map((item) => item.replaceAll('\\,', ',').trim())
+  return items.filter(Boolean)
+}
+
+/** Restores the line breaks of a description, which the export writes as `\n`. */
+export function unescapeLines(text: string): string {
+  return text.replace(/\\\\n|\r?\n?\\n|\r\n?/g, (found) => (found === '\\\\n' ? '\\n' : '\n')).trim()
+}
+
+/** Turns empty lines into paragraphs and other line breaks into `<br>`, as WordPress does when it shows a text. */
+export function addParagraphs(text: string): string {
+  const blocks = text
+    .split('\n')
+    .map((line) => line.trim())
+    .join('\n')
+    .split(/\n{2,}/)
+  const paragraphs = blocks.filter(Boolean).map((block) => {
+    const lines = block.split('\n')
+    const isBlock = (line: string | undefined): boolean => line === undefined || startsWithBlock.test(line)
+    const html = lines
+      .map((line, at) =>
+        isBlock(lines[at + 1]) || endsWithBreak.test(line.slice(-200)) ? line : `${line}<br>`,
+      )
+      .join('\n')
+    const firstBlock = html.search(new RegExp(blockTag, 'i'))
+    if (isBlock(html)) return html
+    return firstBlock === -1
+      ? `<p>${html}</p>`
+      : `<p>${html.slice(0, firstBlock)}</p>${html.slice(firstBlock)}`
+  })
+  return paragraphs.join('\n')
+}
+
+/** Renders attributes as the table that WooCommerce shows under "Additional information". */
+export function formatAttributeTable(
+  attributes: readonly { name: string; values: readonly string[] }[],
+): string {
+  const rows = attributes.map(
+    ({ name, values }) => `<tr><th>${escapeHtml(name)}</th><td>${escapeHtml(values.join(', '))}</td></tr>`,
+  )
+  return rows.length === 0 ? '' : `<table><tbody>${rows.join('')}</tbody></table>`
+}

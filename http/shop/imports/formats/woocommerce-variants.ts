@@ -1,0 +1,237 @@
+/** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
+
+import { variantsMax, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
+import { dayMs } from '../../../../node/util/ids.ts'
+import { parseBoolean } from '../csv/cells.ts'
+import { LineError, type Row } from '../csv/table.ts'
+import type { ValueReader } from '../csv/values.ts'
+import type { FileProduct, FileVariant } from './format.ts'
+import { checkOptionNames } from './names.ts'
+import type { WooColumns } from './woocommerce-columns.ts'
+import { readStock, readVariationStocks } from './woocommerce-stock.ts'
+import { decodeName, splitList } from './woocommerce-text.ts'
+
+/** What reading one product needs. */
+export type WooReading = {
+  readonly columns: WooColumns
+  readonly values: ValueReader
+  readonly nowMs: number
+}
+/** An attribute in one row. In a variation, no value stands for any value of the product. */
+export type Attribute = {
+  readonly name: string
+  readonly values: readonly string[]
+  readonly isVisible: boolean
+}
+
+/** Returns a row's attributes. A value without a name has the name that `parent` has in the same column. */
+export function readAttributes({ columns, values }: WooReading, row: Row, parent?: Row): Attribute[] {
+  return columns.attributes.flatMap(({ name: nameColumn, value, visible }) => {
+    const text = decodeName(row.text(value) ?? '')
+    const name = decodeName(row.text(nameColumn) || (text && parent?.text(nameColumn)) || '')
+    if (name === '' && text !== '') values.ignore(value)
+    if (name === '') return []
+    const list = parent === undefined ? splitList(text) : [text.replaceAll('\\,', ',')].filter(Boolean)
+    return [{ name, values: list, isVisible: parseBoolean(row.text(visible) ?? '') !== false }]
+  })
+}
+
+/** Returns the times at which a date may begin. A spreadsheet program writes 1/2/2026 for January or for February. */
+function parseDate(text: string): number[] {
+  const [, first = '', second = '', third = ''] =
+    /^(\d{1,4})[-./] ?(\d\d?)[-./] ?(\d{1,4})\b/.exec(text) ?? []
+  const [a, b, c] = [Number(first), Number(second), Number(third)]
+  if (first.length === 4) return [Date.UTC(a, b - 1, c)]
+  const year = c < 100 ? 2000 + c : c
+  const readings: [month: number, day: number][] = text.includes('.')
+    ? [[b, a]]
+    : [
+        [b, a],
+        [a, b],
+      ]
+  return readings
+    .filter(([month]) => month >= 1 && month <= 12)
+    .map(([month, day]) => Date.UTC(year, month - 1, day))
+}
+
+function isSaleRunning({ columns, nowMs }: WooReading, row: Row): boolean {
+  const holds = (text: string | undefined, test: (startMs: number) => boolean): boolean => {
+    const readings = text ? parseDate(text) : null
+    return readings === null || (readings.length > 0 && readings.every(test))
+  }
+  return (
+    holds(row.text(columns.saleStart), (startMs) => startMs <= nowMs) &&
+    holds(row.text(columns.saleEnd), (startMs) => nowMs < startMs + dayMs)
+  )
+}
+
+function readPrices(reading: WooReading, row: Row): Pick<VariantPatch, 'price' | 'compareAtPrice'> {
+  const { columns, values } = reading
+  // WooCommerce stores net prices with more decimal places than it shows.
+  const regular = values.price(row, columns.regularPrice, true)
+  const sale = values.price(row, columns.salePrice, true)
+  if (sale === undefined)
+    return { price: regular, compareAtPrice: regular && columns.salePrice !== undefined ? null : undefined }
+  if (!isSaleRunning(reading, row) || (regular !== undefined && sale.amount >= regular.amount)) {
+    values.warn(
+      'unsupported',
+      'Sale prices that do not clearly apply today were not kept. The regular price applies.',
+    )
+    return { price: regular, compareAtPrice: null }
+  }
+  if (row.isFilled(columns.saleEnd))
+    values.warn('unsupported', 'Sales have no end date in Souk. The sale price applies until you change it.')
+  return { price: sale, compareAtPrice: regular }
+}
+
+/** Reads a row's tax class. `parent` stands for the product's, which stays as it is if the file lacks that row. */
+function readTaxClass(reading: WooReading, row: Row, parent: Row): VariantPatch['taxClass'] {
+  const name = reading.values.taxClass(row, reading.columns.taxClass)
+  if (name?.toLowerCase() !== 'parent') return name?.toLowerCase() === 'standard' ? null : name
+  return row === parent ? undefined : readTaxClass(reading, parent, parent)
+}
+
+/** Reads what a simple product and a variation have in common. A variation inherits its weight and tax status. */
+export function readVariant(reading: WooReading, row: Row, parent = row): VariantPatch {
+  const { columns, values } = reading
+  const taxStatus = row.text(columns.taxStatus) || parent.text(columns.taxStatus)
+  const type = row.text(columns.type)
+  return {
+    sku: values.sku(row, columns.sku),
+    options: {},
+    ...readPrices(reading, row),
+    barcode: values.code(row, columns.barcode),
+    weightGrams: values.grams(
+      row.isFilled(columns.weight) ? row : parent,
+      columns.weight,
+      columns.gramsPerUnit,
+    ),
+    taxable: taxStatus ? !/^(none|shipping)$/i.test(taxStatus) : undefined,
+    requiresShipping: type ? !/virtual/i.test(type) : undefined,
+    taxClass: readTaxClass(reading, row, parent),
+  }
+}
+
+/** Returns the variation's patch, or null if WooCommerce does not sell it. */
+function readVariation(reading: WooReading, row: Row, parent: Row): VariantPatch | null {
+  const { columns, values } = reading
+  const patch = readVariant(reading, row, parent)
+  const isDisabled = (one: Row): boolean => parseBoolean(one.text(columns.published) ?? '') === false
+  if (
+    (isDisabled(row) && !isDisabled(parent)) ||
+    (patch.price === undefined && columns.regularPrice !== undefined)
+  ) {
+    values.warn('unsupported', 'Variations that are disabled or have no price were left out.')
+    return null
+  }
+  const { description, shortDescription, categories, tags, brands } = columns
+  for (const column of [description, shortDescription, categories, tags, brands])
+    if (row.isFilled(column) && row.text(column) !== parent.text(column)) values.ignore(column)
+  if (columns.images === undefined) return patch
+  const [image = null, second] = splitList(row.text(columns.images) ?? '')
+  if (second !== undefined) values.warn('shortened', 'A variant has one image in Souk. The first was kept.')
+  return { ...patch, image }
+}
+
+/** Reads rows that change existing variants, which they name by SKU. What such a row inherits stays as it is. */
+export function readKnownVariants(reading: WooReading, rows: readonly Row[]): FileVariant[] {
+  const { columns, values } = reading
+  const { published, description, shortDescription, categories, tags, brands, images } = columns
+  const unread = [published, description, shortDescription, categories, tags, brands, images]
+  unread.push(columns.seoTitle, columns.seoDescription, ...columns.attributes.map(({ value }) => value))
+  return rows.map((row) => {
+    for (const column of unread) if (row.isFilled(column)) values.ignore(column)
+    const { options: _options, weightGrams, ...patch } = readVariant(reading, row)
+    return {
+      line: row.line,
+      patch: { ...patch, weightGrams: weightGrams ?? undefined },
+      stock: readStock(reading, row),
+    }
+  })
+}
+
+function tooManyVariants({ line }: Row): LineError {
+  return new LineError(line, `the variations make more than ${variantsMax} variants; split the product`)
+}
+
+/** Returns each combination of one value per option. @throws LineError if there are too many */
+function combine(
+  row: Row,
+  choices: readonly (readonly [string, readonly string[]])[],
+): { [name: string]: string }[] {
+  let all: { [name: string]: string }[] = [{}]
+  for (const [name, options] of choices) {
+    if (all.length * options.length > variantsMax) throw tooManyVariants(row)
+    if (options.length > 0) all = all.flatMap((some) => options.map((value) => ({ ...some, [name]: value })))
+  }
+  return all
+}
+
+/** Reads the variations. One for "any size" becomes a variant for each size that has no variation of its own. */
+export function readVariations(
+  reading: WooReading,
+  parent: Row,
+  attributes: readonly Attribute[],
+  rows: readonly Row[],
+): Pick<FileProduct, 'variants' | 'optionNames'> {
+  const getPosition = (row: Row): number => Number(row.text(reading.columns.position)) || 0
+  const toKey = ({ name }: Attribute): string => name.toLowerCase()
+  const variations = rows
+    .toSorted((a, b) => getPosition(a) - getPosition(b))
+    .map((row) => ({
+      row,
+      own: new Map(readAttributes(reading, row, parent).map((one) => [toKey(one), one])),
+    }))
+  const used = new Map(variations.flatMap(({ own }) => [...own]))
+  const declared = new Map(attributes.filter((one) => used.has(toKey(one))).map((one) => [toKey(one), one]))
+  for (const [key, one] of used) declared.getOrInsert(key, { ...one, values: [] })
+  const optionNames = [...declared.values()].map(({ name }) => name)
+  checkOptionNames(parent, optionNames)
+  const variants = new Map<
+    string,
+    { readonly row: Row; readonly patch: VariantPatch; readonly isAny: boolean }
+  >()
+  let count = 0
+  for (const { row, own } of variations) {
+    const patch = readVariation(reading, row, parent)
+    if (patch === null) continue
+    const choices = [...declared].map(([key, { name, values }]) => {
+      const chosen = own.get(key)?.values ?? []
+      return [name, chosen.length > 0 ? chosen : values] as const
+    })
+    const combinations = combine(row, choices)
+    count += combinations.length
+    if (count > 2 * variantsMax) throw tooManyVariants(row)
+    const isAny = combinations.length > 1
+    if (isAny)
+      reading.values.warn(
+        'assumption',
+        'A variation for any value of an attribute became one variant per value.',
+      )
+    for (const options of combinations) {
+      const key = optionNames.length === 0 ? String(row.line) : JSON.stringify(options)
+      const earlier = variants.get(key)
+      if (earlier === undefined || (earlier.isAny && !isAny))
+        variants.set(key, { row, patch: { ...patch, options }, isAny })
+      else if (earlier.isAny === isAny)
+        reading.values.warn(
+          'unsupported',
+          'Of variations with the same attribute values, the first was kept.',
+        )
+    }
+  }
+  return { variants: withStock(reading, parent, [...variants.values()]), optionNames }
+}
+
+function withStock(
+  reading: WooReading,
+  parent: Row,
+  variants: readonly { readonly row: Row; readonly patch: VariantPatch }[],
+): FileVariant[] {
+  const stocks = readVariationStocks(
+    reading,
+    parent,
+    variants.map(({ row }) => row),
+  )
+  return variants.map(({ row, patch }, at) => ({ line: row.line, patch, stock: stocks[at] ?? null }))
+}

@@ -1,0 +1,204 @@
+import { randomUUID } from 'node:crypto'
+import type { NodeApi } from '../../../node/api.ts'
+import type { Logger } from '../../../node/util/clock.ts'
+import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { retainedImportJobsMax, concurrentImportsMax } from '../../core/limits.ts'
+import { toProblemOrInternal } from '../../core/routes/problems.ts'
+import type { ImportResponse, ImportJob } from '../../core/routes/response-schemas.ts'
+import { PreviewFiles } from './preview-files.ts'
+
+/** The progress counters of an import. `products` is 0 until the whole file has been read. */
+type Progress = Pick<
+  ImportJob,
+  'state' | 'read' | 'products' | 'done' | 'created' | 'updated' | 'unchanged' | 'rejectedLines'
+>
+/** An uploaded file that is ready to be imported. */
+export type ImportTask = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {
+  readonly run: (onProgress: (progress: Progress) => void) => Promise<ImportResponse>
+  /** Deletes the spooled file. */
+  readonly drop: () => Promise<void>
+  /** Set for a dry run whose file is retained. Returns the task that imports the file. */
+  readonly importFor?: (by: string) => ImportTask
+}
+/** The retained file of a dry run. */
+type PreviewFile = Required<Pick<ImportTask, 'importFor' | 'drop'>>
+type Started = { readonly id: string; readonly ended: Promise<ImportResponse> }
+
+const initialProgress = {
+  read: 0,
+  products: 0,
+  done: 0,
+  created: 0,
+  updated: 0,
+  unchanged: 0,
+  rejectedLines: 0,
+}
+/** How often to poll an import that runs on another node. */
+const pollIntervalMs = 1_000
+
+/** Strips the lists from a job's result, which would make a list of jobs megabytes long. */
+function withoutDetails(job: ImportJob): ImportJob {
+  if (job.answer === null) return job
+  const {
+    diff: _diff,
+    warnings: _warnings,
+    ignoredColumns: _columns,
+    ignoredValues: _values,
+    ...answer
+  } = job.answer
+  return { ...job, answer: { ...answer, rejected: [] } }
+}
+
+/** Runs this node's imports and looks up the imports of all nodes. Jobs are held in memory only. */
+export class ImportJobs {
+  readonly #clusterImports: NodeApi['imports']
+  readonly #logger: Logger
+  readonly #now: () => number
+  /** This node's import jobs by id, oldest first. */
+  readonly #jobs = new Map<string, ImportJob>()
+  readonly #listeners = new Map<string, Set<(job: ImportJob) => void>>()
+  readonly #files = new PreviewFiles<PreviewFile>()
+  #running = 0
+
+  constructor(clusterImports: NodeApi['imports'], logger: Logger, now: () => number) {
+    this.#clusterImports = clusterImports
+    this.#logger = logger
+    this.#now = now
+    clusterImports.register((id) => {
+      if (id === null) return [...this.#jobs.values()].map(withoutDetails)
+      const job = this.#jobs.get(id)
+      return job === undefined ? [] : [job]
+    }, this.#importLocalPreview.bind(this))
+  }
+
+  /**
+   * Imports a previewed file on the node that holds it, and returns the new job's id.
+   * @throws `not-found` if no node has the file anymore
+   */
+  async importPreviewed(preview: string, by: string): Promise<string> {
+    const id = await this.#clusterImports.importPreviewed(preview, by)
+    if (id === null) throw new SoukError('not-found', 'the previewed file has expired')
+    return id
+  }
+
+  /**
+   * Imports the file that this node kept from a dry run, and returns the job id, which is the same on a retry. Returns null
+   * if this node does not hold the file.
+   */
+  async #importLocalPreview(preview: string, by: string): Promise<string | null> {
+    const before = this.#jobs.get(preview)?.importedAs
+    if (before !== undefined) return before
+    const file = this.#files.take(preview)
+    if (file === null) return null
+    try {
+      const { id } = await this.start(() => Promise.resolve(file.importFor(by)))
+      if (this.#jobs.has(preview)) this.#change(preview, { importedAs: id })
+      return id
+    } catch (error) {
+      this.#files.add(preview, file)
+      throw error
+    }
+  }
+
+  async stop(): Promise<void> {
+    await this.#files.stop()
+  }
+
+  /** Returns a job from any node. @throws `not-found` if the job has been evicted or its node is down */
+  async get(id: string): Promise<ImportJob> {
+    const [job] = await this.#find(id)
+    if (job !== undefined) return job
+    throw new SoukError('not-found', 'there is no such import')
+  }
+
+  async newestFirst(): Promise<ImportJob[]> {
+    return (await this.#find(null)).toSorted((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt))
+  }
+
+  async #find(id: string | null): Promise<ImportJob[]> {
+    return (await this.#clusterImports.find(id)) as ImportJob[]
+  }
+
+  /** Calls `listener` when the job changes, polling if it runs on another node. Returns the unsubscribe function. */
+  subscribe(id: string, listener: (job: ImportJob) => void): () => void {
+    if (this.#jobs.has(id)) return this.#onChange(id, listener)
+    let lastText = ''
+    const poll = async (): Promise<void> => {
+      const [job] = await this.#find(id)
+      const text = JSON.stringify(job)
+      if (job === undefined || text === lastText) return
+      lastText = text
+      if (job.endedAt !== null) clearInterval(timer)
+      listener(job)
+    }
+    const timer = setInterval(() => {
+      // Ignore a SoukError: the node that runs the import may be busy or down, and the next poll tries again.
+      poll().catch(ignoreExpected)
+    }, pollIntervalMs).unref()
+    return () => clearInterval(timer)
+  }
+
+  #onChange(id: string, listener: (job: ImportJob) => void): () => void {
+    const listeners = this.#listeners.getOrInsert(id, new Set()).add(listener)
+    return () => {
+      listeners.delete(listener)
+      if (listeners.size === 0) this.#listeners.delete(id)
+    }
+  }
+
+  /**
+   * Starts an import. Resolves once the upload is received; `ended` settles when the import finishes.
+   * @throws `overloaded` if too many imports are running
+   */
+  async start(receive: () => Promise<ImportTask>): Promise<Started> {
+    if (this.#running >= concurrentImportsMax)
+      throw new SoukError('overloaded', 'too many imports are running')
+    this.#running += 1
+    try {
+      const task = await receive()
+      const { type, dryRun, by } = task
+      const id = randomUUID()
+      const startedAt = new Date(this.#now()).toISOString()
+      const job = { id, state: 'reading', ...initialProgress, type, dryRun, by, startedAt } as const
+      this.#set({ ...job, endedAt: null, answer: null, problem: null })
+      const ended = this.#run(id, task)
+      // Avoids an unhandled rejection. The job records the error for clients that poll.
+      ended.catch(() => undefined)
+      return { id, ended }
+    } catch (error) {
+      this.#running -= 1
+      throw error
+    }
+  }
+
+  /** Runs the job, then retains the file of a successful preview and deletes any other file. */
+  async #run(id: string, { run, drop, importFor }: ImportTask): Promise<ImportResponse> {
+    const end = (change: Partial<ImportJob>): void =>
+      this.#change(id, { ...change, endedAt: new Date(this.#now()).toISOString() })
+    try {
+      const report = await run((progress) => this.#change(id, progress))
+      end({ state: 'done', answer: report })
+      return report
+    } catch (error) {
+      end({ state: 'failed', problem: toProblemOrInternal(this.#logger, error, { import: id }).body })
+      throw error
+    } finally {
+      this.#running -= 1
+      if (importFor !== undefined && this.#jobs.get(id)?.state === 'done')
+        this.#files.add(id, { importFor, drop })
+      else await drop()
+    }
+  }
+
+  #change(id: string, change: Partial<ImportJob>): void {
+    this.#set({ ...(this.#jobs.get(id) as ImportJob), ...change })
+  }
+
+  #set(job: ImportJob): void {
+    this.#jobs.set(job.id, job)
+    const finished = [...this.#jobs.values()].filter(({ endedAt }) => endedAt !== null)
+    for (const { id } of finished.slice(0, Math.max(0, this.#jobs.size - retainedImportJobsMax)))
+      this.#jobs.delete(id)
+    for (const listener of this.#listeners.get(job.id) ?? []) listener(job)
+  }
+}

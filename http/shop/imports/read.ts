@@ -1,0 +1,157 @@
+/** Phase 1 of an import: validates the file and spools its changes to disk, before the catalog is touched. */
+
+import { setImmediate } from 'node:timers/promises'
+import { z } from 'zod'
+import { listTaxClasses, productChangeSchema } from '../../../node/shop/catalog/product.ts'
+import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { compiled } from '../../../node/util/id-schemas.ts'
+import type { Sku } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { importProductsMax, productSizeBytesMax } from '../../core/limits.ts'
+import { listFieldErrors, parseJson } from '../../core/routes/input.ts'
+import { handleField, productPatchBody, variantPatchBody } from '../../core/routes/request-schemas.ts'
+import type { ImportJob } from '../../core/routes/response-schemas.ts'
+import { findUnsupportedMarkup } from '../../core/ui/description/unsupported.ts'
+import { toProductPatch } from '../catalog/product-input.ts'
+import { changeSizeBytesMax, type ImportTally, type LineChange } from './batches.ts'
+import { readCsvProducts } from './csv/products.ts'
+import type { ProductLookup } from './formats/format.ts'
+import { Spool, readLines } from './spool.ts'
+import { stockField } from './stock.ts'
+import { quote } from './warnings.ts'
+
+type Source = { readonly type: ImportJob['type']; readonly file: Spool; readonly deletesVariants: boolean }
+
+/** Yield to the event loop after this many products. */
+const productsPerTick = 100
+/** The length limit of a line in a JSON Lines import. It is well above the size limit of a product. */
+const lineLengthMax = 4 * productSizeBytesMax
+
+/** One line of a JSON Lines import. */
+export const productLine = productPatchBody.extend({
+  handle: handleField,
+  variants: z
+    .array(variantPatchBody.extend({ stock: stockField }))
+    .min(1)
+    .max(variantsMax)
+    .optional(),
+})
+
+/** Yields the changes in file order. @throws `invalid-request` for a malformed file */
+async function* readChanges(
+  shop: AppContext,
+  { type, file, deletesVariants }: Source,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const currency = shop.node.catalog.currency()
+  if (type === 'application/jsonl')
+    return yield* readJsonLines(readLines(file.chunks(), 'the file', lineLengthMax), currency, tally)
+  const current: ProductLookup = (handle) => shop.node.catalog.product(handle)
+  const findBySku = (sku: Sku) => shop.node.catalog.variantsBySku(sku, 2).map(({ handle }) => handle)
+  const rows = await Spool.open()
+  try {
+    const options = { currency, current, findBySku, deletesVariants, nowMs: shop.now() }
+    yield* readCsvProducts(() => file.chunks(), rows, options, tally)
+  } finally {
+    await rows.close()
+  }
+}
+
+async function* readJsonLines(
+  lines: AsyncIterable<string>,
+  currency: Currency,
+  tally: ImportTally,
+): AsyncGenerator<LineChange> {
+  const seen = new Set<string>()
+  let line = 0
+  for await (const raw of lines) {
+    line += 1
+    const text = line === 1 ? raw.replace(/^\uFEFF/, '') : raw
+    if (text.trim() === '') continue
+    const product = parseJsonChange(text, currency)
+    if (typeof product === 'string') tally.reject({ line, reason: product })
+    else if (seen.has(product.change.handle))
+      tally.reject({ line, reason: 'the handle occurs twice in the file' })
+    else {
+      if (seen.size >= importProductsMax)
+        throw new SoukError('too-large', `an import can have at most ${importProductsMax} products`)
+      seen.add(product.change.handle)
+      yield { line, ...product }
+    }
+  }
+}
+
+/** Returns the line's change, or an error message. */
+function parseJsonChange(text: string, currency: Currency): Omit<LineChange, 'line'> | string {
+  try {
+    const parsed = compiled(productLine).safeParse(parseJson(text, 'the line'))
+    if (!parsed.success) return issueText(parsed.error)
+    const { handle, variants, ...patch } = parsed.data
+    const fields = toProductPatch(
+      { ...patch, variants: variants?.map(({ stock: _stock, ...variant }) => variant) },
+      currency,
+    )
+    const stocks = variants?.map(({ stock }) => (stock === null ? 'untracked' : (stock ?? null)))
+    return { change: { op: 'merge', handle, fields }, stock: stocks }
+  } catch (error) {
+    if (isSoukError(error)) return error.message
+    throw error
+  }
+}
+
+function issueText(error: z.ZodError): string {
+  const { path = '', message = 'not valid' } = listFieldErrors(error)[0] ?? {}
+  return path === '' ? message : `${path}: ${message}`
+}
+
+function warnOfMarkup({ line, change }: LineChange, tally: ImportTally): void {
+  if (change.op === 'delete') return
+  for (const name of findUnsupportedMarkup(change.fields.description ?? '')) {
+    const message = `Descriptions have markup that is kept, but that pages don't show: ${name}.`
+    tally.warnings.add('markup', message, { handle: change.handle, line })
+  }
+}
+
+function warnOfTaxClasses(
+  { line, change }: LineChange,
+  known: ReadonlySet<string>,
+  tally: ImportTally,
+): void {
+  for (const name of new Set(listTaxClasses(change)).difference(known)) {
+    const message = `The tax class ${quote(name)} was kept. The standard rate applies until a tax rate has this class.`
+    tally.warnings.add('assumption', message, { handle: change.handle, line })
+  }
+}
+
+/** Writes the valid changes to `changes` as `[line, change, stock?]`, and reports their running count to `onProgress`. */
+export async function spoolChanges(
+  shop: AppContext,
+  source: Source,
+  changes: Spool,
+  tally: ImportTally,
+  onProgress: (count: number) => void,
+): Promise<void> {
+  const taxClasses = new Set(shop.node.quotes.taxClasses())
+  let count = 0
+  for await (const { line, change, stock = [] } of readChanges(shop, source, tally)) {
+    const wanted = source.deletesVariants ? change : { ...change, keepsOtherVariants: true }
+    const checked = compiled(productChangeSchema).safeParse(wanted)
+    const kept = stock.some((one) => one !== null) ? [stock] : []
+    const text = checked.success ? JSON.stringify([line, checked.data, ...kept]) : ''
+    if (!checked.success) tally.reject({ line, reason: issueText(checked.error) })
+    else if (Buffer.byteLength(text) > changeSizeBytesMax)
+      tally.reject({ line, reason: 'the product is too large' })
+    else {
+      warnOfMarkup({ line, change }, tally)
+      warnOfTaxClasses({ line, change }, taxClasses, tally)
+      await changes.appendLine(text)
+      count += 1
+      if (count % productsPerTick !== 0) continue
+      onProgress(count)
+      await setImmediate()
+    }
+  }
+  onProgress(count)
+}

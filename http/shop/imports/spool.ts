@@ -1,0 +1,120 @@
+/** Temporary files and streaming text decoding for imports that do not fit in memory. */
+
+import { mkdtemp, open, rm, type FileHandle } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { SoukError } from '../../../node/util/errors.ts'
+
+const chunkSizeBytes = 128 * 1024
+
+function mapDiskFull(error: unknown): unknown {
+  if (!(error instanceof Error) || !('code' in error) || error.code !== 'ENOSPC') return error
+  return new SoukError('disk-full', 'not enough disk space for the file', {}, { cause: error })
+}
+
+/** An append-only temporary file that can be read repeatedly. It is unlinked on creation, so a crash cannot leak it. */
+export class Spool {
+  readonly #handle: FileHandle
+  #buffered: Uint8Array[] = []
+  #bufferedSizeBytes = 0
+
+  private constructor(handle: FileHandle) {
+    this.#handle = handle
+  }
+
+  static async open(): Promise<Spool> {
+    try {
+      const directory = await mkdtemp(join(tmpdir(), 'souk-import-'))
+      try {
+        return new Spool(await open(join(directory, 'spool'), 'wx+', 0o600))
+      } finally {
+        // Unlink the temporary file at once. On POSIX, it stays usable until its handle is closed.
+        await rm(directory, { recursive: true, force: true })
+      }
+    } catch (error) {
+      throw mapDiskFull(error)
+    }
+  }
+
+  async append(bytes: Uint8Array): Promise<void> {
+    this.#buffered.push(bytes)
+    this.#bufferedSizeBytes += bytes.byteLength
+    if (this.#bufferedSizeBytes >= chunkSizeBytes) await this.#flush()
+  }
+
+  async appendLine(text: string): Promise<void> {
+    await this.append(Buffer.from(`${text}\n`))
+  }
+
+  async #flush(): Promise<void> {
+    const bytes = Buffer.concat(this.#buffered, this.#bufferedSizeBytes)
+    this.#buffered = []
+    this.#bufferedSizeBytes = 0
+    try {
+      await this.#handle.appendFile(bytes)
+    } catch (error) {
+      throw mapDiskFull(error)
+    }
+  }
+
+  async *chunks(): AsyncGenerator<Buffer> {
+    await this.#flush()
+    for (let position = 0; ;) {
+      const { bytesRead, buffer } = await this.#handle.read(Buffer.alloc(chunkSizeBytes), { position })
+      if (bytesRead === 0) return
+      position += bytesRead
+      yield buffer.subarray(0, bytesRead)
+    }
+  }
+
+  async *lines(): AsyncGenerator<string> {
+    yield* readLines(this.chunks(), 'the spool', Number.MAX_SAFE_INTEGER)
+  }
+
+  async close(): Promise<void> {
+    await this.#handle.close()
+  }
+}
+
+/**
+ * Splits a byte stream into lines. `what` names the stream in errors.
+ * @throws `invalid-request` for invalid UTF-8 or a line that is too long
+ */
+export async function* readLines(
+  chunks: AsyncIterable<Uint8Array>,
+  what: string,
+  lineLengthMax: number,
+): AsyncGenerator<string> {
+  // Collect the pieces of an unfinished line and join them once, to avoid quadratic copying.
+  let rest: string[] = []
+  let restLength = 0
+  const decode = createUtf8Decoder(what)
+  for await (const chunk of chunks) {
+    const lines = decode(chunk).split('\n')
+    const last = lines.pop() ?? ''
+    if (lines.length > 0) {
+      lines[0] = rest.join('') + lines[0]
+      rest = []
+      restLength = 0
+    }
+    rest.push(last)
+    restLength += last.length
+    if (restLength > lineLengthMax)
+      throw new SoukError('invalid-request', `${what} has a line of more than ${lineLengthMax} characters`)
+    yield* lines
+  }
+  decode(null)
+  if (restLength > 0) yield rest.join('')
+}
+
+/** Returns a decoder for chunks that may split a character. Null ends the stream. It throws `invalid-request` for invalid UTF-8. */
+function createUtf8Decoder(what: string): (chunk: Uint8Array | null) => string {
+  const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+  return (chunk) => {
+    try {
+      return chunk === null ? decoder.decode() : decoder.decode(chunk, { stream: true })
+    } catch (cause) {
+      throw new SoukError('invalid-request', `${what} is not UTF-8`, {}, { cause })
+    }
+  }
+}

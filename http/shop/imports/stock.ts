@@ -1,0 +1,87 @@
+/** Stock in imports. */
+
+import { z } from '@hono/zod-openapi'
+import {
+  fieldChangesMax,
+  type CatalogChangeResult,
+  type CatalogHistoryEntry,
+  type FieldChange,
+} from '../../../node/shop/catalog/product.ts'
+import { matchVariants } from '../../../node/shop/catalog/variant-matching.ts'
+import { describeVariant } from '../../../node/shop/catalog/variant.ts'
+import {
+  applyImportedStock,
+  isSameLevel,
+  stockQuantityMax,
+  type ImportedProduct,
+  type StockLevel,
+} from '../../../node/shop/stock/stock.ts'
+import type { AppContext } from '../../core/context.ts'
+
+/** The stock of a variant in JSON Lines. Null means that it is not tracked. */
+export const stockField = z
+  .strictObject({
+    quantity: z.int().min(-stockQuantityMax).max(stockQuantityMax),
+    allowsOversell: z.boolean().optional(),
+  })
+  .nullable()
+  .optional()
+
+/** The result of a batch. A dry run also has the differences of each product. */
+export type BatchResult = CatalogChangeResult & {
+  readonly history?: readonly Pick<CatalogHistoryEntry, 'handle' | 'change' | 'fields'>[]
+}
+
+function formatLevel(level: StockLevel | null): string {
+  if (level === null) return 'not tracked'
+  return `${level.quantity}${level.allowsOversell ? ', with overselling' : ''}`
+}
+
+/** Returns the variants whose stock a change names, each with the existing variant that it matches. */
+function listImported({ node }: AppContext, { change, stock = [] }: ImportedProduct) {
+  if (change.op === 'delete' || stock.length === 0) return []
+  const patches = change.fields.variants ?? []
+  const matches = matchVariants(patches, node.catalog.product(change.handle)?.variants ?? [])
+  return patches.flatMap((patch, at) => {
+    const [imported, match] = [stock[at] ?? null, matches[at]]
+    if (imported === null) return []
+    const name = describeVariant({ ...match, ...patch, sku: patch.sku ?? match?.sku ?? null })
+    return [{ id: match?.id, name: name.slice(0, 180).toWellFormed(), imported }]
+  })
+}
+
+/** Returns the dry run of a batch. Only voters have quantities, so it reads them from one. @throws `no-primary` */
+export async function previewBatch(
+  shop: AppContext,
+  products: readonly ImportedProduct[],
+): Promise<BatchResult> {
+  const { version, outcomes, history } = shop.node.catalog.preview(products.map(({ change }) => change))
+  const named = products.map((product, at) =>
+    outcomes[at]?.outcome === 'rejected' ? [] : listImported(shop, product),
+  )
+  const current = await shop.node.stock.getLevels(named.flat().flatMap(({ id }) => id ?? []))
+  const levels = new Map(current.map(({ variant, level }) => [variant, level]))
+  const differences = named.map((variants) =>
+    variants.flatMap(({ id, name, imported }): FieldChange[] => {
+      const before = (id && levels.get(id)) ?? null
+      const after = applyImportedStock(before, imported)
+      if (isSameLevel(before, after)) return []
+      return [{ field: `variants.${name}.stock`, before: formatLevel(before), after: formatLevel(after) }]
+    }),
+  )
+  const entries = new Map(history.map((entry) => [entry.handle, entry]))
+  return {
+    version,
+    outcomes: outcomes.map((outcome, at) => ({ ...outcome, stockUpdated: differences[at]?.length ?? 0 })),
+    history: products.flatMap(({ change: { handle } }, at) => {
+      const [entry, stock = []] = [entries.get(handle), differences[at]]
+      if (entry === undefined && stock.length === 0) return []
+      const all = [...(entry?.fields ?? []), ...stock]
+      const fields =
+        all.length > fieldChangesMax
+          ? [...all.slice(0, fieldChangesMax - 1), { field: '…', before: null, after: null }]
+          : all
+      return [{ handle, change: entry?.change ?? 'updated', fields }]
+    }),
+  }
+}

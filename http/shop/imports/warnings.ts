@@ -1,0 +1,46 @@
+import { importWarningProductsMax, importWarningsMax, importWarningsSizeBytesMax } from '../../core/limits.ts'
+import type { ImportWarning } from '../../core/routes/response-schemas.ts'
+
+/** Reports that something in a file arrived with less, or was read on an assumption. Equal messages are counted together. */
+export type Warn = (code: ImportWarning['code'], message: string) => void
+
+type Subject = ImportWarning['products'][number]
+
+/** How many products a warning names even if the earlier warnings have used up the size limit. */
+const productsMin = 5
+const overflowMessage = 'There are more kinds of warnings than this list can hold.'
+
+/** Shortens text from a file for use in a message. */
+export function quote(text: string): string {
+  return `"${text.length > 60 ? `${text.slice(0, 60).toWellFormed()}…` : text}"`
+}
+
+/** The warnings of one import. It counts every product, and names a bounded number of them. */
+export class Warnings {
+  readonly #byMessage = new Map<string, ImportWarning & { lastLine: number }>()
+  #leftBytes = importWarningsSizeBytesMax
+
+  /** Adds a warning about a product, or about the whole file if there is no `subject`. */
+  add(code: ImportWarning['code'], text: string, subject?: Subject): void {
+    const hasRoom = this.#byMessage.size < importWarningsMax || this.#byMessage.has(text)
+    const message = hasRoom ? text : overflowMessage
+    const warning = this.#byMessage.getOrInsertComputed(message, () => ({
+      code,
+      message,
+      count: 0,
+      products: [],
+      lastLine: 0,
+    }))
+    if (subject === undefined || subject.line === warning.lastLine) return
+    warning.lastLine = subject.line
+    warning.count += 1
+    const { length } = warning.products
+    if (length >= importWarningProductsMax || (length >= productsMin && this.#leftBytes < 0)) return
+    this.#leftBytes -= Buffer.byteLength(JSON.stringify(subject))
+    warning.products.push(subject)
+  }
+
+  list(): ImportWarning[] {
+    return [...this.#byMessage.values()].map(({ lastLine: _line, ...warning }) => warning)
+  }
+}

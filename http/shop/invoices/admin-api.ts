@@ -1,0 +1,53 @@
+import { z } from '@hono/zod-openapi'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { pathOrder } from '../../core/routes/input.ts'
+import { exportInvoices } from './export.ts'
+import {
+  invoiceExportQuery,
+  invoiceListResponse,
+  invoiceResponse,
+  invoicesQuery,
+  requireInvoice,
+  serializeInvoiceForStaff,
+  toInvoiceQuery,
+} from './schemas.ts'
+
+/** The admin endpoints that list, export, read and issue invoices and credit notes. */
+export const adminInvoiceRoutes = [
+  administrator('orders:read').get('/api/admin/invoices', {
+    summary: 'List invoices and credit notes by time of issue',
+    query: invoicesQuery,
+    responses: { 200: invoiceListResponse },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) => {
+      const { items, next } = await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
+      return shop.responses.json({ items: items.map((item) => serializeInvoiceForStaff(shop, item)), next })
+    },
+  }),
+  // This route must precede `/api/admin/invoices/{number}`, which would otherwise treat `export` as a number.
+  administrator('orders:read').get('/api/admin/invoices/export', {
+    summary: 'Export invoices and credit notes as CSV (one row per document and tax rate) or JSON Lines',
+    query: invoiceExportQuery,
+    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    problems: ['no-primary'],
+    handler: ({ shop, context, query }) => exportInvoices(shop, context, query),
+  }),
+  administrator('orders:read').get('/api/admin/invoices/{number}', {
+    summary: 'Get an invoice or credit note',
+    responses: { 200: invoiceResponse },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) =>
+      shop.responses.json(
+        serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
+      ),
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/invoice', {
+    summary: 'Issue an order’s invoice unless it has one, and return it. Idempotent',
+    responses: { 200: invoiceResponse },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context }) => {
+      const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)
+      return shop.responses.json(serializeInvoiceForStaff(shop, await requireInvoice(shop, number)))
+    },
+  }),
+]

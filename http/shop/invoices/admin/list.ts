@@ -1,0 +1,109 @@
+/** The admin list of invoices and credit notes, and its export. */
+
+import { html } from 'hono/html'
+import type { Invoice, InvoicePage } from '../../../../node/shop/invoices/invoice.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
+import { searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { orderHref } from '../../orders/admin/components.ts'
+import { exportInvoices } from '../export.ts'
+import { invoiceExportQuery, invoicesQuery, isInvoiceNumber, toInvoiceQuery } from '../schemas.ts'
+import { formatInvoiceTotal, invoiceDayStyle, invoiceKindLabels, invoiceLink } from './pages.ts'
+
+const path = '/admin/invoices'
+const pageLength = 50
+const kindTabs = [
+  ['All', undefined],
+  ['Invoices', 'invoice'],
+  ['Credit notes', 'credit-note'],
+] as const
+
+/** Converts a search text, which is the number of a document or of an order, to a filter. Null matches nothing. */
+async function resolveSearch({ node }: AppContext, q: string | undefined): Promise<FormValues | null> {
+  if (q === undefined) return {}
+  const number = q.replaceAll(/\s/g, '').toUpperCase()
+  if (!isInvoiceNumber(number)) return null
+  if (/^\d+$/.test(number)) return { number: `INV-${number.padStart(6, '0')}` }
+  const [order] = (await node.orders.list({ number, limit: 1 })).items
+  return order === undefined ? { number } : { order: order.id }
+}
+
+function filterForm({
+  kind,
+  q = '',
+  from = '',
+  to = '',
+}: {
+  readonly [name: string]: string | undefined
+}): Html {
+  return html`<form class="filters" method="get" action="${path}" aria-label="Find invoices">
+    ${hidden({ kind })} ${searchInput(q, { placeholder: 'Invoice or order number' })}
+    <label>From <input type="date" name="from" value="${from}" /></label>
+    <label>Before <input type="date" name="to" value="${to}" /></label>
+    <button class="secondary">Search</button>
+  </form>`
+}
+
+function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
+  const { kind, issuedAt, timeZone, buyer, order, orderNumber, currency } = invoice
+  const day = shop.branding.getI18n({ locale: 'en', texts: {}, timeZone }).date(issuedAt, invoiceDayStyle)
+  const tax = sum(invoice.taxes.map((line) => line.tax))
+  return [
+    html`${invoiceLink(invoice)}<small>${invoiceKindLabels[kind]} · ${day}</small>`,
+    html`${buyer?.name ?? 'No name'}<small><a href="${orderHref(order)}">Order ${orderNumber}</a></small>`,
+    html`${formatInvoiceTotal(shop, invoice, currency)}${tax === 0 ? '' : html`<small>${shop.i18n.money(tax, currency)} tax</small>`}`,
+  ]
+}
+
+function listHtml(shop: AppContext, { items }: InvoicePage, isFiltered: boolean): Html {
+  const rows = items.map((invoice) => invoiceRow(shop, invoice))
+  if (rows.length > 0) return table('list amounts', ['Number', 'Customer', 'Total'], rows)
+  if (isFiltered) return html`<p class="empty-state">No invoices or credit notes found.</p>`
+  const hasSeller = shop.node.quotes.settings().value.seller !== null
+  return html`<p class="empty-state">
+    No invoices yet. An order gets its invoice when it is paid or
+    shipped${hasSeller ? '' : html`, once you <a href="/admin/checkout">add the seller’s details</a>`}.
+  </p>`
+}
+
+async function listView({ shop, context }: AdminVisit): Promise<View> {
+  const { q, ...given } = nonEmptyQuery(context)
+  const search = await resolveSearch(shop, q)
+  const query = checkQuery({ limit: String(pageLength), ...given, ...search }, invoicesQuery)
+  const page =
+    search === null
+      ? { items: [], next: null }
+      : await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
+  const { kind, from, to } = query
+  const filter = { kind, q, from, to }
+  const links = kindTabs.map(([text, own]) => ({
+    href: `${path}${toQueryString({ ...filter, kind: own })}`,
+    text,
+    isCurrent: own === kind,
+  }))
+  const exportLink = (format: string, text: string, decimalMark?: string): Html =>
+    html`<a href="${path}/export${toQueryString({ kind, from, to, ...search, format, decimalMark })}"
+      >${text}</a
+    >`
+  const body = html`<header class="page-head">
+      <h1>Invoices</h1>
+      ${page.items.length === 0 ? '' : html`<p>Export ${exportLink('csv', 'CSV')}, ${exportLink('csv', 'CSV with decimal commas', 'comma')} or ${exportLink('jsonl', 'JSON Lines')}</p>`}
+    </header>
+    ${tabs('Kind', links)} ${filterForm(filter)} ${listHtml(shop, page, toQueryString(filter) !== '')}
+    ${nextPageLink(path, filter, page.next)}`
+  return { title: 'Invoices', body }
+}
+
+/** The admin list of documents and its export. They must precede the page of one document. */
+export const invoiceListPages = [
+  adminPage('orders:read').get(path, listView),
+  adminPage('orders:read').get(`${path}/export`, ({ shop, context }) =>
+    exportInvoices(shop, context, checkQuery(nonEmptyQuery(context), invoiceExportQuery)),
+  ),
+]

@@ -1,0 +1,183 @@
+/** Invoices and credit notes in the admin UI: their list, their printouts, and their card on an order's page. */
+
+import { html } from 'hono/html'
+import type { Invoice, InvoiceHead } from '../../../../node/shop/invoices/invoice.ts'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { isSale } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { listLimitMax } from '../../../core/limits.ts'
+import { adminPage } from '../../../core/routes/admin-page.ts'
+import { pathOrder } from '../../../core/routes/input.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { table } from '../../../core/ui/components.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
+import { formatInvoiceTitle, invoiceAssets, invoiceHtml } from '../document.ts'
+import { findBuyerRetainedUntil, requireInvoice } from '../schemas.ts'
+import { loadInvoiceHeads } from '../storefront.ts'
+
+/** The label of each kind of document. */
+export const invoiceKindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
+/** How the admin UI shows the day of a document. */
+export const invoiceDayStyle = { dateStyle: 'medium' } as const
+const issueConcurrency = 20
+
+/** Renders a document's number as a link to it. */
+export function invoiceLink({ number }: InvoiceHead): Html {
+  return html`<a class="number" href="/admin/invoices/${number}">${number}</a>`
+}
+
+/** Formats a document's total. That of a credit note is negative. */
+export function formatInvoiceTotal(
+  { i18n }: AppContext,
+  { kind, total }: InvoiceHead,
+  currency: string,
+): string {
+  return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
+}
+
+/** Returns whether a restore may have lost an invoice of an order that has none now. */
+function mayHaveLostInvoice(order: OrderRecord): boolean {
+  return isInReview(order) || order.withheldDocuments?.includes(0) === true
+}
+
+function withheldNotesForm(order: OrderRecord): Html | '' {
+  const { id, withheldDocuments = [] } = order
+  if (withheldDocuments.length === 0 || mayHaveLostInvoice(order)) return ''
+  return html`<form method="post" action="${orderHref(id)}/release" class="needs-write">
+    <p>
+      ${formatCount(withheldDocuments.length, 'credit note')} may have been issued before the restore, and
+      lost in it.
+    </p>
+    <button class="secondary" name="issueDocuments" value="true">Issue anyway</button>
+  </form>`
+}
+
+function issueForm({ node }: AppContext, order: OrderRecord): Html {
+  if (!isSale(order.status)) return html`<p>This order has no invoice.</p>`
+  const hint = mayHaveLostInvoice(order)
+    ? 'The customer may have one that the restore lost, so neither it nor a credit note is issued automatically.'
+    : node.quotes.settings().value.seller === null
+      ? html`To have invoices issued automatically, with your address and tax ID,
+          <a href="/admin/checkout">add the seller’s details</a>.`
+      : order.status === 'shipped'
+        ? ''
+        : `It is issued automatically when the order is ${order.status === 'placed' ? 'paid or ' : ''}shipped.`
+  return html`<p>No invoice yet. ${hint}</p>
+    <form method="post" action="${orderHref(order.id)}/invoice" class="needs-write">
+      <p><small>An invoice can’t be changed or deleted, so check the address first.</small></p>
+      <button class="secondary">Issue invoice</button>
+    </form>`
+}
+
+/** Renders the card with an order's documents, or with the button that issues its invoice. */
+export async function invoicesCard(shop: AppContext, found: OrderReadResult): Promise<Html | ''> {
+  const { order } = found
+  if (order.number === null) return ''
+  const heads = await loadInvoiceHeads(shop, found)
+  const rows = heads?.map((head) => [
+    html`${invoiceLink(head)}<small
+        >${invoiceKindLabels[head.kind]} ·
+        ${shop.branding.english.date(head.issuedAt, invoiceDayStyle)}</small
+      >`,
+    formatInvoiceTotal(shop, head, order.currency),
+  ])
+  const content =
+    rows === undefined
+      ? html`<p>Invoices are temporarily unavailable.</p>`
+      : rows.length === 0
+        ? issueForm(shop, order)
+        : html`${table('list amounts', [], rows)}
+          ${rows.length === order.voidedDocuments ? issueForm(shop, order) : ''}`
+  return await html`<section class="box">
+    <h2>Invoices</h2>
+    ${content} ${withheldNotesForm(order)}
+  </section>`
+}
+
+async function loadInvoices({ node }: AppContext, order: OrderId): Promise<Invoice[]> {
+  const query = { order, oldest: true, limit: listLimitMax }
+  const invoices: Invoice[] = []
+  for (
+    let page = await node.invoices.list(query);
+    ;
+    page = await node.invoices.list({ ...query, cursor: page.next })
+  ) {
+    invoices.push(...page.items)
+    if (page.next === null) return invoices
+  }
+}
+
+function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
+  const until = findBuyerRetainedUntil(shop, invoice)
+  if (until === null) return ''
+  return html`<p class="notice invoice-notice">
+    This customer was erased. Their name and address stay on ${invoice.number} through December 31,
+    ${until.slice(0, 4)}.
+  </p>`
+}
+
+function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
+  const body = html`<div class="invoice-actions">
+      ${heading} ${invoices.length === 0 ? '' : html`<button class="print" hidden>Print</button>`}
+    </div>
+    ${invoices.map((invoice) => html`${retentionNotice(shop, invoice)} ${invoiceHtml(shop, invoice)}`)}`
+  const title = invoices.length === 1 ? formatInvoiceTitle(shop, invoices[0]!) : 'Invoices'
+  return { title, seoTitle: title, body, ...invoiceAssets }
+}
+
+function backToOrder(id: OrderId, number: string): Html {
+  return html`<a href="${orderHref(id)}">← Order ${number}</a>`
+}
+
+/** Issues the invoices that the orders lack, and returns the printout of all their documents. */
+export async function printInvoices(shop: AppContext, orders: readonly OrderRecord[]): Promise<View> {
+  const reason =
+    'An order that was canceled, refunded or never placed gets none, nor one whose invoice a restore may have lost.'
+  const load = async (order: OrderRecord): Promise<Invoice[]> => {
+    const issued = await loadInvoices(shop, order.id)
+    // Nobody wants an invoice that a credit note voids at once.
+    if (issued.length > (order.voidedDocuments ?? 0) || !isSale(order.status) || mayHaveLostInvoice(order))
+      return issued
+    await shop.node.orders.issueInvoice(order.id, shop.branding.brand.name)
+    return await loadInvoices(shop, order.id)
+  }
+  const found: Invoice[][] = []
+  for (let at = 0; at < orders.length; at += issueConcurrency)
+    found.push(...(await Promise.all(orders.slice(at, at + issueConcurrency).map(load))))
+  const without = orders.filter((_order, index) => found[index]!.length === 0).map(formatOrderNumber)
+  const invoices = found.flat()
+  const count =
+    orders.length === 0 ? 'Select at least one order.' : `${formatCount(invoices.length, 'document')}.`
+  const missing = without.length === 0 ? '' : `No invoice for ${without.join(', ')}. ${reason}`
+  return documentsView(shop, invoices, html`<p>${count} ${missing}</p>`)
+}
+
+/** The pages of one document and of all documents of an order, and the form that issues an invoice. */
+export const invoicePages = [
+  adminPage('orders:read').get('/admin/invoices/:number', async ({ shop, context }) => {
+    const invoice = await requireInvoice(shop, context.req.param('number'))
+    return documentsView(shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))
+  }),
+  adminPage('orders:read').get('/admin/orders/:id/invoice', async ({ shop, context }) => {
+    const { order } = await shop.node.orders.get(pathOrder(context))
+    const number = formatOrderNumber(order)
+    const invoices = await loadInvoices(shop, order.id)
+    if (invoices.length > 0) return documentsView(shop, invoices, backToOrder(order.id, number))
+    const title = `Invoice for order ${number}`
+    const body = html`${breadcrumb(orderHref(order.id), `Order ${number}`)}
+      <article class="narrow">
+        <h1>${title}</h1>
+        ${issueForm(shop, order)}
+      </article>`
+    return { title, body }
+  }),
+  adminPage('orders:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
+    const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)
+    return seeOther(shop, `/admin/invoices/${number}`)
+  }),
+]

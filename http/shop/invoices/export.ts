@@ -1,0 +1,79 @@
+import type { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
+import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
+import type { AppContext } from '../../core/context.ts'
+import { orderExportPageMax } from '../../core/limits.ts'
+import { toDay } from '../../core/ui/i18n/days.ts'
+import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
+import { serializeInvoiceForStaff, toInvoiceQuery, type invoiceExportQuery } from './schemas.ts'
+
+type Row = Invoice & TaxLine & { readonly money: (amount: number) => Cell }
+
+function dateColumn(read: (row: Row) => string | null | undefined) {
+  return (row: Row): Cell => {
+    const time = read(row)
+    return time && { value: toDay(time, row.timeZone) }
+  }
+}
+
+/** One row per document and tax rate. A credit note is negative, so that each column of amounts can be summed. */
+const columns: Columns<Row> = {
+  Number: ({ number }) => number,
+  Type: ({ kind }) => kind,
+  Date: dateColumn(({ issuedAt }) => issuedAt),
+  Corrects: ({ corrects }) => corrects,
+  Order: ({ orderNumber }) => orderNumber,
+  'Order date': dateColumn(({ orderedAt }) => orderedAt),
+  'Shipping date': dateColumn(({ shippedAt }) => shippedAt),
+  'Payment date': dateColumn(({ paidAt }) => paidAt),
+  'Buyer name': ({ buyer }) => buyer?.name,
+  'Buyer address': ({ buyer }) => buyer?.address,
+  'Buyer postal code': ({ buyer }) => buyer?.postalCode,
+  'Buyer city': ({ buyer }) => buyer?.city,
+  'Buyer region': ({ buyer }) => buyer?.region,
+  'Buyer country': ({ buyer }) => buyer?.country,
+  Currency: ({ currency }) => currency,
+  'Tax rate': ({ rate }) => ({ value: rate }),
+  Net: ({ net, money }) => money(net),
+  Tax: ({ tax, money }) => money(tax),
+  Gross: ({ net, tax, money }) => money(net + tax),
+}
+
+function toRows(invoice: Invoice, digits: number): Row[] {
+  const sign = invoice.kind === 'invoice' ? 1 : -1
+  const money = (amount: number): Cell => ({
+    value: `${sign * amount < 0 ? '-' : ''}${formatPrice(Math.abs(amount), digits)}`,
+  })
+  const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
+  // An invoice for nothing keeps a row, or its number would seem to be missing.
+  return (used.length > 0 ? used : invoice.taxes.slice(0, 1)).map((taxLine) => ({
+    ...invoice,
+    ...taxLine,
+    money,
+  }))
+}
+
+/** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */
+export async function exportInvoices(
+  shop: AppContext,
+  context: Context,
+  { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,
+): Promise<Response> {
+  const { invoices, catalog } = shop.node
+  const filter = toInvoiceQuery({ ...query, limit: orderExportPageMax }, shop.i18n.timeZone)
+  const first = await invoices.list(filter)
+  const toText = (invoice: Invoice): string =>
+    format === 'csv'
+      ? formatRows(columns, toRows(invoice, catalog.currency().digits), decimalMark)
+      : `${JSON.stringify(serializeInvoiceForStaff(shop, invoice))}\n`
+  const texts = async function* (): AsyncGenerator<string> {
+    if (format === 'csv') yield formatHeader(columns, decimalMark)
+    for (let page = first; ; page = await invoices.list({ ...filter, cursor: page.next })) {
+      yield page.items.map(toText).join('')
+      if (page.next === null) return
+    }
+  }
+  return shop.responses.file(context, 'invoices', format, texts())
+}

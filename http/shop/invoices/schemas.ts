@@ -1,0 +1,181 @@
+/** The API's schemas of invoices and credit notes, and their serialization. */
+
+import { z } from '@hono/zod-openapi'
+import {
+  invoiceKindSchema,
+  invoiceNumberLengthMax,
+  type Invoice,
+  type InvoiceQuery,
+} from '../../../node/shop/invoices/invoice.ts'
+import { getRetainedUntil } from '../../../node/shop/invoices/retention.ts'
+import { sum } from '../../../node/shop/quotes/rounding.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
+import { parseOrderId } from '../../../node/util/ids.ts'
+import { addressSchema } from '../../../node/util/postal-address.ts'
+import type { AppContext } from '../../core/context.ts'
+import { orderFilterQuery, pageQuery } from '../../core/routes/request-schemas.ts'
+import {
+  createListSchema,
+  moneyResponse,
+  timeField,
+  totalsFields,
+} from '../../core/routes/response-schemas.ts'
+import { serializeMoney } from '../../core/routes/serializers.ts'
+import { resolvePeriod } from '../../core/ui/i18n/days.ts'
+import { reportQuery } from '../orders/report-queries.ts'
+
+const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
+const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')
+const filterQuery = z.object({
+  kind: invoiceKindSchema.optional(),
+  number: numberField.optional().describe('The exact number'),
+  order: idSchema(parseOrderId).optional().openapi({ type: 'string', description: 'The `id` of an order' }),
+  ...orderFilterQuery.pick({ from: true, to: true, sort: true }).shape,
+})
+/** The paging parameters of a list of documents. */
+export const invoicePageQuery = pageQuery.extend({ cursor: numberField.optional() })
+/** The query of the admin's list of documents. */
+export const invoicesQuery = invoicePageQuery.extend(filterQuery.shape)
+/** The query of the export of documents. */
+export const invoiceExportQuery = filterQuery.extend({
+  ...reportQuery.shape,
+  sort: z.enum(['newest', 'oldest']).default('oldest'),
+})
+
+/** Converts the parameters of a list request to a query. */
+export function toInvoiceQuery(
+  { sort, ...query }: z.output<typeof invoicesQuery>,
+  timeZone: string,
+): InvoiceQuery {
+  return { ...omitUndefined(query), ...resolvePeriod(query, timeZone), oldest: sort === 'oldest' }
+}
+
+/** Returns whether a text has the form of a document's number. */
+export function isInvoiceNumber(text: string): boolean {
+  return numberPattern.test(text)
+}
+
+/** Returns the error for a document that does not exist, or that the caller may not see. */
+export function noSuchInvoice(): SoukError {
+  return new SoukError('not-found', 'there is no such invoice or credit note')
+}
+
+/** Returns the document with this number. @throws `not-found`, `no-primary` */
+export async function requireInvoice({ node }: AppContext, number = ''): Promise<Invoice> {
+  const invoice = isInvoiceNumber(number) ? await node.invoices.get(number) : null
+  if (invoice === null) throw noSuchInvoice()
+  return invoice
+}
+
+/** The response schema of an invoice or credit note. */
+export const invoiceResponse = z
+  .object({
+    number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
+    kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
+    corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
+    order: z.string().describe('The `id` of the order'),
+    orderNumber: z.string(),
+    orderedAt: timeField,
+    shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
+    paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
+    payment: z
+      .object({ method: z.string(), instructions: z.string() })
+      .optional()
+      .describe('The order’s payment method, with the instructions if money was due at `issuedAt`'),
+    issuedAt: timeField,
+    timeZone: z.string().describe('The time zone of the printed dates'),
+    locale: z.string(),
+    seller: z.object({ name: z.string(), address: z.string(), taxId: z.string(), note: z.string() }),
+    buyer: z
+      .object(addressSchema.omit({ phone: true }).shape)
+      .nullable()
+      .describe('Null if the order has no contact, or the customer was erased'),
+    buyerRetainedUntil: z
+      .string()
+      .optional()
+      .describe('The customer was erased, and `buyer` is deleted after this day. Staff only'),
+    lines: z.array(
+      z.object({
+        title: z.string(),
+        sku: z.string().nullable(),
+        quantity: z.int(),
+        unitPrice: moneyResponse,
+        amount: moneyResponse.describe('After the line’s share of the discount'),
+        rate: z.string().describe('The tax rate, a percentage'),
+      }),
+    ),
+    pricesIncludeTax: totalsFields.pricesIncludeTax,
+    subtotal: moneyResponse.describe('The sum of the lines before the discount'),
+    discount: moneyResponse,
+    discountCode: z.string().nullable(),
+    shipping: z.object({ name: z.string(), amount: moneyResponse }).nullable(),
+    fee: moneyResponse.optional().describe('The restocking fee that a credit note deducts'),
+    adjustment: moneyResponse.describe(
+      'What a credit note gives beyond its lines and shipping. May be negative',
+    ),
+    taxes: totalsFields.taxes,
+    tax: moneyResponse,
+    total: moneyResponse,
+  })
+  .openapi('Invoice')
+/** The response schema of a page of documents. */
+export const invoiceListResponse = createListSchema(invoiceResponse)
+
+/** Returns the sum of a document's lines before the discount, and the discount. */
+export function sumLines({ lines }: Invoice): { subtotal: number; discount: number } {
+  const subtotal = sum(lines.map(({ unitPrice, quantity }) => unitPrice * quantity))
+  return { subtotal, discount: subtotal - sum(lines.map(({ amount }) => amount)) }
+}
+
+/** Serializes a document with whatever buyer it has. */
+export function serializeInvoice(invoice: Invoice, currency: Currency): z.output<typeof invoiceResponse> {
+  const money = (amount: number) => serializeMoney(amount, currency)
+  const { number, kind, corrects, order, orderNumber, orderedAt, shippedAt, paidAt, issuedAt } = invoice
+  const { timeZone, locale, seller, buyer, pricesIncludeTax, discountCode, shipping, taxes } = invoice
+  const { subtotal, discount } = sumLines(invoice)
+  return {
+    number,
+    kind,
+    corrects,
+    order,
+    orderNumber,
+    orderedAt,
+    shippedAt,
+    paidAt,
+    ...omitUndefined({ payment: invoice.payment }),
+    issuedAt,
+    timeZone,
+    locale,
+    seller,
+    buyer,
+    lines: invoice.lines.map((line) => ({
+      ...line,
+      unitPrice: money(line.unitPrice),
+      amount: money(line.amount),
+    })),
+    pricesIncludeTax,
+    subtotal: money(subtotal),
+    discount: money(discount),
+    discountCode,
+    shipping: shipping && { name: shipping.name, amount: money(shipping.amount) },
+    ...(invoice.fee === undefined ? {} : { fee: money(invoice.fee) }),
+    adjustment: money(invoice.adjustment),
+    taxes: taxes.map(({ rate, net, tax }) => ({ rate, net: money(net), tax: money(tax) })),
+    tax: money(sum(taxes.map(({ tax }) => tax))),
+    total: money(invoice.total),
+  }
+}
+
+/** Returns the last day on which a document keeps its erased buyer, or null if the buyer was not erased. */
+export function findBuyerRetainedUntil({ node }: AppContext, { erasure, issuedAt }: Invoice): string | null {
+  return erasure === undefined ? null : getRetainedUntil(issuedAt, node.quotes.settings().value)
+}
+
+/** Serializes a document for staff, who also see a retained buyer. */
+export function serializeInvoiceForStaff(shop: AppContext, invoice: Invoice): object {
+  const body = serializeInvoice(invoice, shop.node.catalog.currency())
+  const buyerRetainedUntil = findBuyerRetainedUntil(shop, invoice)
+  return buyerRetainedUntil === null ? body : { ...body, buyerRetainedUntil }
+}

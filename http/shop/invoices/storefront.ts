@@ -1,0 +1,86 @@
+/** The shopper's invoices and credit notes. Their numbers can be guessed, so each is reached only through its order. */
+
+import { html } from 'hono/html'
+import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
+import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
+import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { pathOrder } from '../../core/routes/input.ts'
+import { seeOther, visitors } from '../../core/routes/page.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { openOrder, orderPath, withoutReferrer } from '../orders/storefront/access.ts'
+import { formatInvoiceTitle, invoiceAssets, invoiceHtml } from './document.ts'
+import { requireOwnInvoice } from './store-api.ts'
+
+/** Returns an order's documents, or null if no voter responds, so that the order is still shown. */
+export async function loadInvoiceHeads(
+  { node }: AppContext,
+  { order, stale }: OrderReadResult,
+): Promise<InvoiceHead[] | null> {
+  if (order.number === null) return []
+  return await node.invoices.listOfOrder(order.id, { stale }).catch(ignoreExpected)
+}
+
+/** How a list opens its documents. */
+type Controls = {
+  /** Renders the control that opens a document. */
+  readonly open: (number: string, label: string) => Html
+  /** Puts the list into the form that its controls submit. */
+  readonly wrap?: (list: Html) => Html
+}
+
+/** Renders the list of an order's documents, or nothing if it has none. */
+export function invoiceListHtml(
+  { i18n }: AppContext,
+  { order }: OrderReadResult,
+  heads: readonly InvoiceHead[] | null,
+  { open, wrap = (list) => list }: Controls,
+): Html | '' {
+  if (heads === null) return html`<p class="notice" role="status">${i18n.t('order.invoicesUnavailable')}</p>`
+  if (heads.length === 0) return ''
+  const item = ({ number, kind, issuedAt, total }: InvoiceHead): Html =>
+    html`<li>
+      <span
+        >${open(number, `${i18n.t(kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote')} ${number}`)}<br /><small
+          >${i18n.day(issuedAt)}</small
+        ></span
+      >
+      <span class="sum">${kind === 'invoice' ? '' : '−'}${i18n.money(total, order.currency)}</span>
+    </li>`
+  const list = html`<ul class="lines">
+    ${heads.map(item)}
+  </ul>`
+  return html`<h2>${i18n.t('order.invoices')}</h2>
+    ${wrap(list)}`
+}
+
+/** Returns the page of a document. `back` is the control that returns to the order. */
+export function invoiceView(shop: AppContext, invoice: Invoice, back: Html): View {
+  const title = formatInvoiceTitle(shop, invoice)
+  const body = html`<div class="invoice-actions">
+      ${back} <button class="print" hidden>${shop.i18n.t('order.print')}</button>
+    </div>
+    ${invoiceHtml(shop, invoice)}`
+  // Browsers print the page's title, which must not have the shop's current name.
+  return { title, seoTitle: title, body, ...invoiceAssets }
+}
+
+/** The page of a document, for the order's shopper and the holder of the link in their email. */
+export const invoicePages = [
+  visitors.get('/orders/:id/invoices/:number', async (visit) => {
+    const { shop, context, shopper } = visit
+    const id = pathOrder(context)
+    const access = await openOrder(visit)
+    if (access === null || access.link?.scope === 'payment') {
+      // The order's page offers the login and the order lookup.
+      if (shopper === null) return seeOther(shop, `/orders/${id}`)
+      throw new SoukError('not-found', 'there is no such order')
+    }
+    const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
+    const back = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
+    return withoutReferrer(
+      access,
+      invoiceView(shop, invoice, html`<a href="${orderPath(access)}">← ${back}</a>`),
+    )
+  }),
+]

@@ -1,0 +1,81 @@
+/** The page that shows one e-mail. */
+
+import { html } from 'hono/html'
+import type { Audience } from '../../../../node/shop/mail/mail.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import {
+  breadcrumb,
+  describeError,
+  relativeTime,
+  renderWithError,
+} from '../../../core/ui/admin-components.ts'
+import { alert, descriptionList } from '../../../core/ui/components.ts'
+import { formatEmail } from '../../../core/ui/email.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { inlineAttachments, pathMail, requireMail } from '../api.ts'
+
+/** The URL of an e-mail's page. */
+export function mailHref(event: number, audience: Audience): string {
+  return `/admin/mail/${event}/${audience}`
+}
+
+/** An e-mail needs inline styles. The sandbox gives it no scripts, no forms and no access to the admin's origin. */
+const sandbox = 'allow-popups allow-popups-to-escape-sandbox'
+const frameHeaders = {
+  'Content-Security-Policy': `sandbox ${sandbox}; default-src 'none'; style-src 'unsafe-inline'; img-src data: https: http:; frame-ancestors 'self'`,
+  'X-Frame-Options': 'SAMEORIGIN',
+}
+
+async function messageView({ shop, context, staff }: AdminVisit, error: string | null = null): Promise<View> {
+  const { event, audience, mail } = await requireMail(shop, context, staff)
+  const href = mailHref(event.number, audience)
+  const { order } = event
+  const facts = descriptionList({
+    To: formatEmail(mail.to),
+    Event: html`${event.type}, ${relativeTime(shop, event.at)}`,
+    ...(order === undefined
+      ? {}
+      : { Order: html`<a href="/admin/orders/${order.id}">${order.number ?? 'View order'}</a>` }),
+  })
+  const resend = html`<form method="post" action="${href}/resend">
+    <button class="secondary">Resend</button>
+  </form>`
+  const body = html`<div class="settings mail">
+    ${breadcrumb('/admin/mail', 'Email')}
+    <header class="page-head">
+      <h1>${mail.subject}</h1>
+      ${shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : ''}
+    </header>
+    ${alert(error)} ${facts}
+    <iframe src="${href}/html" sandbox="${sandbox}" title="Email preview"></iframe>
+    <p class="intro">The preview uses the shop’s current branding and settings.</p>
+    <details>
+      <summary>Plain text</summary>
+      <pre>${mail.text}</pre>
+    </details>
+  </div>`
+  return { title: 'Email preview', body, styles: ['admin-mail.css'] }
+}
+
+/** The admin pages that show an e-mail and send it again. */
+export const mailMessagePages = [
+  adminPage('orders:read').get('/admin/mail/:event/:audience', (visit) => messageView(visit)),
+  adminPage('orders:read').get('/admin/mail/:event/:audience/html', async ({ shop, context, staff }) => {
+    const { mail } = await requireMail(shop, context, staff)
+    // The shop's pages refuse to be framed, so links must open in a new tab.
+    const document = inlineAttachments(mail).replace('<head>', '<head><base target="_blank">')
+    return shop.responses.html(document, 200, { ...frameHeaders })
+  }),
+  adminPage('orders:write').post('/admin/mail/:event/:audience/resend', async (visit) => {
+    const { shop, context } = visit
+    try {
+      await shop.node.mail.resend(...pathMail(context))
+      return seeOther(shop, '/admin/mail?done=queued')
+    } catch (error) {
+      const view = await messageView(visit, describeError(error))
+      return renderWithError(error, () => view)
+    }
+  }),
+]

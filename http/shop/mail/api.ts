@@ -1,0 +1,221 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ShopEvent } from '../../../node/api.ts'
+import {
+  audiences,
+  defaultMailLimits,
+  mailLimitMax,
+  mailSetting,
+  type Audience,
+  type Mail,
+} from '../../../node/shop/mail/mail.ts'
+import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { pathId } from '../../core/routes/input.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
+import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
+import { redactOrderLinks } from '../orders/order-links.ts'
+
+const timestamp = z.iso.datetime()
+const audienceField = z.enum(audiences)
+const limitField = z.int().min(1).max(mailLimitMax).optional()
+const problemField = z.enum(mailProblems).nullable()
+
+/** An event id in a path or a query. */
+export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an event')
+
+const settingsBody = z
+  .strictObject({
+    senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
+    merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
+    unverifiedPerAddressMax: limitField.describe(
+      `The most emails to one address: per day about unpaid orders, and per hour about accounts. Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
+    ),
+    unverifiedPerHourMax: limitField.describe(
+      `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
+    ),
+    revision: revisionField,
+  })
+  .openapi('MailSettings')
+
+const deliveryResponse = z
+  .object({
+    at: timestamp,
+    event: z.string().nullable().describe('The `id` of the event; null for a test'),
+    type: z.string(),
+    subject: z.string().describe('What the event is about, such as the order id'),
+    audience: audienceField,
+    problem: problemField.describe('Null if the SMTP server accepted the email'),
+    status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
+    durationMs: z.number(),
+    answer: z.string().describe('The start of the reply without email addresses, or the error'),
+  })
+  .openapi('MailDelivery')
+
+const queueResponse = z.object({
+  audience: audienceField,
+  waiting: z.int().describe('Queued emails. More may wait in the feed'),
+  oldestAt: timestamp.nullable(),
+  failingSince: timestamp.nullable(),
+  failed: z.array(z.object({ event: z.string(), at: timestamp })).describe('The latest undeliverable emails'),
+})
+
+const statusResponse = z
+  .object({
+    enabled: z.boolean().describe('True from the first start of a node with an SMTP server'),
+    problem: problemField.describe('Why emails are waiting'),
+    nodes: z.array(z.object({ node: z.string(), hasSmtp: z.boolean() })),
+    queues: z.array(queueResponse).describe('Empty while email is off, or the primary is unreachable'),
+    deliveries: z.array(deliveryResponse),
+  })
+  .openapi('MailStatus')
+
+const summaryResponse = z
+  .object({
+    event: z.string(),
+    audience: audienceField,
+    type: z.string(),
+    at: timestamp.describe('The time of the event'),
+    to: z.string(),
+    subject: z.string(),
+  })
+  .openapi('MailSummary')
+
+type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
+
+function serializeSummary({ event, audience, mail }: Preview): z.input<typeof summaryResponse> {
+  const { number, type, at } = event
+  return { event: String(number), audience, type, at, to: mail.to, subject: mail.subject }
+}
+
+function serializeDelivery(delivery: MailDelivery): z.input<typeof deliveryResponse> {
+  return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
+}
+
+/** Returns the event and the audience in the request path. @throws `not-found` if either is malformed */
+export function pathMail(context: Context): [event: number, audience: Audience] {
+  return [
+    pathId(context, 'event', (raw) => Number(eventIdField.parse(raw)), 'email'),
+    pathId(context, 'audience', (raw) => audienceField.parse(raw), 'email'),
+  ]
+}
+
+/** Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to it. */
+export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): boolean {
+  return !type.startsWith('account.') || hasPermission(staff, 'system')
+}
+
+/** Renders the e-mail that the request path names. @throws `not-found`, `forbidden` or `no-primary` */
+export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
+  const preview = await shop.node.mail.previews.get(...pathMail(context))
+  if (!mayReadMail(staff, preview.event))
+    throw new SoukError('forbidden', 'only the role operator may read an email about an account')
+  // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
+  if (hasPermission(staff, 'orders:write')) return preview
+  const { mail } = preview
+  return {
+    ...preview,
+    mail: { ...mail, text: redactOrderLinks(mail.text), html: redactOrderLinks(mail.html) },
+  }
+}
+
+/** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */
+export function inlineAttachments({ html, attachments }: Mail): string {
+  return attachments.reduce((text, { cid, contentType, content }) => {
+    const url = `data:${contentType};base64,${Buffer.from(content).toString('base64')}`
+    return text.replaceAll(`"cid:${cid}"`, `"${url}"`)
+  }, html)
+}
+
+const writeProblems = ['no-primary', 'outcome-unknown'] as const
+
+/** The endpoints that configure e-mail, and show and resend e-mails. */
+export const mailRoutes = [
+  administrator('orders:read').get('/api/admin/mail', {
+    summary: 'Get the state of email delivery, with recent attempts',
+    responses: { 200: statusResponse },
+    handler: async ({ shop }) => {
+      const { isOn, problem, nodes, queues, deliveries } = await shop.node.mail.status()
+      return shop.responses.json({
+        enabled: isOn,
+        problem,
+        nodes,
+        queues: queues.map(({ audience, state: { waiting, oldestAt, failingSince, givenUp } }) => {
+          const failed = givenUp.map(({ event, at }) => ({ event: String(event), at }))
+          return { audience, waiting, oldestAt, failingSince, failed }
+        }),
+        deliveries: deliveries.map(serializeDelivery),
+      })
+    },
+  }),
+  administrator('orders:read').get('/api/admin/mail/settings', {
+    summary: 'Get the sender’s and the merchant’s email address, and the limits',
+    responses: { 200: settingsBody },
+    handler: ({ shop }) => {
+      const { value, revision } = shop.node.settings.read(mailSetting)
+      return shop.responses.json({ ...value, revision }, 200, toEtagHeader(revision))
+    },
+  }),
+  administrator('system').put('/api/admin/mail/settings', {
+    summary: 'Set the sender’s and the merchant’s email address, and the limits',
+    headers: ifMatchHeader,
+    body: settingsBody.partial({ revision: true }).openapi('MailSettingsInput'),
+    responses: { 200: settingsBody },
+    problems: ['precondition-failed', ...writeProblems],
+    handler: (request) => replaceSetting(request, mailSetting, request.body),
+  }),
+  administrator('system').post('/api/admin/mail/test', {
+    summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',
+    body: z.strictObject({ to: emailField }).openapi('TestMail'),
+    responses: { 200: deliveryResponse },
+    handler: async ({ shop, body: { to } }) =>
+      shop.responses.json(serializeDelivery(await shop.node.mail.test(to, shop.branding.brand.name))),
+  }),
+  administrator('system').post('/api/admin/mail/discard', {
+    summary: 'Discard the waiting and failed emails. Without an SMTP server, this turns email off',
+    responses: { 204: 'Discarded' },
+    problems: ['conflict', ...writeProblems],
+    handler: async ({ shop }) => {
+      await shop.node.mail.discard()
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('orders:read').get('/api/admin/mail/messages', {
+    summary: 'List the emails of past events, newest first, whether or not they were sent',
+    query: z.object({ cursor: eventIdField.optional().describe('`next` of the previous page') }),
+    responses: { 200: z.object({ items: z.array(summaryResponse), next: z.string().nullable() }) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query: { cursor } }) => {
+      const { items, next } = await shop.node.mail.previews.list(
+        cursor === undefined ? undefined : Number(cursor),
+      )
+      return shop.responses.json({ items: items.map(serializeSummary), next: next?.toString() ?? null })
+    },
+  }),
+  administrator('orders:read').get('/api/admin/mail/messages/{event}/{audience}', {
+    summary: 'Render an email as it would be sent now. Emails about accounts need the role `operator`',
+    responses: { 200: summaryResponse.extend({ text: z.string(), html: z.string() }) },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, staff }) => {
+      const preview = await requireMail(shop, context, staff)
+      const { mail } = preview
+      return shop.responses.json({
+        ...serializeSummary(preview),
+        text: mail.text,
+        html: inlineAttachments(mail),
+      })
+    },
+  }),
+  administrator('orders:write').post('/api/admin/mail/messages/{event}/{audience}/resend', {
+    summary: 'Queue an email again, with the same Message-ID',
+    responses: { 204: 'Queued' },
+    problems: ['not-found', 'conflict', ...writeProblems],
+    handler: async ({ shop, context }) => {
+      await shop.node.mail.resend(...pathMail(context))
+      return shop.responses.empty(204)
+    },
+  }),
+]

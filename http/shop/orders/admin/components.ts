@@ -1,0 +1,227 @@
+/** Order components and helpers shared by the admin list, the detail page and printouts. */
+
+import { html, raw } from 'hono/html'
+import {
+  countReturned,
+  getAmountDue,
+  getExpectedLedger,
+  isExpired,
+  isOpenStatus,
+  listShippedLines,
+} from '../../../../node/shop/orders/ledger.ts'
+import type { Hold, OrderRecord, OrderStatus } from '../../../../node/shop/orders/order.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import type { FieldError } from '../../../../node/util/field-errors.ts'
+import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { listLimitMax } from '../../../core/limits.ts'
+import { check, invalidRequest } from '../../../core/routes/input.ts'
+import { parseRevision } from '../../../core/routes/versions.ts'
+import { describeError } from '../../../core/ui/admin-components.ts'
+import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { addressLines } from '../../addresses/address.ts'
+import { trackingUrl } from '../carriers.ts'
+
+/** The label of each order status in the admin UI. */
+export const statusLabels = {
+  pending: 'Processing',
+  placed: 'To ship',
+  paid: 'Paid',
+  shipped: 'Shipped',
+  cancelled: 'Canceled',
+  refunded: 'Refunded',
+  refused: 'Rejected',
+} as const satisfies { [status in OrderStatus]: string }
+
+/** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
+export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && order.holds === undefined && !payments.isAwaited(order)
+}
+
+/** The label of each hold in the admin UI. */
+const holdLabels = {
+  restored: 'In review',
+  disputed: 'Disputed',
+  withdrawn: 'Withdrawn',
+  credited: 'Fully credited',
+} as const satisfies { [hold in Hold]: string }
+
+/** Returns why an order must not be packed now, or null if it may. An order that has shipped keeps its packing slip. */
+export function explainNotPacked(order: OrderRecord): string | null {
+  const { status, holds = [] } = order
+  if (status === 'shipped') return null
+  if (!isOpenStatus(status)) return statusLabels[status]
+  return holds.length === 0 ? null : holds.map((hold) => holdLabels[hold]).join(', ')
+}
+
+/** Returns what the carrier must collect for an order that is paid on delivery, in minor units. For others it is 0. */
+export function getAmountToCollect(order: OrderRecord): number {
+  return order.paymentMethod === 'on-delivery' ? getAmountDue(order) : 0
+}
+
+/** The explanation of each reason for which an order can be refused. */
+export const refusalMessages = {
+  'price-changed': 'A price changed during checkout.',
+  'not-for-sale': 'An item was no longer available.',
+  'cart-changed': 'The cart changed during checkout.',
+  'empty-cart': 'The cart was empty.',
+  'already-sold': 'The items were already in another order.',
+  'out-of-stock': 'An item was out of stock.',
+  'discount-invalid': 'The discount code did not apply.',
+  'not-shippable': 'No shipping rate covered the order.',
+  'unpaid-limit':
+    'The unpaid orders from its IP address would have exceeded a limit in your checkout settings.',
+  'total-changed': 'The total changed during checkout.',
+} as const satisfies { [reason in NonNullable<OrderRecord['reason']>]: string }
+
+/** The label of each payment state in the admin UI. */
+export const paymentLabels = {
+  'partially-paid': 'Partially paid',
+  paid: 'Paid',
+  'refund-due': 'Refund due',
+  'partially-refunded': 'Partially refunded',
+  refunded: 'Refunded',
+} as const satisfies { [payment in NonNullable<OrderRecord['payment']>]: string }
+
+function nameStatus(shop: AppContext, order: OrderRecord): string {
+  const { status, lines } = order
+  if (order.isDeleted === true) return 'Deleted as spam'
+  if (status === 'placed' && order.isPaymentProcessing === true) return 'Payment processing'
+  if (isOpenStatus(status) && order.holds !== undefined) return getAmountDue(order) > 0 ? 'Unpaid' : 'Paid'
+  if (isOpenStatus(order.status) && !isReadyToShip(shop, order)) return 'Awaiting payment'
+  if (isExpired(order)) return 'Expired'
+  const isReturned =
+    status === 'shipped' && countReturned(order).every((units, line) => units === lines[line]?.quantity)
+  return isReturned ? 'Returned' : statusLabels[status]
+}
+
+/** Renders an order's status badge, plus badges for its holds, for a payment that is not simply whole or is due on delivery, and for a pending erasure. */
+export function statusBadge(shop: AppContext, order: OrderRecord): Html {
+  const { status, payment } = order
+  const isPlain = payment === undefined || payment === 'paid' || payment === status
+  const isRefunding = payment === 'refund-due' && getExpectedLedger(order).balance >= 0
+  return html`<span class="badge ${status}">${nameStatus(shop, order)}</span>
+    ${order.holds?.map((hold) => html`<span class="badge hold">${holdLabels[hold]}</span> `)}
+    ${isPlain ? '' : html`<span class="badge ${payment}">${isRefunding ? 'Refund pending' : paymentLabels[payment]}</span>`}
+    ${getAmountToCollect(order) > 0 ? html`<span class="badge">Due on delivery</span>` : ''}
+    ${order.erasure === undefined ? '' : html`<span class="badge">Erasure pending</span>`}`
+}
+
+/** Returns the path of an order's admin page. */
+export function orderHref(id: OrderId): string {
+  return `/admin/orders/${id}`
+}
+
+/** Returns the order number, or the start of the id for an order that has none. */
+export function formatOrderNumber({ id, number }: OrderRecord): string {
+  return number ?? id.slice(0, 8)
+}
+
+/** Renders the order number as a link to the order's admin page. */
+export function orderLink(order: OrderRecord): Html {
+  return html`<a class="number" href="${orderHref(order.id)}">${formatOrderNumber(order)}</a>`
+}
+
+/** Returns the customer's name, falling back to the email. */
+export function formatCustomer({ contact }: OrderRecord): string {
+  return contact?.name ?? contact?.email ?? 'No name'
+}
+
+/** Renders the shipping address as lines separated by `<br>`. */
+export function addressHtml({ i18n }: Pick<AppContext, 'i18n'>, { contact = {} }: OrderRecord): Html {
+  const lines = addressLines(i18n, contact)
+  return html`${lines.map((line, index) => html`${index === 0 ? '' : html`<br />`}${line}`)}`
+}
+
+const itemsShownMax = 3
+
+/** Renders the first three lines of the parcel and a count of the rest. */
+export function itemsHtml(order: OrderRecord): Html {
+  const lines = listShippedLines(order)
+  const rest = lines.length - itemsShownMax
+  return html`<ul class="items">
+    ${lines.slice(0, itemsShownMax).map(({ quantity, title }) => html`<li>${quantity} × ${title}</li>`)}
+    ${rest > 0 ? html`<li>and ${rest} more</li>` : ''}
+  </ul>`
+}
+
+/** Renders the carrier and tracking number, linked if the carrier's tracking URL is known. */
+export function shipmentHtml({ shipment }: OrderRecord): Html | '' {
+  if (shipment === undefined) return ''
+  const url = trackingUrl(shipment)
+  const { carrier, tracking } = shipment
+  return html`<small class="parcel">
+    ${carrier} ${url === null ? tracking : html`<a href="${url}" rel="noopener">${tracking}</a>`}
+  </small>`
+}
+
+const readConcurrency = 20
+
+/**
+ * Loads orders by id, sorted oldest first.
+ * @throws `invalid-request` for a malformed id or too many ids, `not-found`, `no-primary`
+ */
+export async function loadOrders(shop: AppContext, ids: readonly string[]): Promise<OrderRecord[]> {
+  if (ids.length > listLimitMax) throw invalidRequest(`select at most ${listLimitMax} orders at a time`)
+  const wanted = [...new Set(ids)].map((id) => check(orderIdSchema, id, 'form: pick'))
+  const found: OrderRecord[] = []
+  for (let at = 0; at < wanted.length; at += readConcurrency) {
+    const reads = wanted.slice(at, at + readConcurrency).map((id) => shop.node.orders.get(id))
+    found.push(...(await Promise.all(reads)).map(({ order }) => order))
+  }
+  return found.toSorted((one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt))
+}
+
+/** Renders the choice to put units back into stock. The hidden field tells an unchecked box from a form without one. */
+export function restockCheckbox({ restock }: FormValues): Html {
+  return html`<input type="hidden" name="restock" value="false" />
+    <label
+      ><input type="checkbox" name="restock" value="true" ${raw(restock === 'false' ? '' : 'checked')} />
+      Restock items</label
+    >`
+}
+
+/** Returns the revision at which a form was rendered. @throws `invalid-request` */
+export function readRevision(shop: AppContext, { revision = '' }: FormValues): number {
+  if (!/^\d{1,15}$/.test(revision)) throw invalidRequest('form: revision: not a number')
+  return parseRevision(shop, Number(revision))!
+}
+
+/** Tells staff that a form was rendered before the order's latest change. */
+export const staleMessage = 'This order has changed since you opened the page. Check it, and try again.'
+
+/** Returns a message that explains why an order change failed. Rethrows anything but a SoukError. */
+export function describeOrderError(error: unknown): string {
+  if (!isSoukError(error)) throw error
+  if (error.code === 'precondition-failed') return staleMessage
+  const { status, errors } = error.data as { status?: OrderStatus; errors?: FieldError[] }
+  if (errors?.[0]?.path === 'ignoreHolds')
+    return 'The order is on hold. To ship it anyway, open it and confirm that.'
+  const isTooLate = status !== undefined && error.message.startsWith(`an order that is ${status}`)
+  return isTooLate ? `The order’s status has changed to “${statusLabels[status]}”.` : describeError(error)
+}
+
+/** Why a form was not saved: a message for the page, or errors at its fields. */
+export type Failure = { readonly status: number; readonly message: string | null; readonly errors: Errors }
+
+/** Explains why an order change failed, at the field if one is at fault. Rethrows anything but a SoukError. */
+export function describeFailure({ i18n, node }: AppContext, error: unknown): Failure {
+  if (!isSoukError(error)) throw error
+  const { errors: [{ path } = { path: '' }] = [], max } = error.data as {
+    errors?: FieldError[]
+    max?: number
+  }
+  const status = 409
+  if (path === 'amount' && max !== undefined)
+    return {
+      status,
+      message: null,
+      errors: { amount: `Enter at most ${i18n.money(max, node.catalog.currency().code)}.` },
+    }
+  const message = describeOrderError(error)
+  return path === 'reference'
+    ? { status, message: null, errors: { reference: message } }
+    : { status, message, errors: {} }
+}

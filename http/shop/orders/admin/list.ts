@@ -1,0 +1,216 @@
+/** The admin order list, with filters and bulk actions for shipping, printing, canceling and deleting. */
+
+import { randomUUID } from 'node:crypto'
+import { getCookie } from 'hono/cookie'
+import { html } from 'hono/html'
+import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderPage, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import { adminOrdersQuery } from '../../../core/routes/request-schemas.ts'
+import { staleHeaders } from '../../../core/routes/serializers.ts'
+import {
+  notice,
+  relativeTime,
+  searchInput,
+  selectAllCheckbox,
+  tabs,
+} from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, select, table } from '../../../core/ui/components.ts'
+import { formatEmail } from '../../../core/ui/email.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { exportOrders } from '../export.ts'
+import { toOrderQuery } from '../order-query.ts'
+import { orderExportQuery } from '../report-queries.ts'
+import {
+  statusBadge,
+  formatCustomer,
+  itemsHtml,
+  orderLink,
+  paymentLabels,
+  shipmentHtml,
+} from './components.ts'
+import { noImplicitSubmit, shipmentCheckbox } from './ship.ts'
+
+/** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
+const filterCookie = 'souk_admin_orders'
+const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
+const pageLength = 50
+
+function listTabs({ payments }: AppContext): readonly (readonly [string, FormValues])[] {
+  return [
+    ['To ship', { open: 'to-ship' }],
+    ...(payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
+    ['On hold', { open: 'on-hold' }],
+    ['Shipped', { status: 'shipped' }],
+    ['Canceled', { status: 'cancelled' }],
+    ['Refund due', { payment: 'refund-due' }],
+    ['Refunded', { status: 'refunded' }],
+    ['Rejected', { status: 'refused' }],
+    ['All', {}],
+  ]
+}
+
+/** The query parameters that the order list's tabs set. */
+const tabParams = ['status', 'payment', 'open'] as const
+
+/**
+ * Returns the order list's URL for a filter. It always includes `status`, even if empty (all orders), because a URL without
+ * a query restores the last filter.
+ */
+function listHref(filter: FormValues, change: FormValues = {}): string {
+  const { status = '', ...rest } = { ...filter, ...change }
+  const others = Object.entries(rest).filter(([, value]) => value !== '')
+  return `/admin/orders?${new URLSearchParams([['status', status], ...others]).toString()}`
+}
+
+function filterForm(filter: FormValues): Html {
+  const date = (name: string, label: string): Html =>
+    html`<label>${label} <input type="date" name="${name}" value="${filter[name] ?? ''}" /></label>`
+  const sorts = [
+    ['newest', 'Newest first'],
+    ['oldest', 'Oldest first'],
+  ] as const
+  const payments = [['', 'Any payment'] as const, ...Object.entries(paymentLabels)]
+  const { status = '', payment, open, user } = filter
+  return html`<form class="filters" method="get" action="/admin/orders" aria-label="Find orders">
+    <input type="hidden" name="status" value="${status}" />${hidden({ open, user })}
+    ${searchInput(filter['q'], { placeholder: 'Name, email, number or product' })} ${date('from', 'From')}
+    ${date('to', 'Before')} ${select('payment', 'Payment', payments, payment)}
+    ${select('sort', 'Sort by', sorts, filter['sort'])}
+    <button class="secondary">Search</button>
+  </form>`
+}
+
+/** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
+function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
+  const deadline = getDeadline(order)
+  return deadline === null ? '' : html`<small>Expires ${branding.english.time(deadline)}</small>`
+}
+
+function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
+  const { contact, total, currency, createdAt } = order
+  return [
+    shipmentCheckbox(shop, order),
+    html`${orderLink(order)}<small>${relativeTime(shop, createdAt)}</small>`,
+    html`${formatCustomer(order)}<small
+        >${contact?.name === undefined ? '' : formatEmail(contact.email ?? '')}</small
+      >`,
+    itemsHtml(order),
+    html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
+    order.lines.length === 0 ? '' : shop.i18n.money(total, currency),
+  ]
+}
+
+const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
+  <button class="secondary" formaction="/admin/orders/parcels">Ship with tracking numbers…</button>`
+
+const printButton = (sheet: string, label: string): Html =>
+  html`<button
+    class="secondary outline"
+    name="sheet"
+    value="${sheet}"
+    formaction="/admin/orders/print"
+    formtarget="_blank"
+  >
+    ${label}
+  </button>`
+
+const endButton = (action: string, label: string): Html =>
+  html`<button class="secondary outline" formaction="/admin/orders/${action}">${label}</button>`
+
+/** Renders the order list's bulk actions. The ship buttons appear only on tabs that can list shippable orders. */
+const actions = ({ status = '', payment }: FormValues): Html =>
+  html`<div class="actions" role="toolbar" aria-label="Bulk actions">
+    <span class="count" role="status"></span>
+    ${payment !== 'refund-due' && payment !== 'refunded' && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
+    ${printButton('slip', 'Packing slips')} ${printButton('invoice', 'Invoices')}
+    ${['', 'placed', 'paid'].includes(status) && payment !== 'refund-due' ? endButton('cancel', 'Cancel…') : ''}
+    ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? endButton('delete', 'Delete as spam…') : ''}
+  </div>`
+
+function emptyText({ payments }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
+  if (next !== null) return 'No orders found so far. The next page searches further.'
+  const { open, sort: _sort, ...others } = filter
+  if (open !== 'to-ship' || !payments.mayAwaitPayment() || Object.keys(others).length > 0)
+    return 'No orders found.'
+  return html`Nothing to ship.
+    <a href="${listHref(filter, { open: 'awaiting-payment' })}">View orders that await payment</a>`
+}
+
+function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
+  if (found.items.length === 0) return html`<p class="empty-state">${emptyText(shop, found, filter)}</p>`
+  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
+  const rows = found.items.map((order) => orderRow(shop, order))
+  return html`<form method="post" class="selectable" action="/admin/orders/ship">
+    ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
+    ${table('list orders amounts', heads, rows)}
+  </form>`
+}
+
+/** Renders the success notice after the redirect from a bulk action. */
+function doneNotice([done, count]: [string, string | undefined]): Html | '' {
+  if (count === undefined || !/^\d{1,3}$/.test(count)) return ''
+  return html`<p class="notice done" role="status">${formatCount(Number(count), 'order')} ${done}.</p>`
+}
+
+/** Parses the filter cookie. Defaults to the orders to ship; an invalid filter is dropped. */
+function restoreFilter(text: string | undefined): FormValues {
+  const given = Object.fromEntries(new URLSearchParams(text ?? 'open=to-ship&sort=oldest'))
+  const known = Object.entries(given).filter(([name, value]) => filterNames.includes(name) && value !== '')
+  const isValid = adminOrdersQuery.safeParse(Object.fromEntries(known)).success
+  return isValid ? Object.fromEntries(known) : {}
+}
+
+async function ordersView({ shop, context }: AdminVisit): Promise<View | Response> {
+  if (Object.keys(context.req.query()).length === 0)
+    return seeOther(shop, listHref(restoreFilter(getCookie(context, filterCookie))))
+  const { shipped, canceled, deleted, ...given } = nonEmptyQuery(context)
+  const { local: _local, ...query } = checkQuery({ limit: String(pageLength), ...given }, adminOrdersQuery)
+  const found = await shop.node.orders.list(toOrderQuery(shop, query))
+  const filter = Object.fromEntries(filterNames.flatMap((name) => (given[name] ? [[name, given[name]]] : [])))
+  // Only one payment state has a tab. The others narrow down the current tab.
+  const tabFilter: Partial<FormValues> =
+    filter['payment'] === 'refund-due' ? filter : { ...filter, payment: undefined }
+  const links = listTabs(shop).map(([text, list]) => ({
+    href: listHref(filter, { status: '', payment: '', open: '', ...list }),
+    text,
+    isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),
+  }))
+  const exportHref = (format: string, decimalMark?: string): string =>
+    `/admin/orders/export${toQueryString({ ...filter, format, decimalMark })}`
+  const { user } = filter
+  const body = html`<header class="page-head">
+      <h1>Orders</h1>
+      <p>
+        Export <a href="${exportHref('csv')}">CSV</a>,
+        <a href="${exportHref('csv', 'comma')}">CSV with decimal commas</a> or
+        <a href="${exportHref('jsonl')}">JSON Lines</a>
+      </p>
+    </header>
+    ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
+    ${tabs('Status', links)} ${filterForm(filter)}
+    ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
+    ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
+  const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
+  return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
+}
+
+/** Renders a warning if the orders were read without a quorum and may be stale. */
+export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
+  const text = 'The cluster has no reachable primary right now, so this information may be out of date.'
+  return stale ? notice(text) : ''
+}
+
+/** The admin order list and its export. */
+export const orderListPages = [
+  adminPage('orders:read').get('/admin/orders', ordersView),
+  adminPage('orders:read').get('/admin/orders/export', ({ shop, context }) =>
+    exportOrders(shop, context, checkQuery(nonEmptyQuery(context), orderExportQuery)),
+  ),
+]

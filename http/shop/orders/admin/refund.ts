@@ -1,0 +1,295 @@
+/** The page that takes items off an order, and refunds what the shop then owes. */
+
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { getExpectedLedger, getQuote, getRemainder } from '../../../../node/shop/orders/ledger.ts'
+import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
+import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { computeCommandId, pathOrder } from '../../../core/routes/input.ts'
+import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { formatRevision } from '../../../core/routes/versions.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { alert, hidden, table } from '../../../core/ui/components.ts'
+import {
+  field,
+  hasErrors,
+  type Errors,
+  type FormState,
+  type FormValues,
+} from '../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import {
+  countRefundable,
+  isStripeRefund,
+  loadStripeRecord,
+  toRefundReference,
+} from '../../payments/admin/order-stripe.ts'
+import { amountRow } from '../../quotes/totals.ts'
+import {
+  describeFailure,
+  formatOrderNumber,
+  orderHref,
+  readRevision,
+  restockCheckbox,
+  staleMessage,
+  type Failure,
+} from './components.ts'
+import { amountField, referenceField } from './payment.ts'
+import { createRefundValues, isCreditable, readRefundDraft, type RefundDraft } from './refund-draft.ts'
+
+/** The revision of an order that has just been placed. */
+const placedRevision = 2
+
+const refundHref = ({ id }: OrderRecord): string => `${orderHref(id)}/refund`
+
+/** Returns the page's name. An order that is not fully paid is credited first. */
+function nameAction(order: OrderRecord): string {
+  const { paid, refunded, balance } = getExpectedLedger(order)
+  return paid > refunded && balance <= 0 ? 'Refund' : 'Return or credit'
+}
+
+/** Renders the link to the refund page, if anything is left to refund or credit. */
+export function refundLink(order: OrderRecord): Html | '' {
+  if (!isCreditable(order)) return ''
+  return html`<a role="button" class="secondary outline needs-write" href="${refundHref(order)}"
+    >${nameAction(order)}</a
+  >`
+}
+
+function quantityInput({ typed, errors = {} }: FormState, line: number, title: string, left: number): Html {
+  if (left === 0) return html`<small>Returned</small>`
+  const name = `quantity-${line}`
+  const error = errors[name]
+  return html`<span class="units">
+      <input
+        type="number"
+        name="${name}"
+        value="${typed[name] ?? ''}"
+        min="0"
+        max="${left}"
+        aria-label="Quantity of ${title}"
+        ${error === undefined ? '' : html`aria-invalid="true" aria-describedby="${name}-error"`}
+      />
+      of ${left}
+    </span>
+    ${error === undefined ? '' : html`<small id="${name}-error" class="error">${error}</small>`}`
+}
+
+function feeField(state: FormState, order: OrderRecord): Html | '' {
+  if (order.status !== 'shipped') return ''
+  return field(state, {
+    name: 'fee',
+    label: `Restocking fee (${order.currency})`,
+    lengthMax: 24,
+    inputMode: 'decimal',
+    isOptional: true,
+    hint: `The part of the items’ value that you keep, ${getQuote(order).pricesIncludeTax ? 'including' : 'before'} tax.`,
+  })
+}
+
+function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
+  const { quantities, hasShipping } = getRemainder(order)
+  const quote = getQuote(order)
+  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const rows = order.lines.map(({ title, sku, unitPrice }, line) => [
+    html`${title}<small
+        >${[sku, money(unitPrice), quote.lines[line]!.discount > 0 && 'discounted'].filter(Boolean).join(' · ')}</small
+      >`,
+    quantityInput(state, line, title, quantities[line]!),
+  ])
+  const price = sum(quote.shipping.map(({ amount }) => amount))
+  const shipping = html`<label>
+    <input
+      type="checkbox"
+      name="shipping"
+      value="true"
+      ${raw(state.typed['shipping'] === 'true' ? 'checked' : '')}
+    />
+    Include shipping (${money(price)})
+  </label>`
+  return html`<section class="box">
+      <h2>
+        Items <small><a href="${refundHref(order)}?all=true">Select all</a></small>
+      </h2>
+      ${table('list amounts returns', ['Item', 'Quantity'], rows)} ${restockCheckbox(state.typed)}
+      ${hasShipping && price > 0 ? shipping : ''}
+    </section>
+    <section class="box">
+      ${feeField(state, order)}
+      ${amountField(state, order, 'Additional amount', 'Money without a return, such as goodwill. It includes tax.')}
+    </section>`
+}
+
+/** Renders the choice not to use Stripe, if it can refund anything. */
+function manualField(order: OrderRecord, { manual }: FormValues, refundable: number): Html | '' {
+  if (!isPaidAtStripe(order)) return ''
+  if (refundable === 0) return html`${hidden({ manual: 'true' })}`
+  return html`<section class="box">
+    <label>
+      <input type="checkbox" name="manual" value="true" ${raw(manual === 'true' ? 'checked' : '')} />
+      I’ve sent the money another way. Don’t refund it through Stripe.
+    </label>
+  </section>`
+}
+
+function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [string, number][] {
+  const items = sum(goods.lines.map(({ amount }) => amount))
+  const shipping = goods.shipping ?? 0
+  const fee = goods.fee ?? 0
+  const tax = getQuote(order).pricesIncludeTax ? 0 : sum(goods.taxes.map((taxLine) => taxLine.tax))
+  const balance = refund > 0 ? getExpectedLedger(order).balance : 0
+  const rows: [string, number][] = [
+    ['Items', items],
+    ['Shipping', shipping],
+    ['Restocking fee', -fee],
+    ['Tax', tax],
+    ['Credited earlier', goods.total - items - shipping + fee - tax],
+    ['Additional amount', extra],
+    [balance > 0 ? 'Not paid' : 'Already due', -balance],
+  ]
+  return rows.filter(([, amount], index) => amount !== 0 || index === 0)
+}
+
+/** Identifies the change that a summary shows, so that only that change is confirmed. */
+function describeDraft({ change }: RefundDraft, isAtStripe: boolean): string {
+  return change === null
+    ? ''
+    : computeCommandId('draft', [
+        change.to,
+        change.lines,
+        change.shipping,
+        change.amount,
+        change.fee,
+        isAtStripe,
+      ])
+}
+
+function summaryHtml(
+  { i18n }: AppContext,
+  order: OrderRecord,
+  draft: RefundDraft,
+  state: FormState,
+  refundable: number,
+): Html {
+  const { change, goods, extra, refund, errors } = draft
+  // Enter presses the first button, which must not be the one that confirms.
+  const update = html`<button class="secondary outline" formnovalidate>Update summary</button>`
+  if (hasErrors(errors) || change === null)
+    return html`<p role="status">
+        ${Object.values(errors)[0] ?? 'Select items or shipping, or enter an amount.'}
+      </p>
+      ${update}`
+  const money = (amount: number): string =>
+    `${amount < 0 ? '−' : ''}${i18n.money(Math.abs(amount), order.currency)}`
+  const [action, total] = refund > 0 ? ['Refund', refund] : ['Credit', goods.total + extra]
+  const balance = getExpectedLedger(order).balance - total
+  const outcome =
+    balance < 0 ? `A refund of ${money(-balance)} is then due.` : `The customer then owes ${money(balance)}.`
+  const isAtStripe = refundable > 0 && isStripeRefund(order, state.typed)
+  const rest = `Send the other ${money(refund - refundable)} yourself, and then record it on the order.`
+  const method = isAtStripe
+    ? html`<p>
+        Stripe returns ${money(Math.min(refund, refundable))} to the original payment method. This can’t be
+        undone. ${refund > refundable ? rest : ''}
+      </p>`
+    : referenceField(state, 'refunded')
+  return html`<dl class="totals">
+      ${listRows(order, draft).map(([label, amount]) => amountRow(label, money(amount)))}
+    </dl>
+    <p class="total" role="status">${action} total <strong>${money(total)}</strong></p>
+    ${refund > 0 ? method : html`<p>No money is sent back. ${outcome}</p>`} ${update}
+    <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
+      ${refund > 0 && !isAtStripe ? 'Record refund of' : action} ${money(total)}
+    </button>`
+}
+
+async function refundView(
+  shop: AppContext,
+  order: OrderRecord,
+  typed: FormValues,
+  failure: Partial<Failure> = {},
+): Promise<View> {
+  const refundable = countRefundable(await loadStripeRecord(shop, order))
+  const draft = readRefundDraft(shop, order, typed)
+  const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: '(optional)' }
+  const title = nameAction(order)
+  const body = html`${breadcrumb(orderHref(order.id), `Order ${formatOrderNumber(order)}`)}
+    <h1>${title}</h1>
+    ${alert(failure.message ?? null)}
+    <form class="refund" method="post" action="${refundHref(order)}" autocomplete="off">
+      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order) })}
+      <div class="columns">
+        <div
+          hx-post="${refundHref(order)}"
+          hx-trigger="input delay:200ms"
+          hx-sync="this:replace"
+          hx-target="#summary"
+          hx-select="#summary"
+          hx-swap="outerMorph"
+        >
+          ${choicesHtml(shop, order, state)} ${manualField(order, typed, refundable)}
+        </div>
+        <section id="summary" class="box">
+          <h2>Summary</h2>
+          ${summaryHtml(shop, order, draft, state, refundable)}
+        </section>
+      </div>
+    </form>`
+  return { title, body, status: failure.status ?? 200 }
+}
+
+function checkReference({ refund }: RefundDraft, reference: string): Errors {
+  if (refund === 0 || (reference !== '' && reference.length <= referenceLengthMax)) return {}
+  return { reference: `Enter the refund’s reference, in at most ${referenceLengthMax} characters.` }
+}
+
+async function submit({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+  const { orders, stripe } = shop.node
+  const id = pathOrder(context)
+  const typed = await readForm(context)
+  const revision = readRevision(shop, typed)
+  const { order } = await orders.get(id)
+  if (order.number === null) return seeOther(shop, orderHref(id))
+  if (typed['confirm'] === undefined)
+    return refundView(shop, order, typed, revision === order.history.length ? {} : { message: staleMessage })
+  // A second submission must compute the same change as the first, although that has changed the order.
+  const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
+  const isAtStripe = isStripeRefund(order, typed)
+  if (
+    draft.change === null ||
+    hasErrors(draft.errors) ||
+    typed['confirm'] !== describeDraft(draft, isAtStripe)
+  )
+    return refundView(shop, order, typed, {
+      status: 400,
+      message: 'Your selection has changed. Check it, and confirm again.',
+    })
+  const reference = isAtStripe ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
+  const errors = checkReference(draft, reference)
+  if (hasErrors(errors)) return refundView(shop, order, typed, { status: 400, errors })
+  const change = { ...draft.change, ...(draft.refund > 0 ? { reference } : {}), revision, by: staff.name }
+  try {
+    const command = computeCommandId('refund', [typed['key'], id, change])
+    await (draft.refund > 0
+      ? stripe.refund(id, change, !isAtStripe, command)
+      : orders.change(id, change, command))
+    if (isAtStripe) await stripe.awaitRefunds(id)
+    return seeOther(shop, orderHref(id))
+  } catch (error) {
+    return refundView(shop, (await orders.get(id)).order, typed, describeFailure(shop, error))
+  }
+}
+
+/** The refund page of an order. */
+export const refundPages = [
+  adminPage('orders:write').get('/admin/orders/:id/refund', async ({ shop, context }) => {
+    const { order } = await shop.node.orders.get(pathOrder(context))
+    if (!isCreditable(order)) return seeOther(shop, orderHref(order.id))
+    return refundView(shop, order, createRefundValues(order, context.req.query('all') === 'true'))
+  }),
+  adminPage('orders:write').post('/admin/orders/:id/refund', submit),
+]

@@ -1,0 +1,165 @@
+/** The review after a restore or recovery: the orders that await release, and the payments whose order is gone. */
+
+import { html } from 'hono/html'
+import type { Release } from '../../../../node/shop/orders/order-change.ts'
+import { reviewCountMax, type OrderPage, type Review } from '../../../../node/shop/orders/order.ts'
+import type { UnmatchedPayment } from '../../../../node/shop/payments/payment.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { check, checkQuery, pathOrder } from '../../../core/routes/input.ts'
+import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { adminOrdersQuery } from '../../../core/routes/request-schemas.ts'
+import {
+  breadcrumb,
+  relativeTime,
+  rowCheckbox,
+  selectAllCheckbox,
+  selectedIds,
+} from '../../../core/ui/admin-components.ts'
+import { nextPageLink, table } from '../../../core/ui/components.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { pathPayment } from '../../payments/api/stripe.ts'
+import {
+  formatCustomer,
+  formatOrderNumber,
+  itemsHtml,
+  orderHref,
+  orderLink,
+  statusBadge,
+} from './components.ts'
+import { releaseCheckboxes, reviewPath } from './holds.ts'
+import { emptySelectionView, noImplicitSubmit } from './ship.ts'
+
+const pageLength = 50
+
+function formatOrders({ orders }: Review): string {
+  return `${orders === reviewCountMax ? 'At least ' : ''}${formatCount(orders, 'order')}`
+}
+
+/** Renders the dashboard's notice while a review is open. */
+export function reviewNotice(review: Review | null): Html | '' {
+  if (review?.isOpen !== true) return ''
+  const waiting = `${formatOrders(review)} from before then ${review.orders === 1 ? 'awaits' : 'await'} review.`
+  return html`<p class="notice warning">
+    This shop was restored or recovered. ${review.orders === 0 ? '' : waiting}
+    <a href="${reviewPath}">${review.orders === 0 ? 'Finish the review' : 'Review orders'}</a>
+  </p>`
+}
+
+function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
+  if (items.length === 0) return html`<p class="empty-state">No orders await review.</p>`
+  const rows = items.map((order) => [
+    rowCheckbox(order.id, formatOrderNumber(order)),
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+    statusBadge(shop, order),
+    shop.i18n.money(order.total, order.currency),
+  ])
+  return html`${table('list orders amounts', [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total'], rows)}
+  ${nextPageLink(reviewPath, {}, next)}`
+}
+
+function reviewForm(shop: AppContext, review: Review, page: OrderPage): Html {
+  const isEmpty = review.orders === 0
+  return html`<p>
+      The shop has lost what happened between its backup and the restore. Until you release an older order, it
+      does not expire or ship, and gets no email, invoice or refund.
+    </p>
+    <ol>
+      <li>
+        Compare each order with your bank statements and your carrier’s list. Payments and refunds at Stripe
+        appear by themselves within minutes.
+      </li>
+      <li>
+        Open it, and record what it lacks. Do the same for returns and payments of
+        <a href="/admin/orders?status=shipped">orders that had shipped</a>.
+      </li>
+      <li>
+        Look in your mailbox for the copies of lost orders and withdrawals. Their customers may have paid by
+        transfer, or expect a refund.
+      </li>
+      <li>
+        Repeat your own lost changes. <strong>API keys that you revoked since the backup work again</strong>,
+        and bank details, webhooks, prices, discount codes and stock are as they were then.
+      </li>
+      <li>Release the orders. Finish the review when nothing is left to record.</li>
+    </ol>
+    <form method="post" class="selectable" action="${reviewPath}">
+      ${noImplicitSubmit} ${ordersHtml(shop, page)}
+      <div class="needs-write">
+        ${isEmpty ? '' : releaseCheckboxes}
+        <div class="toolbar">
+          ${isEmpty ? '' : html`<button>Release selected</button> <span class="count" role="status"></span>`}
+          <button class="secondary" name="finish" value="true">
+            ${isEmpty ? 'Finish the review' : `Release all (${formatOrders(review)}) and finish`}
+          </button>
+        </div>
+      </div>
+    </form>`
+}
+
+function paymentsHtml({ i18n, node }: AppContext, payments: readonly UnmatchedPayment[]): Html | '' {
+  if (payments.length === 0) return ''
+  const mode = node.stripe.isTestMode() ? 'test/' : ''
+  const rows = payments.map(({ payment, amount }) => [
+    html`<a href="https://dashboard.stripe.com/${mode}payments/${payment}" rel="noreferrer">${payment}</a>`,
+    i18n.money(amount, node.catalog.currency().code),
+    html`<form method="post" action="${reviewPath}/payments/${payment}" class="needs-write">
+      <button class="secondary outline" aria-label="Mark as settled: ${payment}">Mark as settled</button>
+    </form>`,
+  ])
+  return html`<h2 id="payments">Payments without an order</h2>
+    <p>
+      Stripe has each order’s number and email address, and your copy of the order by email has its items and
+      address. Refund the payment in Stripe or send the goods, unless you have already, and then mark it as
+      settled.
+    </p>
+    ${table('list', ['Payment', 'Amount', 'Action'], rows)}`
+}
+
+async function reviewView({ shop, context }: AdminVisit): Promise<View> {
+  const { cursor } = checkQuery(nonEmptyQuery(context), adminOrdersQuery.pick({ cursor: true }))
+  const [review, page, { backlog }] = await Promise.all([
+    shop.node.review.get(),
+    shop.node.orders.list({ review: true, oldest: true, limit: pageLength, cursor }),
+    shop.node.stripe.status(),
+  ])
+  const title = 'Review after a restore'
+  const body = html`${breadcrumb('/admin/orders', 'Orders')}
+    <h1>${title}</h1>
+    ${review.isOpen ? reviewForm(shop, review, page) : html`<p class="empty-state">No review is open.</p>`}
+    ${paymentsHtml(shop, backlog?.unmatchedPayments ?? [])}`
+  return { title, body }
+}
+
+function readRelease(form: FormValues): Release {
+  return { issueDocuments: form['issueDocuments'] === 'true', notify: form['notify'] === 'true' }
+}
+
+/** The page of the review, and the forms that release orders and settle payments. */
+export const reviewPages = [
+  adminPage('orders:read').get(reviewPath, reviewView),
+  adminPage('orders:write').post(reviewPath, async ({ shop, context }) => {
+    const form = await readForm(context)
+    const ids = check(orderIdSchema.array().max(pageLength), selectedIds(form), 'selection')
+    if (form['finish'] !== 'true' && ids.length === 0) return emptySelectionView(form, reviewPath)
+    const { review } = shop.node
+    await (form['finish'] === 'true'
+      ? review.finish(readRelease(form))
+      : review.release(ids, readRelease(form)))
+    return seeOther(shop, reviewPath)
+  }),
+  adminPage('orders:write').post(`${reviewPath}/payments/:payment`, async ({ shop, context, staff }) => {
+    await shop.node.stripe.settleUnmatched(pathPayment(context), staff.name)
+    return seeOther(shop, reviewPath)
+  }),
+  adminPage('orders:write').post('/admin/orders/:id/release', async ({ shop, context }) => {
+    const id = pathOrder(context)
+    await shop.node.review.release([id], readRelease(await readForm(context)))
+    return seeOther(shop, orderHref(id))
+  }),
+]

@@ -1,0 +1,182 @@
+import { z } from '@hono/zod-openapi'
+import type { NodeApi } from '../../../../node/api.ts'
+import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import {
+  orderStatusSchema,
+  orderStepSchema,
+  referenceLengthMax,
+  type OrderRecord,
+  type OrderStep,
+} from '../../../../node/shop/orders/order.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { administrator } from '../../../core/routes/endpoint.ts'
+import { invalidRequest, pathId, pathOrder } from '../../../core/routes/input.ts'
+import { adminOrdersQuery, shipmentFields, changeHeaders } from '../../../core/routes/request-schemas.ts'
+import {
+  cartResponse,
+  orderResponse,
+  orderReadResponse,
+  orderListResponse,
+  staleHeader,
+} from '../../../core/routes/response-schemas.ts'
+import {
+  serializeCart,
+  serializeOrder,
+  toOrderResponse,
+  orderHeaders,
+  toOrderPageResponse,
+} from '../../../core/routes/serializers.ts'
+import { readIfMatch, parseRevision } from '../../../core/routes/versions.ts'
+import { exportOrders } from '../export.ts'
+import { toOrderQuery } from '../order-query.ts'
+import { orderExportQuery } from '../report-queries.ts'
+
+/** What the endpoints that change an order have in common. */
+export const orderChangeSpec = {
+  headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
+    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
+  }),
+  responses: { 200: orderResponse },
+  problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
+} as const
+
+/** Responds with an order after a change. */
+export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 200): Response {
+  const serialized = serializeOrder(order, shop.node.catalog.currency())
+  return shop.responses.json(serialized, status, orderHeaders(shop, order))
+}
+
+/** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
+const orderStatusBody = z
+  .strictObject({
+    status: orderStatusSchema,
+    reference: z
+      .string()
+      .trim()
+      .min(1)
+      .max(referenceLengthMax)
+      .optional()
+      .describe(
+        'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. For other amounts than the whole, use `payments` and `refunds`',
+      ),
+    shipment: shipmentFields.optional().describe('With `shipped`, also to correct a shipped order'),
+    ignoreHolds: z.boolean().optional().describe('With `shipped`: record it although the order has `holds`'),
+  })
+  .refine(({ status, shipment }) => shipment === undefined || status === 'shipped', {
+    path: ['shipment'],
+    message: 'only with the status shipped',
+  })
+  .openapi('OrderStatus')
+type Body = z.output<typeof orderStatusBody>
+
+/**
+ * Converts a request body to an order change.
+ * @throws `invalid-request` for a payment or refund without a reference, which is needed to detect a retry
+ */
+function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds }: Body): OrderChange {
+  if (reference === undefined && (to === 'paid' || to === 'refunded'))
+    throw invalidRequest(`${to} needs the reference of the payment or refund`, [
+      { path: 'reference', message: 'missing' },
+    ])
+  return { to, ...omitUndefined({ reference, ignoreHolds, shipment: shipment && omitUndefined(shipment) }) }
+}
+
+/**
+ * Returns the order's current revision if the request corrects the shipment of an already shipped order, so that the client
+ * can omit If-Match. Otherwise returns undefined.
+ */
+async function implicitRevision(
+  orders: NodeApi['orders'],
+  id: OrderId,
+  { status, shipment }: Body,
+): Promise<number | undefined> {
+  if (status !== 'shipped' || shipment === undefined) return undefined
+  const { order } = await orders.get(id)
+  return order.status === 'shipped' ? order.history.length : undefined
+}
+
+/** The admin endpoints for the orders and shopping carts of all users. */
+export const adminOrderRoutes = [
+  administrator('orders:read').get('/api/admin/orders', {
+    summary: 'List the orders of all users. With `local=true`, read this node’s replica',
+    query: adminOrdersQuery,
+    responses: { 200: orderListResponse },
+    responseHeaders: staleHeader,
+    problems: ['no-primary'],
+    handler: async ({ shop, query: { local, ...query } }) => {
+      const { orders } = shop.node
+      const wanted = toOrderQuery(shop, query)
+      // With `local=true` the client asked for this node's possibly outdated copy, so the response is not marked as stale.
+      const page =
+        local === true ? { ...(await orders.listLocal(wanted)), stale: false } : await orders.list(wanted)
+      return toOrderPageResponse(shop, page, serializeOrder)
+    },
+  }),
+  // This route must precede `/api/admin/orders/{id}`, which would otherwise treat `export` as an order id.
+  administrator('orders:read').get('/api/admin/orders/export', {
+    summary: 'Export orders as CSV (one row per order line) or JSON Lines, newest first',
+    query: orderExportQuery,
+    responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
+    responseHeaders: staleHeader,
+    problems: ['no-primary'],
+    handler: ({ shop, context, query }) => exportOrders(shop, context, query),
+  }),
+  administrator('orders:read').get('/api/admin/orders/{id}', {
+    summary: 'Get an order. Its ETag is its revision',
+    responses: { 200: orderReadResponse },
+    responseHeaders: staleHeader,
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context }) =>
+      toOrderResponse(shop, await shop.node.orders.get(pathOrder(context)), serializeOrder),
+  }),
+  administrator('orders:write').patch('/api/admin/orders/{id}', {
+    ...orderChangeSpec,
+    summary: 'Mark an order as paid, shipped, canceled or refunded, or correct its tracking number',
+    body: orderStatusBody,
+    handler: async ({ shop, context, staff, body }) => {
+      const { orders } = shop.node
+      const id = pathOrder(context)
+      const step = orderStepSchema.safeParse(body.status)
+      if (!step.success) {
+        const { status } = (await orders.get(id)).order
+        throw new SoukError('conflict', `an order that is ${status} can't become ${body.status}`, { status })
+      }
+      const matched = parseRevision(shop, readIfMatch(context))
+      const change = {
+        ...toOrderChange(step.data, body),
+        by: staff.name,
+        ...omitUndefined({ revision: matched ?? (await implicitRevision(orders, id, body)) }),
+      }
+      const order = await (change.to === 'refunded'
+        ? shop.node.stripe.refund(id, change, false)
+        : orders.change(id, change))
+      return respondWithOrder(shop, order)
+    },
+  }),
+  administrator('orders:write').delete('/api/admin/orders/{id}', {
+    summary:
+      'Delete an order as spam: cancel it without an email, erase its contact, and take it off all lists',
+    responses: { 204: 'Deleted' },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop, context, staff }) => {
+      await shop.node.orders.delete(pathOrder(context), staff.name)
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('orders:read').get('/api/admin/carts/{user}', {
+    summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
+    query: adminOrdersQuery.pick({ local: true }),
+    responses: { 200: cartResponse },
+    problems: ['not-found', 'no-home'],
+    handler: async ({ shop, context, query }) => {
+      const user = pathId(context, 'user', parseUserId, 'user')
+      const { carts } = shop.node
+      const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
+      if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
+      return shop.responses.json(serializeCart(shop, cart))
+    },
+  }),
+]

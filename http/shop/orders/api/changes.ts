@@ -1,0 +1,200 @@
+/** The admin endpoints for an order's payments, refunds, credits, cancellation and contact. */
+
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
+import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
+import { transitionBody, type OrderChange } from '../../../../node/shop/orders/order-change.ts'
+import { referenceLengthMax } from '../../../../node/shop/orders/order.ts'
+import { planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
+import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { toAmount } from '../../../core/routes/amounts.ts'
+import { administrator } from '../../../core/routes/endpoint.ts'
+import { invalidField, pathOrder } from '../../../core/routes/input.ts'
+import { orderBody, priceBody } from '../../../core/routes/request-schemas.ts'
+import { creditResponse, moneyResponse, orderResponse } from '../../../core/routes/response-schemas.ts'
+import { orderHeaders, serializeCredit, serializeMoney } from '../../../core/routes/serializers.ts'
+import { parseRevision, readIfMatch } from '../../../core/routes/versions.ts'
+import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
+import { orderChangeSpec, respondWithOrder } from './admin.ts'
+
+// An order may cost more than the highest price.
+const amountField = priceBody.extend({ amount: z.int().min(1) })
+const referenceField = z.string().trim().min(1).max(referenceLengthMax)
+const restockField = z
+  .boolean()
+  .optional()
+  .describe('Whether the units go back into stock. By default they do unless the order has shipped')
+const lineField = z.strictObject({
+  ...transitionBody.shape.lines.unwrap().element.shape,
+  line: z.int().min(0).describe('An index into the order’s `lines`, from 0'),
+})
+const goodsFields = {
+  lines: z.array(lineField).max(orderLinesMax).optional().describe('The units to take off the order'),
+  shipping: z.boolean().optional().describe('Whether to take all of the shipping off the order'),
+  fee: amountField
+    .optional()
+    .describe(
+      'A restocking fee for a shipped order: the part of `lines` and `shipping` that the shop keeps. It includes tax only if prices do',
+    ),
+  restock: restockField,
+}
+
+const paymentBody = z
+  .strictObject({
+    reference: referenceField.describe(
+      'The id of the payment at the provider or bank. It makes retries idempotent',
+    ),
+    amount: amountField.describe('What arrived, even if it is less or more than is due'),
+  })
+  .openapi('NewPayment')
+const refundFields = {
+  reference: referenceField.describe(
+    'The id of the refund at the provider or bank, or your own id for a refund at Stripe. It makes retries idempotent',
+  ),
+  manual: z
+    .boolean()
+    .optional()
+    .describe(
+      'Only record money that you have sent back yourself, although the order was paid through Stripe',
+    ),
+  ...goodsFields,
+  amount: amountField
+    .optional()
+    .describe(
+      'All the money that went back, with tax. Default: what is due after `lines` and `shipping`. What exceeds that is credited as goodwill',
+    ),
+}
+const refundBody = z.strictObject(refundFields).openapi('NewRefund')
+const previewBody = z
+  .strictObject({ ...refundFields, reference: referenceField.optional() })
+  .openapi('RefundToPreview')
+const creditBody = z
+  .strictObject({
+    reference: referenceField.describe('Your id for this credit. It makes retries idempotent'),
+    ...goodsFields,
+    amount: amountField.optional().describe('Money to take off besides `lines` and `shipping`, with tax'),
+  })
+  .openapi('NewCredit')
+const cancelBody = z.strictObject({ restock: restockField }).openapi('Cancellation')
+
+const previewResponse = z
+  .object({
+    amount: moneyResponse.describe('The money to send back'),
+    credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
+    refundable: moneyResponse.describe('What was paid and not yet refunded'),
+  })
+  .openapi('RefundPreview')
+
+type Visit = {
+  readonly shop: AppContext
+  readonly context: Context
+  readonly staff: { readonly name: string }
+}
+
+/** @throws `invalid-request` for another currency, or for a body that names nothing */
+function toChange(shop: AppContext, to: OrderChange['to'], body: z.output<typeof previewBody>): OrderChange {
+  const { amount, fee, manual: _manual, ...rest } = body
+  if (amount === undefined && (body.lines ?? []).length === 0 && body.shipping !== true)
+    throw invalidField('amount', 'name an amount, lines or shipping')
+  const currency = shop.node.catalog.currency()
+  const amounts = {
+    amount: amount && toAmount(amount, 'amount', currency),
+    fee: fee && toAmount(fee, 'fee', currency),
+  }
+  return { to, ...omitUndefined({ ...rest, ...amounts }) }
+}
+
+function readAuthorship({ shop, context, staff }: Visit): Pick<OrderChange, 'by' | 'revision'> {
+  return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
+}
+
+async function commit(visit: Visit, change: OrderChange): Promise<Response> {
+  const { shop, context } = visit
+  const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(visit) })
+  return respondWithOrder(shop, order)
+}
+
+/** The endpoints that record money and corrections. Only a refund at Stripe moves money. */
+export const orderChangeRoutes = [
+  administrator('orders:write').post('/api/admin/orders/{id}/payments', {
+    ...orderChangeSpec,
+    summary: 'Record a payment of any amount',
+    body: paymentBody,
+    handler: (request) => commit(request, toChange(request.shop, 'paid', request.body)),
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/refunds', {
+    ...orderChangeSpec,
+    summary:
+      'Refund lines, shipping or an amount. A Stripe payment is refunded at Stripe (202); any other refund is recorded',
+    body: refundBody,
+    responses: { 200: orderResponse, 202: orderResponse },
+    handler: async (request) => {
+      const { shop, context, body } = request
+      const change = { ...toChange(shop, 'refunded', body), ...readAuthorship(request) }
+      const isManual = body.manual === true
+      const order = await shop.node.stripe.refund(pathOrder(context), change, isManual)
+      return respondWithOrder(shop, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
+    },
+  }),
+  administrator('orders:read').post('/api/admin/orders/{id}/refunds/preview', {
+    summary: 'Compute a refund without recording it. Send the ETag as If-Match of the refund',
+    body: previewBody,
+    responses: { 200: previewResponse },
+    problems: ['not-found', 'conflict', 'no-primary'],
+    handler: async ({ shop, context, body }) => {
+      const change = toChange(shop, 'refunded', { ...body, reference: '' })
+      const { order } = await shop.node.orders.get(pathOrder(context))
+      const plan = planTransition(change, order)
+      if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
+      const currency = shop.node.catalog.currency()
+      const { paid, refunded } = getExpectedLedger(order)
+      const preview = {
+        amount: serializeMoney(plan.amount ?? 0, currency),
+        credit: plan.credit === undefined ? null : serializeCredit(plan.credit, currency),
+        refundable: serializeMoney(paid - refunded, currency),
+      }
+      return shop.responses.json(preview, 200, orderHeaders(shop, order))
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/credits', {
+    ...orderChangeSpec,
+    summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
+    body: creditBody,
+    handler: (request) => commit(request, toChange(request.shop, 'credited', request.body)),
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/cancel', {
+    ...orderChangeSpec,
+    summary: 'Cancel an order that has not shipped. Canceling it again changes nothing',
+    body: cancelBody,
+    isBodyOptional: true,
+    handler: async (request) => {
+      try {
+        return await commit(request, { to: 'cancelled', ...omitUndefined(request.body) })
+      } catch (error) {
+        if (!isSoukError(error) || error.data['status'] !== 'cancelled') throw error
+        const { order } = await request.shop.node.orders.get(pathOrder(request.context))
+        return respondWithOrder(request.shop, order)
+      }
+    },
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/reopen', {
+    ...orderChangeSpec,
+    summary: 'Reopen an expired order, if its stock and its code are still there. A late payment then counts',
+    handler: (request) => commit(request, { to: 'reopened' }),
+  }),
+  administrator('orders:write').put('/api/admin/orders/{id}/contact', {
+    ...orderChangeSpec,
+    summary: 'Replace the recipient and address of an order. Its shipping and tax stay the same',
+    body: orderBody.shape.contact.unwrap(),
+    handler: async (request) => {
+      const { address: contact, errors } = readAddress(request.shop, request.body)
+      if (errors.length > 0) throw invalidAddress(errors)
+      const correction = { contact, ...readAuthorship(request) }
+      const order = await request.shop.node.orders.correctContact(pathOrder(request.context), correction)
+      return respondWithOrder(request.shop, order)
+    },
+  }),
+]

@@ -1,0 +1,271 @@
+/** The routes of the checkout. Its one form updates the total, applies a code, adjusts the cart or places the order. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { z } from 'zod'
+import type { Contact } from '../../../../crdt/order-details.ts'
+import { orderLinesMax, quantityMax } from '../../../../node/shop/carts/cart.ts'
+import { unpaidLimitSchema } from '../../../../node/shop/orders/order.ts'
+import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
+import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
+import { isGuest } from '../../../../node/util/ids.ts'
+import type { Shopper } from '../../../core/auth/auth.ts'
+import { check, parseJson } from '../../../core/routes/input.ts'
+import {
+  bestEffort,
+  loadProfile,
+  readForm,
+  seeOther,
+  visitors,
+  type Visit,
+} from '../../../core/routes/page.ts'
+import { keyField, orderBody } from '../../../core/routes/request-schemas.ts'
+import { hasErrors } from '../../../core/ui/forms/fields.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
+import { lastContact, savedAddresses } from '../../accounts/storefront/prefill.ts'
+import { addressToFormValues } from '../../addresses/address.ts'
+import { changeCart, quantityChange } from '../../carts/api.ts'
+import { itemCountCookie } from '../../carts/storefront/item-count.ts'
+import { wantsFragment } from '../../carts/storefront/pages.ts'
+import { isMethodRefusal } from '../../payments/api/store.ts'
+import { placeOrder, readShortages } from '../api/store.ts'
+import { findOrderByKey } from '../order-contact.ts'
+import { unpaidLimitText } from '../storefront/explanations.ts'
+import {
+  listOfferedCountries,
+  newAddress,
+  openInvalidAddress,
+  priceCheckout,
+  readNewCode,
+  validateContact,
+  type Checkout,
+  type Pricing,
+} from './state.ts'
+import { checkoutView } from './view.ts'
+
+const controlFields = z.object({
+  key: keyField,
+  hash: z.string(),
+  /** The button that was pressed. The order button has no value, and `enter` stands for the Enter key. */
+  step: z.enum(['update', 'apply', 'remove', 'enter']).optional(),
+  adjust: z.string().optional(),
+})
+const quantitiesSchema = z.array(z.tuple([variantIdSchema, z.int().min(0)])).max(orderLinesMax)
+
+/** Errors that are final for an idempotency key, so the next attempt needs a new key. */
+const finalErrors: ErrorMessages = {
+  'price-changed': 'checkout.priceChanged',
+  'cart-changed': 'checkout.cartChanged',
+  'not-for-sale': 'checkout.notForSale',
+  'out-of-stock': 'checkout.outOfStock',
+  'unpaid-limit': 'checkout.unpaidLimit',
+  'discount-invalid': 'checkout.discountInvalid',
+  'not-shippable': 'checkout.notShippable',
+  'total-changed': 'checkout.totalChanged',
+  'already-sold': 'checkout.ordered',
+  'key-reused': 'checkout.ordered',
+  'empty-cart': 'checkout.nothing',
+  conflict: 'checkout.nothing',
+}
+const checkoutErrors: ErrorMessages = {
+  ...finalErrors,
+  'too-many-requests': 'problem.oftenText',
+  'outcome-unknown': 'checkout.unknown',
+}
+
+function formatTotal({ shop, cart }: Checkout, { quoted }: Pricing): string {
+  return shop.i18n.money(quoted.quote.total, cart.currency)
+}
+
+/** Prices the form, without its code if the log has found that used under the e-mail address, which no quote tells. */
+async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<Pricing> {
+  if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
+  const { discountCode: code = '', ...typed } = checkout.typed
+  const codeError = { code, text: checkout.shop.i18n.t('discount.already-used') }
+  return { ...(await priceCheckout({ ...checkout, typed })), codeError }
+}
+
+/** Shows the form again after `placeOrder` has failed. */
+async function failureView(before: Checkout, hash: string, error: SoukError): Promise<View> {
+  const {
+    shop,
+    key,
+    cart: { user },
+  } = before
+  const isFinal = error.code in finalErrors
+  const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
+  const pricing = await priceAfterRefusal(checkout, error)
+  const limit = unpaidLimitSchema.safeParse(error.data).data
+  // A form that was changed after its order was refused reuses the key too, but has ordered nothing.
+  const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey(shop, user, key)) : null
+  const order = earlier?.id ?? error.data['order']
+  const href = typeof order === 'string' ? `/orders/${order}` : '/orders'
+  const name =
+    earlier?.status === 'refused' ? 'checkout.review' : (checkoutErrors[error.code] ?? 'checkout.later')
+  const message = shop.i18n.write(name, {
+    link: html`<a href="${href}">${shop.i18n.t('checkout.orderedLink')}</a>`,
+    total: formatTotal(checkout, pricing),
+    reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
+  })
+  const feedback = { message, shortages: readShortages(error), ...(isFinal ? {} : { attemptedHash: hash }) }
+  return withProblemStatus(checkoutView(checkout, pricing, feedback), error)
+}
+
+/** Shows the form again if its order would be refused for its code, its shipping or its total. That needs no log entry. */
+async function findObjection(checkout: Checkout, hash: string): Promise<View | null> {
+  const { shop, cart, key } = checkout
+  // Only the log can tell a changed cart from the retry of an order that has emptied it.
+  if (hash !== cart.hash && !hash.startsWith(`${cart.hash}.`)) return null
+  const pricing = await priceCheckout(checkout)
+  const { quoted, codeError } = pricing
+  if (codeError === null && quoted.shippingProblem === null && quoted.hash === hash) return null
+  // If this lookup fails, the form keeps its key, and so can't order twice.
+  if ((await bestEffort(findOrderByKey(shop, cart.user, key))) !== null) return null
+  const reason =
+    codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? 'totalChanged' : 'notShippable'
+  const message = shop.i18n.t(`checkout.${reason}`, { total: formatTotal(checkout, pricing) })
+  const view = checkoutView(checkout, pricing, { message })
+  return codeError?.cause === undefined ? { ...view, status: 409 } : withProblemStatus(view, codeError.cause)
+}
+
+/** Saves the checkout address to the address book. A failure is only logged, because the order is already placed. */
+async function saveAddress(
+  { shop, cart, key }: Checkout,
+  { email: _email, ...address }: Contact,
+): Promise<void> {
+  try {
+    await shop.node.addresses.save(cart.user, { ...address, id: key })
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    shop.logger.info({ code: error.code }, 'an address could not be saved')
+  }
+}
+
+async function submitOrder(checkout: Checkout, hash: string): Promise<View | Response> {
+  const {
+    shop,
+    context,
+    typed,
+    key,
+    cart: { user },
+  } = checkout
+  const { contact, errors } = validateContact(checkout)
+  if (hasErrors(errors))
+    return { ...checkoutView(checkout, await priceCheckout(checkout), { errors }), status: 422 }
+  const objection = await findObjection(checkout, hash)
+  if (objection !== null) return objection
+  const choices = ['note', 'shippingMethod', 'discountCode', 'paymentMethod']
+    .filter((name) => (typed[name]?.trim() ?? '') !== '')
+    .map((name) => [name, typed[name]] as const)
+  try {
+    const body = check(orderBody, { hash, contact, ...Object.fromEntries(choices) }, 'form')
+    const placed = await placeOrder(shop, context, user, key, body)
+    if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
+      await saveAddress(checkout, contact)
+    const isPayable = shop.payments.urlFor(placed) !== null
+    const next = `/orders/${placed.id}${isPayable ? '/pay' : '?new=true'}`
+    return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }))
+  } catch (error) {
+    if (isMethodRefusal(error)) {
+      const message = shop.i18n.t('checkout.paymentChanged')
+      return { ...checkoutView(checkout, await priceCheckout(checkout), { message }), status: 409 }
+    }
+    if (!isSoukError(error) || error.code === 'invalid-request') throw error
+    return await failureView(checkout, hash, error)
+  }
+}
+
+/** Shows the form for its current values, without ordering. */
+async function update(checkout: Checkout): Promise<View | Response> {
+  const { shop, context, cart, key, typed } = checkout
+  if (cart.items.length === 0) {
+    const order = await bestEffort(findOrderByKey(shop, cart.user, key))
+    return seeOther(shop, order === null ? '/cart' : `/orders/${order.id}`)
+  }
+  const pricing = await priceCheckout(checkout)
+  const { codeError } = pricing
+  // The shopper may have pressed the order button, or Enter, with a code that was not applied yet.
+  const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
+  const message =
+    codeError === null ? shop.i18n.t('checkout.review') : shop.i18n.t('checkout.discountInvalid')
+  const view = checkoutView(checkout, pricing, isHeldUp ? { message } : {})
+  if (codeError === null || wantsFragment(context)) return view
+  return codeError.cause === undefined ? { ...view, status: 422 } : withProblemStatus(view, codeError.cause)
+}
+
+/** Lowers the cart's quantities to those in `json`. It never raises one, so it needs no idempotency key. */
+async function adjustCart(before: Checkout, json: string): Promise<View | Response> {
+  const {
+    shop,
+    context,
+    cart: { user, items },
+  } = before
+  const left = new Map(check(quantitiesSchema, parseJson(json, 'the form'), 'form'))
+  const short = items.filter(
+    ({ variant, quantity, forSale }) => forSale && quantity > (left.get(variant) ?? quantity),
+  )
+  const client = { address: shop.clientIps.of(context), user }
+  shop.limiter.require('cartChanges', client)
+  shop.limiter.charge('cartChanges', client, short.length)
+  let { cart } = before
+  for (const { variant } of short) {
+    const change = quantityChange({ variant }, Math.min(left.get(variant) ?? 0, quantityMax))
+    cart = (await changeCart(shop, user, change, undefined)).cart
+  }
+  const cookie = itemCountCookie(shop, context, cart)
+  if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
+  const checkout = { ...before, cart }
+  const view = checkoutView(checkout, await priceCheckout(checkout), {
+    message: shop.i18n.t('checkout.adjusted'),
+  })
+  return { ...view, headers: { ...view.headers, 'Set-Cookie': cookie } }
+}
+
+async function submit({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
+  const typed = await readForm(context)
+  const { key, hash, step, adjust } = check(controlFields, typed, 'form')
+  const [cart, saved] = await Promise.all([
+    shop.node.carts.view(shopper.claims.user),
+    savedAddresses(shop, shopper),
+  ])
+  const checkout = { shop, context, cart, saved, typed, key }
+  if (adjust !== undefined) return await adjustCart(checkout, adjust)
+  // Without a script, Enter in the code field looks like Enter in any other field, and must not order.
+  const wantsOrder = step === undefined || (step === 'enter' && typed['code'] === undefined)
+  return wantsOrder && readNewCode(typed) === null
+    ? await submitOrder(openInvalidAddress(checkout), hash)
+    : await update(checkout)
+}
+
+async function show({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
+  const [cart, profile, saved] = await Promise.all([
+    shop.node.carts.view(shopper.claims.user),
+    loadProfile(shop, shopper),
+    savedAddresses(shop, shopper),
+  ])
+  if (cart.items.length === 0) return seeOther(shop, '/cart')
+  const countries = listOfferedCountries({ shop, cart })
+  const isOffered = ({ country }: Contact): boolean =>
+    country === undefined || (countries?.includes(country) ?? true)
+  // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
+  const last = saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper, cart)) } : {}
+  const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
+  const typed = {
+    ...addressToFormValues(contact),
+    ...(profile.email === undefined ? {} : { email: profile.email }),
+    to: saved.find(isOffered)?.id ?? newAddress,
+  }
+  const checkout = { shop, context, cart, saved, typed, key: randomUUID() }
+  return { ...checkoutView(checkout, await priceCheckout(checkout)), profile }
+}
+
+/** The checkout form, and the route that takes it. */
+export const checkoutPages = [
+  visitors.get('/checkout', async (visit) =>
+    visit.shopper === null ? seeOther(visit.shop, '/cart') : await show(visit, visit.shopper),
+  ),
+  visitors.post('/checkout', async (visit) =>
+    visit.shopper === null ? seeOther(visit.shop, '/cart') : await submit(visit, visit.shopper),
+  ),
+]

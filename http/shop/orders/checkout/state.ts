@@ -1,0 +1,146 @@
+/** Reads the checkout form, and prices the cart for what it holds. */
+
+import { noteLengthMax, type Contact } from '../../../../crdt/order-details.ts'
+import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
+import type { CartView } from '../../../../node/shop/carts/cart.ts'
+import { normalizeCode, type DiscountRefusal } from '../../../../node/shop/discounts/discount.ts'
+import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
+import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { bestEffort, type Visit } from '../../../core/routes/page.ts'
+import { emailField } from '../../../core/routes/request-schemas.ts'
+import type { CartQuote } from '../../../core/routes/serializers.ts'
+import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import { addressToFormValues, shownCountry, validateAddress } from '../../addresses/address.ts'
+import { quoteCart } from '../../quotes/store-api.ts'
+import { readContact } from '../order-contact.ts'
+import { discountRefusalText } from '../storefront/explanations.ts'
+
+/** The value of the checkout form's `to` field that selects a new address. No saved address id contains a `+`. */
+export const newAddress = '+'
+
+/** A shopper's checkout. */
+export type Checkout = Omit<Visit, 'shopper'> & {
+  readonly cart: CartView
+  readonly saved: readonly SavedAddress[]
+  /** The form's values. `discountCode` is the applied code, and `code` is the text in the field for a new one. */
+  readonly typed: FormValues
+  /** The form's idempotency key. */
+  readonly key: string
+}
+
+/** Why a code was not applied. `cause` is set if it could not be checked, and `order` if an unpaid order holds it. */
+type CodeError = {
+  readonly code: string
+  readonly text: string
+  readonly cause?: SoukError
+  readonly order?: OrderId
+}
+
+/** How many of a shopper's newest orders are searched for the one that holds a code. */
+const recentOrdersMax = 10
+
+/** The quote for a checkout form. */
+export type Pricing = {
+  readonly quoted: CartQuote
+  readonly destination: Contact
+  readonly codeError: CodeError | null
+}
+
+/** Returns the countries to offer for the cart, or undefined for all. */
+export function listOfferedCountries({ shop, cart }: Pick<Checkout, 'shop' | 'cart'>): string[] | undefined {
+  return shop.node.quotes.listCountries(cart) ?? undefined
+}
+
+/** Returns the valid parts of the form's contact, and the errors of all fields. */
+export function validateContact(checkout: Checkout): { contact: Contact; errors: Errors } {
+  const {
+    shop: { i18n },
+    typed,
+    saved,
+  } = checkout
+  const email = emailField.safeParse(typed['email'] ?? '')
+  const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
+  const chosen = saved.find(({ id }) => id === typed['to'])
+  const { address, errors } =
+    chosen === undefined
+      ? validateAddress(i18n, typed, { countries: listOfferedCountries(checkout) })
+      : fromSavedAddress(chosen)
+  const note = typed['note'] ?? ''
+  return {
+    contact: { ...address, ...(email.success ? { email: email.data } : {}) },
+    errors: {
+      ...(email.success ? {} : { email: i18n.t(emailError) }),
+      ...errors,
+      ...(note.length > noteLengthMax ? { note: i18n.t('address.tooLong', { length: noteLengthMax }) } : {}),
+    },
+  }
+}
+
+function fromSavedAddress({ id: _id, ...address }: SavedAddress): { address: Contact; errors: Errors } {
+  return { address, errors: {} }
+}
+
+/** Returns the code that the form asks to apply, or null. A code whose refusal the page has shown does not hold up the order. */
+export function readNewCode({ code = '', refusedCode, step }: FormValues): string | null {
+  const wanted = normalizeCode(code)
+  if (step === 'apply') return wanted
+  return wanted === '' || step === 'remove' || (wanted === refusedCode && step !== 'enter') ? null : wanted
+}
+
+function toUncheckedError({ i18n }: AppContext, code: string, error: unknown): CodeError {
+  if (!isSoukError(error)) throw error
+  const text = i18n.t(error.code === 'too-many-requests' ? 'discount.often' : 'discount.later')
+  return { code, text, cause: error }
+}
+
+/** Explains a refusal. A shopper who has left a payment page must learn that this order still holds the code. */
+async function toRefusalError(
+  { shop, cart }: Checkout,
+  code: string,
+  refusal: DiscountRefusal,
+): Promise<CodeError> {
+  const recent =
+    refusal.reason === 'already-used'
+      ? await bestEffort(shop.node.orders.list({ user: cart.user, limit: recentOrdersMax }))
+      : null
+  const order = recent?.items.find(
+    (one) => one.quote?.discountCode?.code === code && one.status === 'placed' && isUnpaid(one),
+  )
+  if (order === undefined) return { code, text: discountRefusalText(shop.i18n, refusal, cart.currency) }
+  return { code, text: shop.i18n.t('discount.unpaidOrder', { number: order.number ?? '' }), order: order.id }
+}
+
+/** Prices the cart for the form. A new code replaces the applied one only if it is valid. */
+export async function priceCheckout(checkout: Checkout): Promise<Pricing> {
+  const { shop, context, cart, typed } = checkout
+  const country = shownCountry(shop.i18n, typed, { countries: listOfferedCountries(checkout) })
+  const destination = validateContact({ ...checkout, typed: { ...typed, country } }).contact
+  const choices = { contact: destination, shippingMethod: typed['shippingMethod'] }
+  const newCode = readNewCode(typed)
+  const applied = typed['step'] === 'remove' ? '' : normalizeCode(typed['discountCode'] ?? '')
+  let codeError: CodeError | null =
+    newCode === '' ? { code: '', text: shop.i18n.t('discount.missing') } : null
+  for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {
+    try {
+      const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
+      if (quoted.discountRefusal === null) return { quoted, destination, codeError }
+      codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
+    } catch (error) {
+      codeError ??= toUncheckedError(shop, code, error)
+    }
+  }
+  return { quoted: await quoteCart(shop, context, cart, choices), destination, codeError }
+}
+
+/** Moves the chosen saved address into the form's fields if it is not valid for an order, so the shopper can correct it. */
+export function openInvalidAddress(checkout: Checkout): Checkout {
+  const { shop, saved, typed } = checkout
+  const chosen = saved.find(({ id }) => id === typed['to'])
+  if (chosen === undefined || readContact(shop, chosen).errors.length === 0) return checkout
+  const { id: _id, ...address } = chosen
+  const empty = { name: '', address: '', city: '', region: '', postalCode: '', country: '', phone: '' }
+  const fields = { ...empty, ...addressToFormValues(address), fieldsCountry: address.country ?? '' }
+  return { ...checkout, typed: { ...typed, ...fields, to: newAddress } }
+}

@@ -1,0 +1,164 @@
+/** The parts of the checkout form that depend on its quote. `checkout.js` replaces them by their ids. */
+
+import { html, raw } from 'hono/html'
+import type { CartItemView } from '../../../../node/shop/carts/cart.ts'
+import { discountCodeLengthMax } from '../../../../node/shop/discounts/discount.ts'
+import type { ShippingOption } from '../../../../node/shop/quotes/quote.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { countryName } from '../../addresses/countries.ts'
+import { freeShippingHint } from '../../carts/storefront/estimate.ts'
+import { itemRemark, itemTitle, itemUnitPrice } from '../../carts/storefront/items.ts'
+import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
+import { findShippingRefusal } from '../../quotes/store-api.ts'
+import { totalsHtml } from '../../quotes/totals.ts'
+import { deliveryText } from '../storefront/explanations.ts'
+import type { Checkout, Pricing } from './state.ts'
+
+function shippingRefusalText({ shop }: Checkout, { quoted, destination }: Pricing): string {
+  const refusal = findShippingRefusal(shop, quoted, destination.country)
+  if (refusal === null) return ''
+  return shop.i18n.t(`shipping.${refusal.reason}`, {
+    country: countryName(shop.i18n, destination.country ?? ''),
+    name: quoted.quote.shippingMethod?.name ?? '',
+  })
+}
+
+/** Renders the choice of a shipping method, unless the cart needs none. */
+export function shippingFields(checkout: Checkout, pricing: Pricing): Html {
+  const {
+    shop: { i18n },
+    cart,
+  } = checkout
+  const { quoted } = pricing
+  const refusal = shippingRefusalText(checkout, pricing)
+  const choice = (option: ShippingOption, index: number): Html =>
+    html`<label class="choice">
+      <input
+        type="radio"
+        id="shipping-${index}"
+        name="shippingMethod"
+        value="${option.name}"
+        ${raw(option.name === quoted.quote.shippingMethod?.name ? 'checked' : '')}
+      />
+      <span>${option.name} <small>${deliveryText(i18n, option)}</small></span>
+      <strong>${option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)}</strong>
+    </label>`
+  const fields = html`<fieldset>
+    <legend>${i18n.t('shipping.method')}</legend>
+    ${refusal === '' ? '' : html`<p class="error">${refusal}</p>`} ${quoted.shippingOptions.map(choice)}
+    ${freeShippingHint(i18n, quoted, cart.currency)}
+  </fieldset>`
+  return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
+}
+
+/** Renders the field for a discount code and the applied code, unless the shop has no codes. */
+export function discountFields({ shop: { i18n, node } }: Checkout, { quoted, codeError }: Pricing): Html {
+  const applied = quoted.quote.discountCode?.code
+  if (!node.discounts.hasAny() && applied === undefined && codeError === null)
+    return html`<div id="discount"></div>`
+  const orderLink =
+    codeError?.order === undefined
+      ? ''
+      : html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
+  const appliedHtml = (code: string): Html =>
+    html`<p class="applied-code">
+      <span>${i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })}</span>
+      <button
+        id="remove-code"
+        class="link"
+        name="step"
+        value="remove"
+        formaction="/checkout#discount"
+        aria-label="${i18n.t('discount.removeCode', { code })}"
+      >
+        ${i18n.t('cart.remove')}
+      </button>
+    </p>`
+  return html`<div id="discount">
+    ${hidden({ discountCode: applied, refusedCode: codeError?.cause === undefined ? codeError?.code : undefined })}
+    <label for="code">${i18n.t('discount.code')}</label>
+    <div class="code-entry">
+      <input
+        id="code"
+        name="code"
+        value="${codeError?.code ?? ''}"
+        maxlength="${2 * discountCodeLengthMax}"
+        autocomplete="off"
+        autocapitalize="characters"
+        spellcheck="false"
+        ${raw(codeError === null ? '' : 'aria-invalid="true" aria-describedby="code-error"')}
+      />
+      <button id="apply-code" class="secondary" name="step" value="apply" formaction="/checkout#discount">
+        ${i18n.t('discount.apply')}
+      </button>
+    </div>
+    ${codeError === null ? '' : html`<small id="code-error" class="error">${codeError.text}${orderLink}</small>`}
+    ${applied === undefined ? '' : appliedHtml(applied)}
+  </div>`
+}
+
+/** Renders the cart's lines. */
+export function summaryLines({ shop, cart: { items, currency } }: Checkout): Html {
+  const { i18n } = shop
+  const row = (item: CartItemView): Html =>
+    html`<li>
+      ${productImage(item.image, '', 'thumbnail')}
+      <span class="item-details">
+        ${itemTitle(i18n, item)}<br />
+        <small>${item.quantity} × ${i18n.money(item.unitPrice, currency)}</small>
+        ${itemUnitPrice(shop, item, currency)} ${itemRemark(shop, item, currency)}
+      </span>
+      <span class="sum">${i18n.money(item.lineTotal, currency)}</span>
+    </li>`
+  return html`<ul id="lines">
+    ${items.map(row)}
+  </ul>`
+}
+
+/** Returns whether a tax rate depends on a part of the address that the form lacks. */
+function isTaxOpen({ shop }: Checkout, { destination: { country, region, postalCode } }: Pricing): boolean {
+  return shop.node.quotes
+    .settings()
+    .value.taxRates.some(
+      (rate) =>
+        rate.country === country &&
+        ((region === undefined && rate.region !== null) ||
+          (postalCode === undefined && rate.postalPrefix !== null && (rate.region ?? region) === region)),
+    )
+}
+
+/** Renders the totals with the hash that agrees to them, so that the two are never replaced separately. */
+export function summaryTotals(checkout: Checkout, pricing: Pricing): Html {
+  const {
+    shop: { i18n },
+    cart,
+  } = checkout
+  const { hash, quote, shippingProblem } = pricing.quoted
+  const remark = (text: string): Html => html`<p class="total-remark">${text}</p>`
+  return html`<div id="totals">
+    ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
+    ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout, pricing) ? remark(i18n.t('checkout.taxLater')) : ''}
+    ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout, pricing)) : ''}
+  </div>`
+}
+
+/** Renders the live region that tells screen readers the result of an update. */
+export function updateStatus(checkout: Checkout, pricing: Pricing): Html {
+  const {
+    shop: { i18n },
+    cart,
+  } = checkout
+  const {
+    quoted: { quote },
+    codeError,
+  } = pricing
+  const applied =
+    quote.discountCode === null ? '' : `${i18n.t('discount.applied', { code: quote.discountCode.code })}.`
+  const total = i18n.t('checkout.totalNow', { total: i18n.money(quote.total, cart.currency) })
+  const texts = [codeError?.text ?? applied, shippingRefusalText(checkout, pricing), total]
+  return html`<p id="checkout-status" class="visually-hidden" role="status">
+    ${texts.filter(Boolean).join(' ')}
+  </p>`
+}

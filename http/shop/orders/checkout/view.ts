@@ -1,0 +1,188 @@
+/** Renders the checkout page. */
+
+import { html, raw } from 'hono/html'
+import { noteLengthMax } from '../../../../crdt/order-details.ts'
+import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { Shortage } from '../../../../node/shop/stock/stock.ts'
+import { isGuest } from '../../../../node/util/ids.ts'
+import { isAvailable } from '../../../core/routes/serializers.ts'
+import { alert, hidden } from '../../../core/ui/components.ts'
+import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { emailInput } from '../../accounts/storefront/components.ts'
+import { addressFields, addressLines } from '../../addresses/address.ts'
+import { itemTitle } from '../../carts/storefront/items.ts'
+import { shortageText } from '../storefront/explanations.ts'
+import { legalLinks, orderButtonLabel } from './order-button.ts'
+import { isOnlineOnly, paymentFields } from './payment.ts'
+import { listOfferedCountries, newAddress, type Checkout, type Pricing } from './state.ts'
+import { discountFields, shippingFields, summaryLines, summaryTotals, updateStatus } from './summary.ts'
+
+/** What the page says about the last submission. */
+export type Feedback = {
+  readonly errors?: Errors
+  readonly message?: Html | string
+  readonly shortages?: readonly Shortage[]
+  /** The hash of a submission that may still become an order. A retry must send the same, or it would reuse the key. */
+  readonly attemptedHash?: string
+}
+
+/** Renders a choice between the saved addresses and a new one. CSS shows `fields` only if a new one is chosen. */
+function addressChoice({ shop: { i18n }, saved, typed }: Checkout, fields: Html): Html {
+  const chosen = saved.find(({ id }) => id === typed['to'])?.id ?? newAddress
+  const choice = (value: string, text: Html | string): Html =>
+    html`<label class="choice">
+      <input type="radio" name="to" value="${value}" ${raw(value === chosen ? 'checked' : '')} />
+      <span>${text}</span>
+    </label>`
+  if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
+  return html`${saved.map(({ id, ...address }) => choice(id, addressLines(i18n, address).join(', ')))}
+    ${choice(newAddress, i18n.t('checkout.elsewhere'))}
+    <div class="new-address">${fields}</div>`
+}
+
+/** Renders a button that shows the form again for its current values. CSS hides it if scripts run. */
+function updateButton(text: string, anchor: string): Html {
+  return html`<p class="update">
+    <button class="secondary" name="step" value="update" formaction="/checkout#${anchor}">${text}</button>
+  </p>`
+}
+
+function contactFields(checkout: Checkout, filled: FormState): Html {
+  const {
+    shop: { i18n },
+    cart,
+    typed,
+  } = checkout
+  const isForGuest = isGuest(cart.user)
+  const save = html`<label>
+    <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
+    ${i18n.t('checkout.save')}
+  </label>`
+  const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
+  const countries = listOfferedCountries(checkout)
+  const address = addressFields(i18n, filled, {
+    countries,
+    ...(countries?.length === 1
+      ? {}
+      : { afterCountry: updateButton(i18n.t('address.showFields'), 'destination') }),
+  })
+  return html`<fieldset>
+      <legend>${i18n.t('checkout.contact')}</legend>
+      ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
+      ${emailInput(filled, i18n.t('checkout.email'), i18n.t('checkout.emailHint'))}
+    </fieldset>
+    <fieldset id="destination">
+      <legend>${i18n.t('checkout.address')}</legend>
+      ${addressChoice(checkout, html`${address} ${isForGuest ? '' : save}`)}
+    </fieldset>`
+}
+
+/** Renders what is left of the items that can't be ordered in full, with a button that lowers their quantities. */
+function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
+  const { i18n } = shop
+  const left = new Map(shortages.map((shortage) => [shortage.variant, shortage.available]))
+  const short = cart.items
+    .filter(({ forSale }) => forSale)
+    .map((item) => ({
+      item,
+      available: left.has(item.variant)
+        ? (left.get(item.variant) ?? null)
+        : isAvailable(shop, item)
+          ? Infinity
+          : 0,
+    }))
+    .filter(({ item, available }) => (available ?? 0) < item.quantity)
+  if (short.length === 0) return ''
+  const known = short.flatMap(({ item, available }) =>
+    available === null ? [] : [[item.variant, available]],
+  )
+  const action =
+    known.length === 0
+      ? html`<a href="/cart">${i18n.t('checkout.changeCart')}</a>`
+      : html`<button id="adjust" name="adjust" value="${JSON.stringify(known)}">
+          ${i18n.t('checkout.adjust')}
+        </button>`
+  return html`<div class="notice shortages">
+    <ul>
+      ${short.map((line) => html`<li>${shortageText(i18n, itemTitle(i18n, line.item), line)}</li>`)}
+    </ul>
+    ${action}
+  </div>`
+}
+
+/** Enter presses a form's first button, which must not be one that applies a code or changes the cart. */
+function defaultButton({ shop }: Checkout): Html {
+  return html`<button class="visually-hidden" name="step" value="enter" tabindex="-1" aria-hidden="true">
+    ${orderButtonLabel(shop)}
+  </button>`
+}
+
+function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback): Html {
+  const {
+    shop: { i18n, node },
+    typed,
+    key,
+  } = checkout
+  const { errors = {}, shortages = [], attemptedHash: hash = pricing.quoted.hash } = feedback
+  const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
+  // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
+  const isRepeat = hash !== pricing.quoted.hash
+  const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
+  const live = isRepeat ? '' : `country${isPriced ? ' to region postalCode shippingMethod' : ''}`
+  const totals = isRepeat
+    ? hidden({
+        hash,
+        shippingMethod: typed['shippingMethod'],
+        discountCode: typed['discountCode'],
+        paymentMethod: typed['paymentMethod'],
+      })
+    : html`${discountFields(checkout, pricing)} ${summaryTotals(checkout, pricing)}
+      ${updateStatus(checkout, pricing)}`
+  const note = {
+    name: 'note',
+    label: i18n.t('checkout.note'),
+    lengthMax: noteLengthMax,
+    rows: 2,
+    isOptional: true,
+  }
+  return html`<form class="checkout" method="post" action="/checkout" novalidate data-live="${live}">
+    ${hidden({ key })} ${defaultButton(checkout)} ${shortageNotice(checkout, shortages)}
+    <div class="checkout-fields">
+      ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout, pricing)}
+      ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
+      ${isRepeat ? '' : paymentFields(checkout, pricing)} ${field(filled, note)}
+    </div>
+    <aside class="summary" aria-label="${i18n.t('checkout.summary')}">
+      <div class="summary-head">
+        <h2>${i18n.t('checkout.summary')}</h2>
+        <a href="/cart">${i18n.t('checkout.changeCart')}</a>
+      </div>
+      ${summaryLines(checkout)} ${totals}
+      <p id="update-failed" class="error" role="alert" data-text="${i18n.t('checkout.updateFailed')}"></p>
+      ${legalLinks(checkout.shop)}
+      <button id="order">${orderButtonLabel(checkout.shop)}</button>
+      ${isOnlineOnly(checkout) ? html`<p class="pay-next">${i18n.t('checkout.payNext')}</p>` : ''}
+    </aside>
+  </form>`
+}
+
+/** Renders the checkout page. */
+export function checkoutView(checkout: Checkout, pricing: Pricing, feedback: Feedback = {}): View {
+  const {
+    shop: { i18n },
+    cart,
+  } = checkout
+  const title = i18n.t('checkout.title')
+  const { message = null, errors = {}, attemptedHash } = feedback
+  const count = Object.keys(errors).length
+  const notice = count > 0 ? i18n.t('checkout.wrong', { count }) : message
+  const nothing = html`<p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
+  const body = html`<h1>${title}</h1>
+    ${alert(notice === null ? null : html`<p>${notice}</p>`)}
+    ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, pricing, feedback)}`
+  // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
+  // default `no-store`, because their address book must not reappear after logout.
+  const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
+  return { title, body, headers, styles: ['checkout-form.css'], scripts: ['checkout.js'] }
+}

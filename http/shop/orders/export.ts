@@ -1,0 +1,156 @@
+import type { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
+import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
+import { sum } from '../../../node/shop/quotes/rounding.ts'
+import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { orderExportPageMax } from '../../core/limits.ts'
+import { serializeOrder, staleHeaders } from '../../core/routes/serializers.ts'
+import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
+import { formatPrice } from '../../core/ui/i18n/price.ts'
+import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
+import { toOrderQuery } from './order-query.ts'
+import type { orderExportQuery } from './report-queries.ts'
+
+/** One CSV row of the order export. `line` is undefined for an order without lines. */
+type Row = {
+  readonly order: OrderRecord
+  readonly line: OrderRecord['lines'][number] | undefined
+  readonly index: number
+  /** Null for an order that was never placed. */
+  readonly accounts: Accounts | null
+  readonly price: (amount: number) => Cell
+  readonly time: (iso: string | undefined) => string | undefined
+}
+type Accounts = ReturnType<typeof computeAccounts>
+
+function computeAccounts(order: OrderRecord) {
+  const quote = getQuote(order)
+  const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
+  return {
+    ...getLedger(order),
+    quote,
+    taxes: allocateTaxes(quote),
+    creditedTax,
+    returned: countReturned(order),
+  }
+}
+
+function sumTax(taxes: readonly TaxLine[]): number {
+  return sum(taxes.map(({ tax }) => tax))
+}
+
+function amountColumn(read: (accounts: Accounts, line: number) => number) {
+  return ({ accounts, index, price }: Row) => accounts && price(read(accounts, index))
+}
+
+function findSteps({ history }: OrderRecord, step: OrderStep): OrderRecord['history'] {
+  return history.filter(({ status }) => status === step)
+}
+
+/**
+ * Returns the comma-separated references, such as payment ids, that were recorded with the order's changes to status
+ * `step`.
+ */
+function joinReferences(order: OrderRecord, step: OrderStep): string {
+  return findSteps(order, step)
+    .map(({ reference }) => reference)
+    .join(', ')
+}
+
+/** One row per order line, repeating the order's fields, so that a spreadsheet can filter and sum the rows. */
+const columns: Columns<Row> = {
+  Number: ({ order }) => order.number,
+  Id: ({ order }) => order.id,
+  User: ({ order }) => order.user,
+  Status: ({ order }) => order.status,
+  Reason: ({ order }) => order.reason,
+  'Created at': ({ order, time }) => time(order.createdAt),
+  'Placed at': ({ order, time }) => time(order.placedAt),
+  'Changed at': ({ order, time }) => time(order.history.at(-1)?.at),
+  Currency: ({ order }) => order.currency,
+  Total: ({ order, price }) => price(order.total),
+  'Line SKU': ({ line }) => line?.sku,
+  'Line title': ({ line }) => line?.title,
+  'Line quantity': ({ line }) => line && { value: String(line.quantity) },
+  'Line price': ({ line, price }) => line && price(line.unitPrice),
+  'Line total': ({ line, price }) => line && price(line.unitPrice * line.quantity),
+  'Contact name': ({ order }) => order.contact?.name,
+  'Contact e-mail': ({ order }) => order.contact?.email,
+  'Contact address': ({ order }) => order.contact?.address,
+  'Contact postal code': ({ order }) => order.contact?.postalCode,
+  'Contact city': ({ order }) => order.contact?.city,
+  'Contact region': ({ order }) => order.contact?.region,
+  'Contact country': ({ order }) => order.contact?.country,
+  'Contact phone': ({ order }) => order.contact?.phone,
+  Note: ({ order }) => order.note,
+  Carrier: ({ order }) => order.shipment?.carrier,
+  'Tracking number': ({ order }) => order.shipment?.tracking,
+  Payment: ({ order }) => order.payment,
+  'Paid at': ({ order, time }) => time(findSteps(order, 'paid')[0]?.at),
+  'Payment reference': ({ order }) => joinReferences(order, 'paid'),
+  'Refunded at': ({ order, time }) => time(findSteps(order, 'refunded')[0]?.at),
+  'Refund reference': ({ order }) => joinReferences(order, 'refunded'),
+  'Prices include tax': ({ accounts }) => accounts && String(accounts.quote.pricesIncludeTax),
+  Subtotal: amountColumn(({ quote }) => quote.subtotal),
+  'Discount code': ({ order }) => order.quote?.discountCode?.code,
+  Discount: amountColumn(({ quote }) => quote.discount),
+  'Shipping method': ({ order }) => order.quote?.shippingMethod?.name,
+  Shipping: amountColumn(({ quote }) => sum(quote.shipping.map(({ amount }) => amount))),
+  'Shipping tax': amountColumn(({ taxes }) => taxes.shipping),
+  Tax: amountColumn(({ quote }) => sumTax(quote.taxes)),
+  Credited: amountColumn(({ credited }) => credited),
+  'Credited tax': amountColumn(({ creditedTax }) => creditedTax),
+  Paid: amountColumn(({ paid }) => paid),
+  Refunded: amountColumn(({ refunded }) => refunded),
+  'Amount due': amountColumn(({ balance }) => Math.max(0, balance)),
+  'Refund due': amountColumn(({ balance }) => Math.max(0, -balance)),
+  'Line number': ({ index }) => ({ value: String(index + 1) }),
+  'Line discount': amountColumn(({ quote }, line) => quote.lines[line]!.discount),
+  'Line tax rate': ({ accounts, index }) => accounts && { value: accounts.quote.lines[index]?.rate ?? '' },
+  'Line tax': amountColumn(({ taxes }, line) => taxes.lines[line]!),
+  'Line returned': ({ accounts, index }) => accounts && { value: String(accounts.returned[index]) },
+  'Payment method': ({ order }) => order.paymentMethod,
+  Holds: ({ order }) => order.holds?.join(', '),
+}
+
+function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row[] {
+  const price = (amount: number): Cell => ({ value: formatPrice(amount, digits) })
+  const lines = order.lines.length === 0 ? [undefined] : order.lines
+  const time = (iso: string | undefined): string | undefined => iso && toLocalTimestamp(iso, timeZone)
+  const accounts = order.number === null ? null : computeAccounts(order)
+  return lines.map((line, index) => ({ order, line, index, accounts, price, time }))
+}
+
+/**
+ * Streams the matching orders as CSV or JSON Lines. Either every page is a linearizable read, or the headers mark the file
+ * as stale. The first page is read before streaming starts, so its failure still gets an error response.
+ */
+export async function exportOrders(
+  shop: AppContext,
+  context: Context,
+  { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
+): Promise<Response> {
+  const filter = toOrderQuery(shop, { ...query, limit: orderExportPageMax })
+  const first = await shop.node.orders.list(filter)
+  const currency = shop.node.catalog.currency()
+  const toText = (order: OrderRecord): string =>
+    format === 'csv'
+      ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone), decimalMark)
+      : `${JSON.stringify(serializeOrder(order, currency))}\n`
+  const texts = async function* (): AsyncGenerator<string> {
+    if (format === 'csv') yield formatHeader(columns, decimalMark)
+    for (let page: OrderPage = first; ;) {
+      yield page.items.map(toText).join('')
+      if (page.next === null) return
+      page = await shop.node.orders.list({ ...filter, cursor: page.next })
+      // Abort the download if a later page is stale, because the headers that would mark it so are already sent.
+      if (page.stale && !first.stale)
+        throw new SoukError('no-primary', 'the quorum was lost during the export')
+    }
+  }
+  return shop.responses.file(context, 'orders', format, texts(), staleHeaders(first))
+}

@@ -1,0 +1,99 @@
+/** The parts that e-mails about an order share. */
+
+import { getDeadline, getQuote } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { paragraph, section, table, type Block, type MailContext } from '../../../core/ui/mail/content.ts'
+import { addressLines } from '../../addresses/address.ts'
+import { listTotals } from '../../quotes/totals.ts'
+import { isLinkable } from '../order-links.ts'
+import { shippingMethodText } from '../storefront/components.ts'
+
+/** The reader may be in another time zone than the shop. */
+const zonedTime = {
+  year: 'numeric',
+  month: 'long',
+  day: 'numeric',
+  hour: 'numeric',
+  minute: '2-digit',
+  timeZoneName: 'short',
+} as const
+
+/** Formats an instant in the shop's time zone, and names that zone. */
+export function formatZonedTime(i18n: I18n, at: string): string {
+  return i18n.date(at, zonedTime)
+}
+
+/** Returns the signed link to an order, or nothing once its customer is erased. */
+export function orderLink(shop: MailContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
+  if (!isLinkable(order)) return []
+  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: shop.orderLinks.url(order) }]
+}
+
+/** Lists lines with their quantities, but without prices. */
+export function quantities(lines: readonly { title: string; quantity: number }[]): Block[] {
+  return table(
+    'items',
+    lines.map(({ title, quantity }) => ({ label: title, value: `× ${quantity}` })),
+  )
+}
+
+/** Lists the lines and totals as they were ordered. */
+export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
+  const { lines, total, currency } = order
+  const items = lines.map(({ title, quantity, unitPrice }) => ({
+    label: title,
+    detail: `${quantity} × ${i18n.money(unitPrice, currency)}`,
+    value: i18n.money(unitPrice * quantity, currency),
+  }))
+  const { before, included } = listTotals(i18n, getQuote(order), currency)
+  const totalRow = { label: i18n.t('cart.total'), value: i18n.money(total, currency), isTotal: true }
+  const amounts = table('amounts', [...before, totalRow, ...included])
+  return section(i18n.t('checkout.summary'), [...table('items', items), ...amounts])
+}
+
+/** Lists the address, the shipping and payment methods, the note and the date. */
+export function orderDetails({ i18n, payments }: MailContext, order: OrderRecord): Block[] {
+  const { contact, note = '', placedAt, total } = order
+  const method = total === 0 ? null : payments.getMethod(order)
+  const facts = table('facts', [
+    { label: i18n.t('order.for'), value: addressLines(i18n, contact ?? {}).join('\n') },
+    { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },
+    { label: i18n.t('pay.method'), value: method === null ? '' : i18n.t(`pay.method.${method}`) },
+    { label: i18n.t('checkout.note'), value: note },
+    {
+      label: i18n.t('sheet.orderDate'),
+      value: placedAt === undefined ? '' : formatZonedTime(i18n, placedAt),
+    },
+  ])
+  return section(i18n.t('mail.details'), facts)
+}
+
+/** Returns how and by when to pay what is due, or nothing if nothing is. */
+export function howToPay({ i18n, payments }: MailContext, order: OrderRecord): Block[] {
+  const payBy = getDeadline(order)
+  const deadline = paragraph(
+    payBy === null ? '' : i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }),
+  )
+  const way = payments.howToPay(order)
+  if (way === null) return deadline
+  const { method, amount, reference, instructions, url } = way
+  const blocks = [
+    ...paragraph(i18n.t(`mail.pay.${method}`, { amount: i18n.money(amount, order.currency) })),
+    ...paragraph(instructions),
+    ...table('facts', [
+      { label: i18n.t('pay.reference'), value: method === 'bank-transfer' ? reference : '' },
+    ]),
+    ...deadline,
+    ...(url === null || !isLinkable(order)
+      ? []
+      : [{ kind: 'button', label: i18n.t('pay.now'), url } as const]),
+  ]
+  return [{ kind: 'panel', blocks }]
+}
+
+/** Returns how to pay, and the link to the order. An e-mail has at most one button. */
+export function nextSteps(shop: MailContext, order: OrderRecord): Block[] {
+  const isPayable = shop.payments.urlFor(order) !== null
+  return [...howToPay(shop, order), ...orderLink(shop, order, isPayable ? 'link' : 'button')]
+}

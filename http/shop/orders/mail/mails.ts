@@ -1,0 +1,252 @@
+/** The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that it reports. */
+
+import { orderDetailFields } from '../../../../crdt/order-details.ts'
+import type { EventType } from '../../../../node/api.ts'
+import { hasHold } from '../../../../node/shop/orders/holds.ts'
+import { getLedger, isAborted, listShippedLines } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { formatEmail } from '../../../core/ui/email.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import {
+  paragraph,
+  section,
+  table,
+  type Block,
+  type Content,
+  type MailContext,
+} from '../../../core/ui/mail/content.ts'
+import { addressLines } from '../../addresses/address.ts'
+import { listLegalTexts } from '../../content/mail.ts'
+import { trackingUrl } from '../carriers.ts'
+import { isLinkable } from '../order-links.ts'
+import { listRefusalDetails } from '../storefront/components.ts'
+import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
+
+type Compose = (shop: MailContext, order: OrderRecord, number: string) => Content | null
+
+function refundDue(i18n: I18n, order: OrderRecord): Block[] {
+  const { balance } = getLedger(order)
+  return paragraph(
+    balance < 0 ? i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }) : '',
+  )
+}
+
+const placed: Compose = (shop, order, number) => {
+  const { i18n, payments } = shop
+  return {
+    subject: i18n.t('mail.placed.subject', { number }),
+    title: i18n.t('mail.placed.title'),
+    intro: i18n.t(payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
+    blocks: [
+      ...nextSteps(shop, order),
+      ...orderSummary(i18n, order),
+      ...orderDetails(shop, order),
+      ...paragraph(isLinkable(order) ? i18n.t('mail.placed.address') : ''),
+    ],
+    appendix: listLegalTexts(shop),
+  }
+}
+
+const paid: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const { status, history, currency } = order
+  const entry = history.at(-1)
+  const amount = entry?.amount ?? 0
+  // A credit can also leave an order paid, but then no money has arrived.
+  if (entry?.status !== 'paid' || amount === 0) return null
+  const { balance } = getLedger(order)
+  const remarks = [
+    status === 'paid' ? i18n.t('mail.paid.next') : '',
+    status === 'cancelled' || status === 'refunded' ? i18n.t('mail.paid.late') : '',
+    balance > 0 ? i18n.t('mail.paid.rest', { amount: i18n.money(balance, currency) }) : '',
+  ]
+  return {
+    subject: i18n.t(balance > 0 ? 'mail.paid.subjectPartial' : 'mail.paid.subject', { number }),
+    title: i18n.t('mail.paid.title'),
+    intro: i18n.t('mail.paid.text', { number, amount: i18n.money(amount, currency) }),
+    blocks: [...remarks.flatMap(paragraph), ...refundDue(i18n, order), ...nextSteps(shop, order)],
+  }
+}
+
+function shipment(shop: MailContext, order: OrderRecord): Block[] {
+  const { i18n } = shop
+  const { shipment: { carrier = '', tracking = '' } = {}, contact = {} } = order
+  const url = trackingUrl(order.shipment ?? {})
+  const address = paragraph(addressLines(i18n, contact).join('\n'))
+  return [
+    ...table('facts', [
+      { label: i18n.t('mail.shipped.carrier'), value: carrier },
+      { label: i18n.t('mail.shipped.tracking'), value: tracking },
+    ]),
+    ...(url === null ? [] : [{ kind: 'button', label: i18n.t('mail.shipped.track'), url } as const]),
+    ...orderLink(shop, order, url === null ? 'button' : 'link'),
+    ...howToPay(shop, order),
+    ...section(i18n.t('mail.shipped.items'), quantities(listShippedLines(order))),
+    ...section(i18n.t('order.for'), address),
+  ]
+}
+
+const shipped: Compose = (shop, order, number) => ({
+  subject: shop.i18n.t('mail.shipped.subject', { number }),
+  title: shop.i18n.t('mail.shipped.title'),
+  intro: shop.i18n.t('mail.shipped.text', { number }),
+  blocks: shipment(shop, order),
+})
+
+const trackingChanged: Compose = (shop, order, number) => {
+  const { history, shipment: { tracking } = {} } = order
+  // A correction adds a second entry. An order also changes without an entry, such as when a delayed payment fails.
+  const entries = history.filter(({ status }) => status === 'shipped')
+  const isCorrection = entries.length > 1 && entries.at(-1) === history.at(-1)
+  if (!isCorrection || tracking === undefined) return null
+  return {
+    subject: shop.i18n.t('mail.tracking.subject', { number }),
+    title: shop.i18n.t('mail.shipped.title'),
+    intro: shop.i18n.t('mail.tracking.text', { number }),
+    blocks: shipment(shop, order),
+  }
+}
+
+const cancelled: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const entry = order.history.at(-1)
+  // A refund can also cancel an order, and one that Stripe reports is no expiry.
+  const by = entry?.status === 'cancelled' ? entry.by : 'admin'
+  const texts = {
+    system: 'mail.cancelled.expired',
+    user: 'mail.cancelled.asked',
+    admin: 'mail.cancelled.text',
+  } as const
+  const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
+  return {
+    subject: i18n.t('mail.cancelled.subject', { number }),
+    title: i18n.t('mail.cancelled.title'),
+    intro: i18n.t(texts[by], { number }),
+    blocks: [
+      ...refundDue(i18n, order),
+      ...owesNothing,
+      ...orderLink(shop, order, 'button'),
+      ...section(i18n.t('mail.cancelled.items'), quantities(order.lines)),
+    ],
+  }
+}
+
+const refunded: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const { status, history, lines, currency } = order
+  const { amount = 0, wasPending } = history.at(-1) ?? {}
+  // The items of a refund at Stripe were credited by its request.
+  const request = history.findLast((entry) => entry.status === 'refund-requested' && entry.amount === amount)
+  const credit = (wasPending === true ? request : history.at(-1))?.credit
+  if (amount === 0) return null
+  const before = getLedger({ ...order, history: history.slice(0, -1) })
+  const returned = (credit?.lines ?? []).map(({ line, quantity }) => ({
+    title: lines[line]!.title,
+    quantity,
+  }))
+  const sum = i18n.money(before.refunded + amount, currency)
+  const remarks = [
+    isAborted(before.status, status) ? i18n.t('mail.refunded.cancelled') : '',
+    before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
+  ]
+  return {
+    subject: i18n.t('mail.refunded.subject', { number }),
+    title: i18n.t('mail.refunded.title'),
+    intro: i18n.t('mail.refunded.text', { number, amount: i18n.money(amount, currency) }),
+    blocks: [
+      ...remarks.flatMap(paragraph),
+      ...refundDue(i18n, order),
+      ...orderLink(shop, order, 'button'),
+      ...section(i18n.t('mail.refunded.items'), quantities(returned)),
+    ],
+  }
+}
+
+const refundFailed: Compose = (shop, order, number) => {
+  const { i18n } = shop
+  const { by, amount = 0 } = order.history.at(-1)!
+  // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the money itself.
+  if (by !== 'system' || hasHold(order, 'disputed')) return null
+  return {
+    subject: i18n.t('mail.refundFailed.subject', { number }),
+    title: i18n.t('mail.refundFailed.title'),
+    intro: i18n.t('mail.refundFailed.text', { number, amount: i18n.money(amount, order.currency) }),
+    blocks: orderLink(shop, order, 'button'),
+  }
+}
+
+const reopened: Compose = (shop, order, number) => ({
+  subject: shop.i18n.t('mail.reopened.subject', { number }),
+  title: shop.i18n.t('mail.reopened.title'),
+  intro: shop.i18n.t('mail.reopened.text', { number }),
+  blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
+})
+
+function refused({ i18n, orderLinks, branding }: MailContext, order: OrderRecord): Content {
+  const { reason = 'cart-changed', lines } = order
+  return {
+    subject: i18n.t('mail.refused.subject', { shop: branding.brand.name }),
+    title: i18n.t('mail.refused.title'),
+    intro: i18n.t(`order.because.${reason}`),
+    blocks: [
+      ...listRefusalDetails(i18n, order).flatMap(paragraph),
+      ...paragraph(i18n.t('mail.refused.text')),
+      { kind: 'button', label: i18n.t('cart.show'), url: `${orderLinks.shopUrl}/cart` },
+      ...section(i18n.t('checkout.summary'), quantities(lines)),
+    ],
+  }
+}
+
+const byType: { readonly [type in EventType]?: Compose } = {
+  'order.placed': placed,
+  'order.paid': paid,
+  'order.shipped': shipped,
+  'order.changed': trackingChanged,
+  'order.cancelled': cancelled,
+  'order.refunded': refunded,
+  'order.refund-failed': refundFailed,
+  'order.reopened': reopened,
+}
+
+/** Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
+function omitTypedText(order: OrderRecord): OrderRecord {
+  const details: ReadonlySet<string> = new Set(orderDetailFields)
+  const rest = Object.fromEntries(
+    Object.entries(order).filter(([field]) => !details.has(field)),
+  ) as OrderRecord
+  return order.contact === undefined ? rest : { ...rest, contact: {} }
+}
+
+/** Returns what the customer is told about an event of their order, or null if nothing. */
+export function describeOrderEvent(shop: MailContext, type: string, record: OrderRecord): Content | null {
+  const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
+  // At `order.refused`, nobody knows yet whether the response will report the refusal.
+  if (order.isRefusedLate === true) return type === 'order.changed' ? refused(shop, order) : null
+  return order.number === null ? null : (byType[type as EventType]?.(shop, order, order.number) ?? null)
+}
+
+/** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
+export function describeNewOrder(shop: MailContext, order: OrderRecord): Content {
+  const { i18n, orderLinks, payments } = shop
+  const { id, contact = {}, total, currency } = order
+  const values = { number: order.number ?? '', total: i18n.money(total, currency) }
+  const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
+  return {
+    subject: i18n.t('mail.merchant.orderSubject', values),
+    title: i18n.t('mail.merchant.orderTitle', values),
+    intro: i18n.t(
+      payments.isAwaited(order) ? 'mail.merchant.orderUnpaid' : 'mail.merchant.orderText',
+      values,
+    ),
+    blocks: [
+      {
+        kind: 'button',
+        label: i18n.t('mail.merchant.open'),
+        url: `${orderLinks.shopUrl}/admin/orders/${id}`,
+      },
+      ...orderSummary(i18n, order),
+      ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
+      ...orderDetails(shop, order),
+    ],
+  }
+}

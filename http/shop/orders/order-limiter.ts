@@ -1,0 +1,114 @@
+/** Limits new orders. A retry is never limited, so that a client always learns the outcome of its idempotency key. */
+
+import type { NodeApi } from '../../../node/api.ts'
+import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/order.ts'
+import { ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
+import type { OrderId, UserId } from '../../../node/util/ids.ts'
+import { LruMap } from '../../../node/util/lru.ts'
+import type { TokenSigner } from '../../core/auth/tokens.ts'
+import { computeClientId } from '../../core/server/client-ip.ts'
+import type { Budget } from '../../core/server/rate-limits/budgets.ts'
+import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
+
+/**
+ * How many ids of charged orders are remembered, so that retries are not charged again. If a rate-limited client retries an
+ * order whose id was evicted, the order is looked up instead.
+ */
+const rememberedOrdersMax = 10_000
+/** Every ten order lines are charged as one more order, because they take as much storage. */
+const linesPerOrder = 10
+
+type Shopper = Client & { readonly user: UserId }
+type Admission = { isOutcomeCharged: boolean }
+
+/** Returns whether a refusal counts as a guess: at a code, or at the email address of somebody who has used one. */
+export function isFailedGuess(refusal: DiscountRefusal | null | undefined): boolean {
+  return refusal?.reason === 'unknown' || refusal?.reason === 'already-used'
+}
+
+function listBudgets({ discountCode }: OrderRequest): Budget[] {
+  return discountCode === undefined
+    ? ['orders', 'refusedOrders']
+    : ['orders', 'refusedOrders', 'discountCodes']
+}
+
+/** Rate-limits new orders. Each idempotency key is charged only once, with a surcharge for a large or refused order. */
+export class OrderLimiter {
+  readonly #limiter: RateLimiter
+  readonly #orders: NodeApi['orders']
+  readonly #signer: TokenSigner
+  readonly #admitted = new LruMap<OrderId, Admission>(rememberedOrdersMax)
+
+  constructor(limiter: RateLimiter, orders: NodeApi['orders'], signer: TokenSigner) {
+    this.#signer = signer
+    this.#limiter = limiter
+    this.#orders = orders
+  }
+
+  /**
+   * Places an order through `NodeApi.orders.place`.
+   *
+   * @throws `too-many-requests` for a new idempotency key beyond the budgets, and the errors of `orders.place`.
+   */
+  async place(shopper: Shopper, request: OrderRequest): Promise<PlaceOrderResult> {
+    const { user } = shopper
+    const id = this.#orders.computeId(user, request.key)
+    const budgets = listBudgets(request)
+    const admission =
+      this.#admitted.get(id) ??
+      this.#admit(shopper, id, budgets) ??
+      (await this.#admitRetry(shopper, id, budgets))
+    // A code counts as wrong while it is checked, or concurrent guesses would all be admitted.
+    const hasCode = request.discountCode !== undefined
+    if (hasCode) this.#limiter.charge('discountCodes', shopper, 1)
+    let result: PlaceOrderResult
+    try {
+      result = await this.#orders.place(user, {
+        ...request,
+        client: computeClientId(this.#signer, shopper.address),
+      })
+    } catch (error) {
+      if (isSoukError(error) && error.code === 'out-of-stock') this.#chargeSoldOut(shopper, id)
+      throw error
+    } finally {
+      if (hasCode) this.#limiter.charge('discountCodes', shopper, -1)
+    }
+    if (admission.isOutcomeCharged) return result
+    admission.isOutcomeCharged = true
+    const { status, lines, discountRefusal } = result.order
+    this.#limiter.charge('orders', shopper, Math.floor(lines.length / linesPerOrder))
+    if (isFailedGuess(discountRefusal)) this.#limiter.charge('discountCodes', shopper, 1)
+    if (status === 'refused') this.#limiter.charge('refusedOrders', shopper, 1)
+    else if (status === 'placed') this.#limiter.reset('refusedOrders', user)
+    return result
+  }
+
+  /**
+   * Charges a refusal that has no log entry. It is not an order, so the losers of a flash sale don't use up the budget of their
+   * IP address. Its key has no outcome, so sending it again is a new attempt.
+   */
+  #chargeSoldOut(shopper: Shopper, id: OrderId): void {
+    if (this.#admitted.get(id) !== undefined) this.#limiter.charge('orders', shopper, -1)
+    this.#admitted.delete(id)
+    this.#limiter.charge('refusedOrders', shopper, 1)
+  }
+
+  /** Charges a new order and remembers its id. Returns null if the shopper has reached a rate limit for orders. */
+  #admit(shopper: Shopper, id: OrderId, budgets: readonly Budget[]): Admission | null {
+    if (budgets.some((budget) => this.#limiter.waitMs(budget, shopper) > 0)) return null
+    this.#limiter.charge('orders', shopper, 1)
+    const admission = { isOutcomeCharged: false }
+    this.#admitted.set(id, admission)
+    return admission
+  }
+
+  /** Admits a rate-limited request if its order already exists, because the request is then a retry. */
+  async #admitRetry(shopper: Shopper, id: OrderId, budgets: readonly Budget[]): Promise<Admission> {
+    const found = await this.#orders.get(id, shopper.user).catch(ignoreNotFound)
+    if (found !== null) return { isOutcomeCharged: true }
+    for (const budget of budgets) this.#limiter.require(budget, shopper)
+    // No limit threw above, so the shopper's rate limits refilled during the order lookup. Charge a new order.
+    return this.#admit(shopper, id, budgets) ?? { isOutcomeCharged: false }
+  }
+}

@@ -1,0 +1,103 @@
+import { z } from 'zod'
+import { isClosed, type OrderRecord } from '../../../node/shop/orders/order.ts'
+import { orderIdSchema } from '../../../node/util/id-schemas.ts'
+import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
+import { orderLinkLifetimeMs, paymentLinkLifetimeMs } from '../../core/limits.ts'
+
+/**
+ * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and the invoices:
+ * a `payment` token also reaches the provider, and anybody who knows the order's number and email address.
+ */
+export type LinkScope = 'order' | 'payment'
+
+/** The URLs to which a provider returns the shopper, with and without a payment. They work in any browser. */
+export type ReturnUrls = { readonly paidUrl: string; readonly unpaidUrl: string }
+
+const lifetimesMs = { order: orderLinkLifetimeMs, payment: paymentLinkLifetimeMs }
+
+/** The claims of a token: order id (`o`), expiry (`e`), and the order's `emailChangeIndex` (`c`). */
+const claimsSchema = z.object({ o: orderIdSchema, e: z.int(), c: z.int().optional() })
+
+/** What a token is bound to. */
+type LinkTarget = Pick<OrderRecord, 'id' | 'emailChangeIndex'>
+/** What a valid token grants. Check it against the order with `isCurrentLink`. */
+type LinkClaims = LinkTarget & { readonly scope: LinkScope }
+
+/** Maps `localhost` and `127.0.0.1` to each other. Browsers treat them as two hosts with separate cookies. */
+const otherLoopbackHost = new Map([
+  ['localhost', '127.0.0.1'],
+  ['127.0.0.1', 'localhost'],
+])
+
+/** Returns whether links to an order still work. They end with the erasure of its customer. */
+export function isLinkable(order: OrderRecord): boolean {
+  return order.erasure === undefined && (order.contact !== undefined || !isClosed(order))
+}
+
+/** Returns whether a token was issued since the last correction of the order's e-mail address. Earlier ones went to somebody else. */
+export function isCurrentLink(claims: LinkClaims, order: OrderRecord): boolean {
+  return claims.emailChangeIndex === order.emailChangeIndex
+}
+
+/** Replaces the tokens in the order links of a text, so that they open nothing. */
+export function redactOrderLinks(text: string): string {
+  return text.replaceAll(/(?<=(?:token|reference)=)[op]\d+\.[\w.-]+/g, 'hidden')
+}
+
+/** Issues and verifies the signed links that open one order without a session. A link is a bearer credential. */
+export class OrderLinks {
+  readonly #signer: TokenSigner
+  /** The base of every link. */
+  readonly shopUrl: string
+  readonly #now: () => number
+
+  /** `shopUrl` must come from configuration: taking it from a request would allow Host header injection. */
+  constructor(signer: TokenSigner, shopUrl: string, now: () => number) {
+    this.#signer = signer
+    this.shopUrl = shopUrl
+    this.#now = now
+  }
+
+  /** Returns a token for an order. The same `issuedAtMs` gives the same token on every node. */
+  sign(scope: LinkScope, { id, emailChangeIndex }: LinkTarget, issuedAtMs = this.#now()): string {
+    return signToken(this.#signer, scope, {
+      o: id,
+      e: Math.floor(issuedAtMs) + lifetimesMs[scope],
+      c: emailChangeIndex,
+    })
+  }
+
+  /** Returns the link for the customer's email. It shows the whole order, read-only, and lets its holder pay. */
+  url(order: LinkTarget, issuedAtMs?: number): string {
+    return `${this.shopUrl}/orders/${order.id}?token=${this.sign('order', order, issuedAtMs)}`
+  }
+
+  /** Returns the URLs to which a provider sends the shopper back. */
+  returnUrls(order: LinkTarget, issuedAtMs?: number): ReturnUrls {
+    const page = `${this.shopUrl}/orders/${order.id}?new=true`
+    const token = this.sign('payment', order, issuedAtMs)
+    return { paidUrl: `${page}&paying=1&token=${token}`, unpaidUrl: `${page}&token=${token}` }
+  }
+
+  /** Returns the claims of a token, or null if it is forged or expired. */
+  verify(token: string): LinkClaims | null {
+    for (const scope of ['order', 'payment'] as const) {
+      const { success, data } = claimsSchema.safeParse(verifyToken(this.#signer, scope, token))
+      if (success && data.e > this.#now()) return { scope, id: data.o, emailChangeIndex: data.c }
+    }
+    return null
+  }
+
+  /**
+   * Swaps `localhost` and `127.0.0.1` in the URL on which a shopper returns from payment, because the session cookie may
+   * belong to the other host. Returns null for any other URL, including an already swapped one, so redirects cannot loop.
+   */
+  findOtherReturnUrl(requested: string): string | null {
+    const { hostname, pathname, search, searchParams } = new URL(requested)
+    const url = new URL(`${this.shopUrl}${pathname}${search}`)
+    const other = otherLoopbackHost.get(hostname)
+    if (other === undefined || hostname !== url.hostname || !searchParams.has('new')) return null
+    url.hostname = other
+    return url.href
+  }
+}

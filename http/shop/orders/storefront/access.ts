@@ -1,0 +1,56 @@
+/** Who may open an order's pages: its shopper, or the holder of a signed link. */
+
+import type { OrderReadResult } from '../../../../node/shop/orders/order.ts'
+import { ignoreNotFound } from '../../../../node/util/errors.ts'
+import { pathOrder } from '../../../core/routes/input.ts'
+import type { Visit } from '../../../core/routes/page.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import { requireOrder } from '../api/store.ts'
+import { isCurrentLink, isLinkable, type LinkScope } from '../order-links.ts'
+
+/** The signed link by which a visitor has opened an order. */
+type Link = { readonly scope: LinkScope; readonly token: string }
+
+/** An order, as far as the visitor may see it. `link` is null for its shopper. */
+export type OrderAccess = { readonly found: OrderReadResult; readonly link: Link | null }
+
+/** Returns the order in the path if it belongs to the visitor's session, or else null. */
+export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<OrderAccess | null> {
+  const id = pathOrder(context)
+  const found = shopper && (await requireOrder(shop, shopper.claims.user, id).catch(ignoreNotFound))
+  return found && { found, link: null }
+}
+
+/** Returns the order in the path if the URL has a valid token for it, or else null. */
+export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAccess | null> {
+  const id = pathOrder(context)
+  const token = context.req.query('token') ?? ''
+  const claims = shop.orderLinks.verify(token)
+  if (claims?.id !== id) return null
+  const { scope } = claims
+  const found = await requireOrder(shop, null, id).catch(ignoreNotFound)
+  if (found === null || !isLinkable(found.order) || !isCurrentLink(claims, found.order)) return null
+  const { contact: _contact, note: _note, ...anonymous } = found.order
+  return { found: scope === 'order' ? found : { ...found, order: anonymous }, link: { scope, token } }
+}
+
+/** Returns the order in the path, by the session or else by the URL's token. Null if neither opens it. */
+export async function openOrder(visit: Visit): Promise<OrderAccess | null> {
+  return (await openOwnOrder(visit)) ?? (await openLinkedOrder(visit))
+}
+
+/** Returns the path of one of an order's pages, with the token that the visitor needs there. */
+export function orderPath(
+  { found, link }: OrderAccess,
+  page = '',
+  query: Record<string, string> = {},
+): string {
+  const token = link === null ? {} : { token: link.token }
+  return `/orders/${found.order.id}${page}${toQueryString({ ...query, ...token })}`
+}
+
+/** Keeps the token of a page that was opened by a link out of the Referer header. */
+export function withoutReferrer({ link }: OrderAccess, view: View): View {
+  return link === null ? view : { ...view, headers: { ...view.headers, 'Referrer-Policy': 'no-referrer' } }
+}

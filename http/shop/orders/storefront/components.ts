@@ -1,0 +1,139 @@
+/** Storefront components that display an order. */
+
+import { html } from 'hono/html'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { countReturned, getQuote, isExpired, sumCredits } from '../../../../node/shop/orders/ledger.ts'
+import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { formatEmail } from '../../../core/ui/email.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { addressHtml } from '../../addresses/address.ts'
+import { itemTitle } from '../../carts/storefront/items.ts'
+import { totalsHtml } from '../../quotes/totals.ts'
+import { trackingUrl } from '../carriers.ts'
+import { amountSuffix, balanceHtml } from './balance.ts'
+import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
+
+function nameEntry({ status, by }: HistoryEntry) {
+  if (status === 'cancelled' && by === 'system') return 'expired'
+  return status === 'refund-failed' && by === 'admin' ? 'refund-withdrawn' : status
+}
+
+/** Renders an order's status as a badge. */
+export function statusBadge(i18n: I18n, order: OrderRecord): Html {
+  const { status } = order
+  return html`<span class="badge ${status}"
+    >${i18n.t(isExpired(order) ? 'order.expired' : `order.${status}`)}</span
+  >`
+}
+
+/** Returns what is known about a refusal besides its reason, such as the items that sold out. */
+export function listRefusalDetails(i18n: I18n, order: OrderRecord): string[] {
+  const { shortages = [], discountRefusal, unpaidLimit, newTotal, lines, currency } = order
+  if (discountRefusal !== undefined) return [discountRefusalText(i18n, discountRefusal, currency)]
+  if (unpaidLimit !== undefined) return [unpaidLimitText(i18n, unpaidLimit)]
+  if (newTotal !== undefined) return [i18n.t('order.newTotal', { total: i18n.money(newTotal, currency) })]
+  const titled = new Map(lines.map((line) => [line.variant, line]))
+  return shortages
+    .filter(({ available, requested }) => (available ?? 0) < requested)
+    .map((shortage) => shortageText(i18n, itemTitle(i18n, titled.get(shortage.variant)), shortage))
+}
+
+/** Renders why an order was refused or has expired, or that its status may be out of date. */
+export function statusNotice({ i18n }: AppContext, order: OrderRecord): Html | '' {
+  if (order.reason !== undefined)
+    return html`<div class="notice" role="alert">
+      <p>${i18n.t(`order.because.${order.reason}`)}</p>
+      ${listRefusalDetails(i18n, order).map((text) => html`<p>${text}</p>`)}
+      <p><a href="/cart">${i18n.t('cart.show')}</a></p>
+    </div>`
+  if (isInReview(order)) return html`<p class="notice">${i18n.t('order.inReview')}</p>`
+  return isExpired(order) ? html`<p class="notice">${i18n.t('order.expiredText')}</p>` : ''
+}
+
+/** Returns an order's shipping method with its delivery time, or an empty text. */
+export function shippingMethodText(i18n: I18n, { quote }: OrderRecord): string {
+  const method = quote?.shippingMethod ?? null
+  return method === null ? '' : [method.name, deliveryText(i18n, method)].filter(Boolean).join(' · ')
+}
+
+/** Renders an order's shipping method with its delivery time. */
+export function shippingMethodHtml(i18n: I18n, order: OrderRecord): Html | '' {
+  const text = shippingMethodText(i18n, order)
+  if (text === '') return ''
+  return html`<h2>${i18n.t('shipping.method')}</h2>
+    <p>${text}</p>`
+}
+
+/** Renders a warning if the order was read without a quorum and may be stale. */
+export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }): Html | '' {
+  return stale ? html`<p class="notice" role="status">${i18n.t('order.stale')}</p>` : ''
+}
+
+/** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
+export function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
+  const { lines, total, currency } = order
+  if (lines.length === 0) return ''
+  const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
+  const remark = (count = 0): string =>
+    count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
+  return html`<ul class="lines">
+      ${lines.map(
+        ({ title, quantity, unitPrice }, line) =>
+          html`<li>
+            <span
+              >${title}<br /><small
+                >${quantity} × ${i18n.money(unitPrice, currency)}${remark(returned[line])}</small
+              ></span
+            >
+            <span class="sum">${i18n.money(unitPrice * quantity, currency)}</span>
+          </li>`,
+      )}
+    </ul>
+    ${totalsHtml(i18n, { ...getQuote(order), total }, currency)} ${balanceHtml(i18n, order)}`
+}
+
+/** Renders an order's status history. */
+export function orderHistory(i18n: I18n, order: OrderRecord): Html {
+  const { history } = order
+  // Show only the first `shipped` entry of the history, because later ones only correct the tracking number.
+  const shipped = history.findIndex(({ status }) => status === 'shipped')
+  const shown = history.filter(({ status }, index) => status !== 'shipped' || index === shipped)
+  return html`<h2>${i18n.t('order.history')}</h2>
+    <ol class="history">
+      ${shown.map(
+        (entry) =>
+          html`<li>
+            ${i18n.t(`order.${nameEntry(entry)}`)}${amountSuffix(i18n, order, entry)}
+            <small><time datetime="${entry.at}">${i18n.time(entry.at)}</time></small>
+          </li>`,
+      )}
+    </ol>`
+}
+
+/** Renders the recipient and the shopper's note. */
+export function orderContact(i18n: I18n, { contact, note }: OrderRecord): Html {
+  const { email, phone, ...address } = contact ?? {}
+  const contacts = [email && formatEmail(email), phone].filter((text) => text !== undefined)
+  return html`${
+    contact === undefined
+      ? ''
+      : html`<h2>${i18n.t('order.for')}</h2>
+          ${addressHtml(i18n, address)}
+          <p>${contacts.join(' · ')}</p>`
+  }
+  ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
+}
+
+/** Renders an order's carrier and tracking number for the shopper. */
+export function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
+  if (shipment === undefined) return ''
+  const { carrier, tracking = '' } = shipment
+  const url = trackingUrl(shipment)
+  const number = url === null ? html`${tracking}` : html`<a href="${url}" rel="noopener">${tracking}</a>`
+  return html`<p class="shipment">
+    ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
+    ${tracking === '' ? '' : i18n.write('shipment.tracking', { number })}
+  </p>`
+}

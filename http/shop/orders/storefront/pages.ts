@@ -1,0 +1,337 @@
+import { randomUUID } from 'node:crypto'
+import { html, raw } from 'hono/html'
+import { z } from 'zod'
+import { quantityMax } from '../../../../node/shop/carts/cart.ts'
+import type { InvoiceHead } from '../../../../node/shop/invoices/invoice.ts'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { omitUndefined } from '../../../../node/util/id-schemas.ts'
+import { isGuest } from '../../../../node/util/ids.ts'
+import type { Shopper } from '../../../core/auth/auth.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { check, pathOrder, readQuery } from '../../../core/routes/input.ts'
+import { readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
+import { keyField, ordersQuery } from '../../../core/routes/request-schemas.ts'
+import { staleHeaders } from '../../../core/routes/serializers.ts'
+import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { savedAddresses } from '../../accounts/storefront/prefill.ts'
+import { addressLines } from '../../addresses/address.ts'
+import { changeCart, deriveIdempotencyKey } from '../../carts/api.ts'
+import { itemCountCookie } from '../../carts/storefront/item-count.ts'
+import { invoiceListHtml, invoicePages, loadInvoiceHeads } from '../../invoices/storefront.ts'
+import {
+  payLink,
+  payPages,
+  paymentMethodHtml,
+  paymentNotice,
+  paymentStyles,
+} from '../../payments/storefront.ts'
+import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
+import { requireOrder } from '../api/store.ts'
+import { checkoutPages } from '../checkout/pages.ts'
+import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
+import {
+  orderContact,
+  orderHistory,
+  orderLines,
+  shipmentHtml,
+  shippingMethodHtml,
+  shippingMethodText,
+  staleNotice,
+  statusBadge,
+  statusNotice,
+} from './components.ts'
+import { lookupForm, lookupPages } from './lookup.ts'
+
+type OrderViewOptions = {
+  /** Show the confirmation of a just-placed order. */
+  readonly isNew: boolean
+  /** Who is looking: the shopper with or without an account, or the holder of a link. */
+  readonly viewer: 'account' | 'guest' | 'link'
+  /** The order's address is not in the address book. */
+  readonly isAddressNew: boolean
+  /** The number of page loads since returning from the payment page, or 0 if the shopper did not come from there. */
+  readonly paying: number
+  readonly message: string | null
+  readonly invoices: readonly InvoiceHead[] | null
+  readonly withdrawal: Html | ''
+}
+
+/** How many times the order page polls for a payment before it gives up: five minutes at one poll every 2 seconds. */
+const paymentPollsMax = 150
+
+function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOptions): Html {
+  const { viewer, paying } = options
+  const { i18n, payments } = shop
+  const { id, status, number, contact } = order
+  const name = contact?.name
+  const isPending = status === 'pending'
+  const isMailed = (contact?.email ?? '') !== '' && shop.node.mail.isConfigured()
+  const register = html`<a href="/register?next=/orders/${id}">${i18n.t('order.registerLink')}</a>`
+  return html`<h1>${name === undefined ? i18n.t('order.thanksAll') : i18n.t('order.thanks', { name })}</h1>
+    <p role="status">
+      ${isPending ? i18n.t('order.arriving') : i18n.write('order.arrived', { number: html`<strong>${number}</strong>` })}
+    </p>
+    ${statusNotice(shop, order)} ${paymentNotice(shop, order, paying > 0)}
+    <h2>${i18n.t('order.next')}</h2>
+    <ol>
+      <li>${i18n.t(payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack')}</li>
+      <li>${i18n.t(isMailed ? 'order.nextMail' : 'order.nextShip')}</li>
+      <li>${i18n.t(viewer === 'account' ? 'order.nextList' : 'order.nextFind')}</li>
+    </ol>
+    ${viewer === 'guest' ? html`<p class="notice no-print">${i18n.write('order.register', { link: register })}</p>` : ''}`
+}
+
+/** Renders the form that cancels an order. The shopper must first open a `<details>` element, as a confirmation. */
+function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
+  return html`<details class="confirm">
+    <summary role="button" class="secondary outline">${i18n.t('order.cancel')}</summary>
+    <form method="post" action="/orders/${id}/cancel">
+      <p>${i18n.t('order.cancelAsk')} ${payment === undefined ? '' : i18n.t('order.cancelPaid')}</p>
+      <button class="secondary">${i18n.t('order.cancelDo')}</button>
+    </form>
+  </details>`
+}
+
+function headline(shop: AppContext, order: OrderRecord): Html {
+  const { i18n } = shop
+  const { number } = order
+  const title = number === null ? i18n.t('order.title') : i18n.t('order.titleNumber', { number })
+  return html`<h1>${title} ${statusBadge(i18n, order)}</h1>
+    ${statusNotice(shop, order)}`
+}
+
+/**
+ * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is awaited.
+ * Otherwise returns none, because `hx-get` without a trigger would fire on every click.
+ */
+function pollingAttributes(
+  { payments }: AppContext,
+  access: OrderAccess,
+  isNew: boolean,
+  paying: number,
+): Html | '' {
+  const { order } = access.found
+  const isAwaited = paying > 0 && paying < paymentPollsMax && payments.howToPay(order) !== null
+  if (order.status !== 'pending' && !isAwaited) return ''
+  const path = orderPath(access, '', {
+    ...(isNew ? { new: 'true' } : {}),
+    ...(paying > 0 ? { paying: String(paying + 1) } : {}),
+  })
+  return html`hx-get="${path}" hx-trigger="every 2s"`
+}
+
+function isOpen({ status }: OrderRecord): boolean {
+  return status === 'pending' || status === 'placed' || status === 'paid'
+}
+
+/** Renders what the order's own shopper can do with it. */
+function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
+  const again = html`<form method="post" action="/orders/${order.id}/again">
+    ${hidden({ key: randomUUID() })}
+    <button class="secondary">${i18n.t('order.again')}</button>
+  </form>`
+  return html`<div class="toolbar">
+      ${order.number !== null && !isNew ? again : ''}
+      ${isOpen(order) && !isInReview(order) ? cancelForm(i18n, order) : ''}
+    </div>
+    <p class="toolbar no-print">
+      ${isNew ? html`<a href="/">${i18n.t('cart.look')}</a>` : ''}
+      <a href="/orders">${i18n.t('order.all')}</a>
+    </p>`
+}
+
+function orderView(shop: AppContext, access: OrderAccess, options: OrderViewOptions): View {
+  const { i18n } = shop
+  const { found, link } = access
+  const { order } = found
+  const { id, number, status } = order
+  // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment page shows it.
+  const isPaidEarlier = order.payment !== undefined && order.total > 0 && options.paying === 0
+  const isNew = options.isNew && isOpen(order) && !isPaidEarlier
+  const open = (invoice: string, label: string): Html =>
+    html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
+  const body = html`<section
+    id="order"
+    class="order"
+    data-status="${status}"
+    ${raw(isNew ? 'data-new="true"' : '')}
+    ${pollingAttributes(shop, access, isNew, options.paying)}
+    hx-select="#order"
+    hx-swap="outerMorph"
+  >
+    ${staleNotice(i18n, found)} ${alert(options.message)}
+    ${isNew ? confirmation(shop, order, options) : html`${headline(shop, order)} ${paymentNotice(shop, order, options.paying > 0)}`}
+    ${shipmentHtml(i18n, order)} ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)}
+    ${paymentMethodHtml(i18n, order)} ${orderContact(i18n, order)}
+    ${
+      options.isAddressNew
+        ? html`<p><a href="/account/addresses/new?order=${id}">${i18n.t('order.saveAddress')}</a></p>`
+        : ''
+    }
+    ${invoiceListHtml(shop, found, options.invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
+    ${options.withdrawal}
+    ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
+  </section>`
+  const title = number ?? i18n.t('order.title')
+  return withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: paymentStyles })
+}
+
+async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
+  if (isGuest(shopper.claims.user) || contact?.address === undefined || contact.country === undefined)
+    return false
+  const lines = addressLines(shop.i18n, contact).join('\n')
+  const saved = await savedAddresses(shop, shopper)
+  return saved.every((address) => addressLines(shop.i18n, address).join('\n') !== lines)
+}
+
+async function orderPage(
+  { shop, context, shopper }: Visit,
+  access: OrderAccess,
+  message?: string,
+): Promise<View> {
+  const { found, link } = access
+  const owner = link === null ? shopper : null
+  const isNew = context.req.query('new') === 'true'
+  // The confirmation of an unpaid order, which every purchase loads, does without a second read.
+  const omitsInvoices = link?.scope === 'payment' || (isNew && found.order.status === 'placed')
+  if (context.req.query('paying') !== undefined && shop.payments.howToPay(found.order) !== null)
+    shop.payments.provider?.refresh?.(found.order)
+  return orderView(shop, access, {
+    isNew,
+    invoices: omitsInvoices ? [] : await loadInvoiceHeads(shop, found),
+    paying: Number(/^\d{1,4}$/.exec(context.req.query('paying') ?? '')?.[0] ?? 0),
+    viewer: owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account',
+    isAddressNew: owner !== null && (await isAddressNew(shop, owner, found.order)),
+    message: message ?? null,
+    withdrawal: link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, found.order, isNew),
+  })
+}
+
+/** Offers the order lookup, as a link or a form, because a guest may have placed orders on another device. */
+function otherOrders(i18n: I18n, hasOrders: boolean): Html {
+  return hasOrders ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(i18n)
+}
+
+/** Renders what the shopper waits for or must do, in the list of orders. */
+function statusRemark(i18n: I18n, order: OrderRecord): Html | '' {
+  const deadline = getDeadline(order)
+  const isUnderWay = ['placed', 'paid', 'shipped'].includes(order.status)
+  const texts = [
+    deadline === null ? '' : i18n.t('order.payBy', { time: i18n.time(deadline) }),
+    isUnderWay ? shippingMethodText(i18n, order) : '',
+  ]
+  return html`${texts.filter(Boolean).map((text) => html`<br /><small>${text}</small>`)}`
+}
+
+async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promise<View> {
+  const { i18n } = shop
+  const query = { user: claims.user, ...omitUndefined(readQuery(context, ordersQuery)) }
+  const found = await shop.node.orders.list(query)
+  const rows = found.items.map((order) => [
+    html`<a href="/orders/${order.id}">${order.number ?? i18n.t('order.title')}</a>`,
+    i18n.day(order.createdAt),
+    html`${statusBadge(i18n, order)} ${payLink(shop, order, false)}${statusRemark(i18n, order)}`,
+    order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
+  ])
+  const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
+  const body = html`<h1>${i18n.t('orders.title')}</h1>
+    ${staleNotice(i18n, found)}
+    ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
+    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
+    ${isGuest(claims.user) ? otherOrders(i18n, rows.length > 0) : ''}`
+  return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
+}
+
+/** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
+function anonymousView({ shop: { i18n }, context }: Visit, message: string | null = null): View {
+  const link = html`<a href="/login${toQueryString({ next: context.req.path })}"
+    >${i18n.t('orders.logOnLink')}</a
+  >`
+  const body = html`<h1>${i18n.t('orders.title')}</h1>
+    ${alert(message)}
+    <p>${i18n.write('orders.logOn', { link })}</p>
+    ${lookupForm(i18n)}`
+  return { title: i18n.t('orders.title'), body }
+}
+
+const reorderForm = z.object({ key: keyField })
+const changeConcurrency = 20
+
+/** Adds an order's items to the cart, skipping items that are no longer for sale. */
+async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Response> {
+  const { user } = shopper.claims
+  const { order } = await requireOrder(shop, user, pathOrder(context))
+  const { key } = check(reorderForm, await readForm(context), 'form')
+  const client = { address: shop.clientIps.of(context), user }
+  shop.limiter.require('cartChanges', client)
+  shop.limiter.charge('cartChanges', client, order.lines.length)
+  const add = async (line: OrderRecord['lines'][number]): Promise<boolean> => {
+    const { variant } = line
+    const change = { kind: 'add', variant, quantity: Math.min(line.quantity, quantityMax) } as const
+    try {
+      await changeCart(shop, user, change, deriveIdempotencyKey(key, variant))
+      return true
+    } catch (error) {
+      if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error
+      return false
+    }
+  }
+  const added: boolean[] = []
+  for (let at = 0; at < order.lines.length; at += changeConcurrency)
+    added.push(...(await Promise.all(order.lines.slice(at, at + changeConcurrency).map(add))))
+  const isMissing = added.includes(false)
+  const cart = await shop.node.carts.view(user)
+  return seeOther(shop, `/cart${isMissing ? '?missing=true' : ''}`, itemCountCookie(shop, context, cart))
+}
+
+/**
+ * Shows the order. A shopper who returns from payment to `localhost` without a matching session is redirected to
+ * `127.0.0.1`, or vice versa, because the two hosts have separate cookies.
+ */
+async function showOrder(visit: Visit): Promise<View | Response> {
+  const { shop, context, shopper } = visit
+  const own = await openOwnOrder(visit)
+  if (own !== null) return await orderPage(visit, own)
+  const otherUrl = shop.payments.provider && shop.orderLinks.findOtherReturnUrl(context.req.url)
+  if (otherUrl !== null) return seeOther(shop, otherUrl)
+  const linked = await openLinkedOrder(visit)
+  if (linked !== null) return await orderPage(visit, linked)
+  if (context.req.query('token') !== undefined)
+    return { ...anonymousView(visit, shop.i18n.t('order.linkExpired')), status: 404 }
+  if (shopper === null) return anonymousView(visit)
+  throw new SoukError('not-found', 'there is no such order')
+}
+
+/** The storefront pages for checkout, payment, order lookup and the shopper's orders. */
+export const orderPages = [
+  ...checkoutPages,
+  ...lookupPages,
+  ...payPages,
+  ...invoicePages,
+  visitors.get('/orders', async (visit) =>
+    visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
+  ),
+  visitors.get('/orders/:id', showOrder),
+  visitors.post('/orders/:id/cancel', async (visit) => {
+    const { shop, context } = visit
+    const shopper = shop.auth.requireShopper(context)
+    const id = pathOrder(context)
+    try {
+      await shop.node.orders.cancel(shopper.claims.user, id)
+      return seeOther(shop, `/orders/${id}`)
+    } catch (error) {
+      if (!isSoukError(error) || error.code !== 'conflict') throw error
+      const access = { found: await requireOrder(shop, shopper.claims.user, id), link: null }
+      return { ...(await orderPage(visit, access, shop.i18n.t('order.cancelLate'))), status: 409 }
+    }
+  }),
+  visitors.post('/orders/:id/again', (visit) =>
+    reorder(visit, visit.shop.auth.requireShopper(visit.context)),
+  ),
+]

@@ -1,0 +1,141 @@
+/** An order's sessions and refunds at Stripe, on its admin pages. */
+
+import { html } from 'hono/html'
+import { isInReview } from '../../../../node/shop/orders/holds.ts'
+import { getExpectedLedger } from '../../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import {
+  canWithdraw,
+  isPaidAtStripe,
+  isPending,
+  listRefundable,
+  withdrawnFailure,
+  type Refund,
+  type Session,
+  type StripeRecord,
+} from '../../../../node/shop/payments/payment.ts'
+import { sum } from '../../../../node/shop/quotes/rounding.ts'
+import { ignoreExpected } from '../../../../node/util/errors.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { computeCommandId } from '../../../core/routes/input.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { orderHref } from '../../orders/admin/components.ts'
+
+const sessionLabels = {
+  open: 'Payment page opened',
+  processing: 'Payment processing',
+  paid: 'Paid',
+  failed: 'Payment failed',
+} as const
+const refundLabels = {
+  requested: 'Refund queued',
+  pending: 'Refund pending',
+  succeeded: 'Refunded',
+  failed: 'Refund failed',
+} as const
+
+const disputeLabels = { open: 'Disputed', lost: 'Dispute lost', won: 'Dispute won' } as const
+const disputeAdvice = {
+  open: 'Respond in Stripe before the deadline that it shows. Don’t ship the order meanwhile.',
+  lost: 'The bank has returned the money. Record that as a refund that was sent another way, and don’t send it again.',
+} as const
+
+/** Returns an order's record. It is null if Stripe plays no part, or no voter responds. */
+export async function loadStripeRecord(
+  { node }: AppContext,
+  order: OrderRecord,
+): Promise<StripeRecord | null> {
+  if (!node.stripe.hasKey && !isPaidAtStripe(order)) return null
+  return await node.stripe.find(order.id).catch(ignoreExpected)
+}
+
+/** Returns how much of an order Stripe can still refund. */
+export function countRefundable(record: StripeRecord | null): number {
+  return record === null ? 0 : sum(listRefundable(record).map(({ amount }) => amount))
+}
+
+/** Returns whether a refund form asks Stripe for the money. Otherwise it records a refund that staff have sent. */
+export function isStripeRefund(order: OrderRecord, typed: FormValues): boolean {
+  return isPaidAtStripe(order) && typed['manual'] !== 'true'
+}
+
+/** Returns the reference of a form's refund at Stripe. A second submission has the same one. */
+export function toRefundReference({ key, revision }: FormValues): string {
+  return `admin-${computeCommandId('refund', [key, revision]).slice(-12)}`
+}
+
+function sessionLink({ payment, isLive }: Session): Html | '' {
+  if (payment === null) return ''
+  const href = `https://dashboard.stripe.com/${isLive ? '' : 'test/'}payments/${payment}`
+  return html`<a href="${href}" rel="noreferrer">View in Stripe</a>`
+}
+
+/** Renders what to do about each dispute of an order that is open or lost. */
+export function disputeNotices({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html {
+  return html`${record?.disputes.map(({ status, amount }) =>
+    status === 'won'
+      ? ''
+      : html`<p class="notice warning">
+          The customer disputed ${i18n.money(amount, order.currency)}. ${disputeAdvice[status]}
+        </p>`,
+  )}`
+}
+
+function explainRefund(refund: Refund, order: OrderRecord): string {
+  const { status, failure, recorded } = refund
+  const isDue = getExpectedLedger(order).balance < 0
+  if (failure === withdrawnFailure) return ''
+  if (status === 'failed') {
+    const reason = `Reason: ${failure?.replace(/\.$/, '') ?? 'unknown'}.`
+    return isDue
+      ? `${reason} The customer has not received this money. Try again, or send it another way.`
+      : reason
+  }
+  if (recorded === null)
+    return 'Not in the totals, because it exceeds what was left to refund. Check the refunds that were recorded by hand.'
+  if (status === 'requested' && isInReview(order))
+    return 'It is sent when you release the order, unless Stripe has it already.'
+  if (status === 'requested') return 'It is sent as soon as Stripe responds. Don’t send it again.'
+  return isPending(refund) ? 'Stripe is processing it. If your Stripe balance is too low, add funds.' : ''
+}
+
+/** Renders an order's payments and refunds at Stripe, newest first, with what to do about each. */
+export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html | '' {
+  const item = (label: string, amount: number, detail: Html | string): Html =>
+    html`<li>
+      <span>${label} ${detail === '' ? '' : html`<br /><small>${detail}</small>`}</span>
+      <span class="number">${i18n.money(amount, order.currency)}</span>
+    </li>`
+  const sessions = (record?.sessions ?? []).flatMap((session) => {
+    const { status, amount, isLive } = session
+    if (status === 'expired') return []
+    return [item(`${sessionLabels[status]}${isLive ? '' : ' (test mode)'}`, amount, sessionLink(session))]
+  })
+  const refunds = (record?.refunds ?? []).map((refund) =>
+    item(
+      refund.failure === withdrawnFailure ? 'Refund withdrawn' : refundLabels[refund.status],
+      refund.amount,
+      explainRefund(refund, order),
+    ),
+  )
+  const disputes = (record?.disputes ?? []).map(({ status, amount, reason }) =>
+    item(disputeLabels[status], amount, `Reason: ${reason}.`),
+  )
+  const withdrawal = html`<form
+    method="post"
+    action="${orderHref(order.id)}/refunds/withdraw"
+    class="needs-write"
+  >
+    <p><small>If you withdraw a queued refund, its credit stays, and the money is due again.</small></p>
+    <button class="secondary">Withdraw queued refund</button>
+  </form>`
+  if (sessions.length === 0) return ''
+  return html`<section class="box">
+    <h2>Stripe</h2>
+    <ol class="history ledger">
+      ${[...sessions, ...refunds, ...disputes].toReversed()}
+    </ol>
+    ${record?.refunds.some((refund) => canWithdraw(refund, order)) === true ? withdrawal : ''}
+  </section>`
+}

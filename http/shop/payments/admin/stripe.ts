@@ -1,0 +1,174 @@
+/** The state of Stripe, on the payments page and among the dashboard's problems. */
+
+import { html } from 'hono/html'
+import type { Failure, StripeConnection, StripeStatus } from '../../../../node/shop/payments/payment.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { table } from '../../../core/ui/components.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { orderHref } from '../../orders/admin/components.ts'
+import { reviewPath } from '../../orders/admin/holds.ts'
+
+const ordersShown = 5
+const webhookEvents = [
+  'checkout.session.completed',
+  'checkout.session.async_payment_succeeded',
+  'checkout.session.async_payment_failed',
+  'checkout.session.expired',
+  'refund.created',
+  'refund.updated',
+  'refund.failed',
+  'charge.dispute.created',
+  'charge.dispute.updated',
+  'charge.dispute.closed',
+]
+
+const outage = [
+  'Stripe can’t be reached',
+  'Customers can’t pay online right now. Payments and refunds catch up by themselves. If this lasts, check status.stripe.com and the servers’ internet access.',
+] as const
+/** What each failure means, and what to do. */
+const explanations = {
+  unreachable: outage,
+  'server-error': outage,
+  unauthorized: [
+    'Stripe rejects the API key',
+    'Put a valid secret key into the file that --stripe-key-file names, and reload the nodes.',
+  ],
+  forbidden: [
+    'The Stripe key lacks a permission',
+    'It must write Checkout Sessions and Refunds, and read Payment Intents, Disputes and Events.',
+  ],
+  missing: [
+    'Stripe doesn’t know one of this shop’s payments',
+    'Check that the key belongs to the same account and mode as before.',
+  ],
+  amount: ['Stripe refused an order’s amount', 'Offer bank transfer for such orders.'],
+  rejected: ['Stripe refused a request', 'Check your account in the Stripe Dashboard.'],
+  signature: [
+    'A webhook could not be verified',
+    'Put the endpoint’s signing secret into the file that --stripe-webhook-secret-file names. Payments are still recorded, but later.',
+  ],
+} as const satisfies { [failure in Failure]: readonly [string, string] }
+
+const listNames = (nodes: readonly StripeConnection[]): string => nodes.map(({ node }) => node).join(', ')
+
+function problemHtml(title: string, remedy: string, detail = ''): Html {
+  return html`<li>
+    <a href="/admin/payments#stripe">${title}</a>. ${remedy}
+    ${detail === '' ? '' : html`<br /><small>${detail}</small>`}
+  </li>`
+}
+
+function listFailures(nodes: readonly StripeConnection[]): Html[] {
+  const all = nodes.flatMap((node) => node.problems.map((problem) => ({ ...problem, node })))
+  return [...Map.groupBy(all, ({ failure }) => explanations[failure])].map(([[title, remedy], problems]) =>
+    problemHtml(
+      title,
+      remedy,
+      `${listNames([...new Set(problems.map(({ node }) => node))])}: ${problems[0]!.message}`,
+    ),
+  )
+}
+
+function listMisconfigurations({ nodes, backlog }: StripeStatus): Html[] {
+  const keyless = nodes.filter(({ mode }) => mode === null)
+  const testing = nodes.filter(({ mode }) => mode === 'test')
+  const unmatched = backlog?.unmatchedPayments ?? []
+  const problems: Html[] = []
+  if (keyless.length > 0 && (keyless.length < nodes.length || (backlog?.openOrders ?? 0) > 0))
+    problems.push(
+      problemHtml(
+        `No Stripe key on ${listNames(keyless)}`,
+        'Give every node --stripe-key-file. Refunds and unfinished payments wait while the primary has none.',
+      ),
+    )
+  if (testing.length > 0)
+    problems.push(
+      problemHtml(
+        `Stripe is in test mode${testing.length < nodes.length ? ` on ${listNames(testing)}` : ''}`,
+        'Test cards mark orders as paid, but no money moves. Switch to your live key before you open.',
+      ),
+    )
+  if (unmatched.length > 0)
+    problems.push(
+      html`<li>
+        <a href="${reviewPath}#payments"
+          >Stripe has ${formatCount(unmatched.length, 'payment')} without an order</a
+        >. This can follow a restore from a backup. Refund or fulfill them.
+      </li>`,
+    )
+  return problems
+}
+
+function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Html[] {
+  const { code } = node.catalog.currency()
+  const { failedRefunds = [], pendingRefunds = [], openDisputes = [] } = backlog ?? {}
+  const list = (orders: typeof failedRefunds, outcome: string, what = 'refund'): Html[] =>
+    orders.slice(0, ordersShown).map(
+      ({ order, number, amount }) =>
+        html`<li>
+          The ${what} of ${i18n.money(amount, code)} for
+          <a href="${orderHref(order)}">order ${number}</a> ${outcome}
+        </li>`,
+    )
+  return [
+    ...list(openDisputes, 'is disputed. Respond in Stripe.', 'payment'),
+    ...list(failedRefunds, 'failed. Try again, or send the money another way.'),
+    ...list(pendingRefunds, 'is pending at Stripe. You don’t need to send it again.'),
+  ]
+}
+
+/** Returns a list item for each problem with Stripe, with what to do. A shop without Stripe has none. */
+export function listStripeProblems(shop: AppContext, status: StripeStatus): Html[] {
+  return [...listFailures(status.nodes), ...listMisconfigurations(status), ...listRefunds(shop, status)]
+}
+
+function nodesTable(shop: AppContext, nodes: readonly StripeConnection[]): Html {
+  const rows = nodes.map(({ node, mode, hasWebhookSecret, lastWebhookAt, problems }) => [
+    node,
+    mode === null
+      ? 'No key'
+      : `${mode === 'live' ? 'Live' : 'Test'}${problems.length > 0 ? ', failing' : ''}`,
+    lastWebhookAt === null
+      ? hasWebhookSecret
+        ? 'None yet'
+        : 'Not set up'
+      : relativeTime(shop, lastWebhookAt),
+  ])
+  return table('list', ['Node', 'Mode', 'Last webhook'], rows)
+}
+
+/** Renders the status of Stripe with the instructions for its webhook, or how to switch it on. */
+export async function stripeSection(shop: AppContext): Promise<Html> {
+  const status = await shop.node.stripe.status()
+  const problems = listStripeProblems(shop, status)
+  const setup = html`<p>
+    To accept cards and wallets, save your Stripe secret key in a file. With the launcher, name it
+    <code>.souk/stripe-key</code> and restart the shop. On servers, start every node with
+    <code>--stripe-key-file</code>. The key is never stored in the shop or its backups. See
+    <code>docs/stripe.md</code>.
+  </p>`
+  const details = html`${nodesTable(shop, status.nodes)}
+    <p>A webhook is optional. It makes payments and refunds show up sooner.</p>
+    <details>
+      <summary>Set up the webhook</summary>
+      <p>
+        In the Stripe Dashboard, add the endpoint
+        <code>${shop.orderLinks.shopUrl}/api/stripe/webhook</code> with these snapshot events, and give its
+        signing secret to every node with <code>--stripe-webhook-secret-file</code>.
+      </p>
+      <p>${webhookEvents.map((name) => html`<small>${name}</small><br />`)}</p>
+    </details>`
+  return html`<div id="stripe">
+    ${
+      problems.length === 0
+        ? ''
+        : html`<ul class="problems">
+            ${problems}
+          </ul>`
+    }
+    ${status.nodes.some(({ mode }) => mode !== null) ? details : setup}
+  </div>`
+}

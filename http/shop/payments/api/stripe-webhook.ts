@@ -1,0 +1,27 @@
+import { z } from '@hono/zod-openapi'
+import { anybody } from '../../../core/routes/endpoint.ts'
+import { invalidField, readBytes } from '../../../core/routes/input.ts'
+
+/** An event embeds its object, which can be larger than other JSON bodies. */
+const eventSizeBytesMax = 512 * 1024
+
+/** The endpoint to which Stripe sends its events. Any node takes them. */
+export const stripeWebhookRoutes = [
+  anybody.post('/api/stripe/webhook', {
+    summary: 'Receive an event from Stripe. Only Stripe calls it',
+    headers: z.object({ 'Stripe-Signature': z.string().describe('Stripe’s signature of the body') }),
+    body: z.record(z.string(), z.unknown()).describe('A snapshot event'),
+    // The signature covers the body's exact bytes.
+    isUpload: true,
+    bodySizeBytesMax: eventSizeBytesMax,
+    responses: { 200: z.object({ received: z.literal(true) }) },
+    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown', 'overloaded'],
+    handler: async ({ shop, context }) => {
+      const body = await readBytes(context, eventSizeBytesMax)
+      const signature = context.req.header('stripe-signature') ?? ''
+      if (signature === '') throw invalidField('Stripe-Signature', 'missing')
+      await shop.node.stripe.receiveWebhook(body, signature)
+      return shop.responses.json({ received: true })
+    },
+  }),
+]

@@ -1,0 +1,138 @@
+/** Tells the shopper how to pay for an order, and forwards them to the payment provider. */
+
+import { html } from 'hono/html'
+import { getDeadline } from '../../../node/shop/orders/ledger.ts'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { pathOrder } from '../../core/routes/input.ts'
+import { seeOther, visitors } from '../../core/routes/page.ts'
+import { toQueryString } from '../../core/ui/format.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { withProblemStatus } from '../../core/ui/problem-view.ts'
+import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
+import { amountRow } from '../quotes/totals.ts'
+import type { HowToPay } from './payments.ts'
+import type { PaymentProvider } from './provider.ts'
+
+/** The styles of a page with `paymentNotice`. */
+export const paymentStyles = ['payment.css']
+
+/** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
+function toHref({ orderLinks: { shopUrl } }: AppContext, url: string): string {
+  return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url
+}
+
+/** Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another site. */
+export function payLink(shop: AppContext, order: OrderRecord, isButton = true): Html | '' {
+  const url = shop.payments.urlFor(order)
+  if (url === null) return ''
+  return isButton
+    ? html`<a role="button" class="pay" href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
+    : html`<a href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
+}
+
+function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
+  const deadline = getDeadline(order)
+  if (deadline === null) return ''
+  const time = html`<time datetime="${deadline}">${i18n.time(deadline)}</time>`
+  return html`<p>${i18n.write('order.payByText', { time })}</p>`
+}
+
+/** Renders the amount, the reference and the merchant's instructions for a manual method. */
+function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay): Html {
+  const isTransfer = way.method === 'bank-transfer'
+  return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
+    <dl class="totals">
+      ${amountRow(i18n.t('pay.due'), i18n.money(way.amount, currency))}
+      ${isTransfer ? amountRow(i18n.t('pay.reference'), way.reference) : ''}
+    </dl>
+    ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
+}
+
+/**
+ * Renders the payment status, and how to pay. `isAwaited` means that the shopper just returned from paying, so confirmation
+ * may still be on its way.
+ */
+export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
+  const { i18n, payments } = shop
+  const { payment } = order
+  if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
+  if (payment === 'paid' && isAwaited)
+    return html`<p class="notice" role="status">${i18n.t('pay.arrived')}</p>`
+  if (order.isPaymentProcessing === true)
+    return html`<p class="notice" role="status">${i18n.t('pay.processing')}</p>`
+  const ways = payments.listWays(order)
+  const [own] = ways
+  const deadline = deadlineHtml(i18n, order)
+  if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
+  const onlineUrl = ways.find(({ url }) => url !== null)?.url ?? null
+  if (isAwaited && onlineUrl !== null) {
+    const link = html`<a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.now')}</a>`
+    return html`<p class="notice no-print" role="status">
+      ${i18n.t('pay.awaited')} <small>${i18n.write('pay.failed', { link })}</small>
+    </p>`
+  }
+  const main =
+    own.method === 'online'
+      ? html`<p class="to-pay">${i18n.t('pay.open')} ${payLink(shop, order)}</p>`
+      : html`<h2>${i18n.t(`pay.method.${own.method}`)}</h2>
+          ${instructionsHtml(i18n, order, own)}`
+  const alternative =
+    own.method === 'online' || onlineUrl === null
+      ? ''
+      : html`<p><a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.onlineInstead')}</a></p>`
+  return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
+}
+
+/** Renders the method that the shopper chose. */
+export function paymentMethodHtml(i18n: I18n, { paymentMethod }: OrderRecord): Html | '' {
+  if (paymentMethod === undefined) return ''
+  return html`<h2>${i18n.t('pay.method')}</h2>
+    <p>${i18n.t(`pay.method.${paymentMethod}`)}</p>`
+}
+
+/** Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is unavailable. */
+async function forwardView(shop: AppContext, access: OrderAccess, provider: PaymentProvider): Promise<View> {
+  const { i18n } = shop
+  const { order } = access.found
+  const title = i18n.t('pay.title')
+  const page = (content: Html): Html =>
+    html`<section class="order">
+      <h1>${title}</h1>
+      <p>${i18n.write('order.arrived', { number: html`<strong>${order.number}</strong>` })}</p>
+      ${content}
+    </section>`
+  try {
+    const url = await provider.start(order)
+    const content = html`<p>${i18n.t('pay.onward')}</p>
+      <p><a role="button" class="pay" href="${url}">${i18n.t('pay.now')}</a></p>`
+    return { title, body: page(content), headers: { Refresh: `0; url=${url}` } }
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    shop.logger.warn({ order: order.id, code: error.code }, 'failed to start an online payment')
+    const reason = error.data['failure'] === 'amount' ? 'pay.amountRefused' : 'pay.unavailable'
+    const content = html`<p class="notice" role="alert">${i18n.t(reason)}</p>
+      ${paymentNotice(shop, order)}
+      <p><a href="${orderPath(access)}">${i18n.t('checkout.orderedLink')}</a></p>`
+    return withProblemStatus({ title, body: page(content), styles: paymentStyles }, error)
+  }
+}
+
+/** The page that forwards the shopper to the payment provider. */
+export const payPages = [
+  visitors.get('/orders/:id/pay', async (visit) => {
+    const { shop, context } = visit
+    const access = await openOrder(visit)
+    if (access === null)
+      return seeOther(
+        shop,
+        `/orders/${pathOrder(context)}${toQueryString({ token: context.req.query('token') })}`,
+      )
+    const { provider } = shop.payments
+    const isPayable = shop.payments.listWays(access.found.order).some(({ method }) => method === 'online')
+    if (provider === null || !isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))
+    return withoutReferrer(access, await forwardView(shop, access, provider))
+  }),
+]

@@ -1,0 +1,201 @@
+import { z } from '@hono/zod-openapi'
+import {
+  initialCheckoutSettings as initial,
+  shippingRatesMax,
+  taxRateSchema,
+  taxRatesMax,
+  type CheckoutSettings,
+  type ShippingRate,
+} from '../../../node/shop/quotes/checkout-settings.ts'
+import type { SettingValue } from '../../../node/shop/settings/setting.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import type { AppContext } from '../../core/context.ts'
+import { productSizeBytesMax } from '../../core/limits.ts'
+import {
+  optionalMoneyBody,
+  optionalMoneyResponse,
+  percentBody,
+  serializeOptionalMoney,
+  toAmount,
+  toOptionalAmount,
+} from '../../core/routes/amounts.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { priceBody } from '../../core/routes/request-schemas.ts'
+import { moneyResponse } from '../../core/routes/response-schemas.ts'
+import { serializeMoney } from '../../core/routes/serializers.ts'
+import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { prepareSettings } from '../addresses/tax-places.ts'
+
+// These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
+const trimmed = z.string().trim().max(2_000)
+const optionalText = trimmed.nullable().default(null)
+const optionalInteger = z.int().nullable().default(null)
+
+const shippingRateBody = z.strictObject({
+  name: trimmed.describe('The shipping method. Rates with the same name are its tiers, and must not overlap'),
+  countries: z
+    .array(trimmed)
+    .max(300)
+    .describe('ISO 3166-1 alpha-2 codes. `*` stands for every country that no rate names'),
+  price: priceBody,
+  freeFrom: optionalMoneyBody.describe('The subtotal, after the discount, from which the rate is free'),
+  weightGramsOver: optionalInteger.describe('The rate covers only heavier orders'),
+  weightGramsMax: optionalInteger.describe('The rate covers orders up to and including this weight'),
+  subtotalMin: optionalMoneyBody.describe('The rate covers subtotals from this amount, after the discount'),
+  subtotalBelow: optionalMoneyBody.describe('The rate covers only smaller subtotals'),
+  deliveryDays: z.strictObject({ min: z.int(), max: z.int() }).nullable().default(null),
+})
+
+const taxRateBody = z.strictObject({
+  country: trimmed.describe('ISO 3166-1 alpha-2 code'),
+  region: optionalText.describe('A state or province of the country, such as `NY`'),
+  postalPrefix: optionalText.describe('The start of a postal code'),
+  taxClass: optionalText.describe('The `taxClass` of variants. Null is the standard class'),
+  rate: percentBody,
+  shipping: z
+    .enum(taxRateSchema.shape.shipping.options)
+    .default('goods')
+    .describe(
+      'Shipping is taxed at this rate, not at all, or like the goods. Only the standard class decides',
+    ),
+})
+
+const sellerBody = z.strictObject({
+  name: trimmed,
+  address: trimmed.default(''),
+  taxId: trimmed.default(''),
+  note: trimmed.default('').describe('For the foot of each invoice, such as a register entry'),
+})
+
+const settingsBody = z.strictObject({
+  country: optionalText.describe('Where the shop is. Rates need it, and estimates are for it'),
+  region: optionalText,
+  timeZone: trimmed.default(initial.timeZone).describe('An IANA time zone'),
+  pricesIncludeTax: z.boolean().default(initial.pricesIncludeTax),
+  seller: sellerBody.nullable().default(null).describe('Without a seller, no invoices are issued'),
+  payWithinHours: z
+    .int()
+    .nullable()
+    .default(initial.payWithinHours)
+    .describe(
+      'An order by bank transfer, or without a method, is canceled after this time without any payment. Null keeps it open',
+    ),
+  payOnlineWithinMinutes: z
+    .int()
+    .nullable()
+    .default(initial.payOnlineWithinMinutes)
+    .describe('The same for an order that is paid online'),
+  unpaidUnitsMax: z
+    .int()
+    .default(initial.unpaidUnitsMax)
+    .describe('The most tracked units in the orders from one IP address that are neither paid nor shipped'),
+  unpaidScarceVariantsMax: z
+    .int()
+    .default(initial.unpaidScarceVariantsMax)
+    .describe('The most variants of which those orders have more units than are left in stock'),
+  unpaidCodeUsesMax: z
+    .int()
+    .default(initial.unpaidCodeUsesMax)
+    .describe('The most of those orders with the same discount code, if it has `usesMax`'),
+  invoiceRetentionYears: z
+    .int()
+    .default(initial.invoiceRetentionYears)
+    .describe('How long an invoice keeps the name and address of an erased customer'),
+  shippingRates: z
+    .array(shippingRateBody)
+    .max(shippingRatesMax)
+    .default([])
+    .describe('Without any rate, shipping is free and goes to every country'),
+  taxRates: z
+    .array(taxRateBody)
+    .max(taxRatesMax)
+    .default([])
+    .describe('For each tax class, the rate with the longest postal prefix applies, then one with a region'),
+})
+
+/** Returns the schema of a response that has every field of a request body. */
+function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.ZodObject {
+  const fields = Object.entries(shape).map(([name, field]: [string, z.ZodType]) => {
+    const required = field instanceof z.ZodDefault ? (field.unwrap() as z.ZodType) : field
+    return [name, field.description === undefined ? required : required.describe(field.description)] as const
+  })
+  return z.object({ ...Object.fromEntries(fields), ...replaced })
+}
+
+/** The response schema of the checkout settings. */
+export const checkoutSettingsResponse = requireAll(settingsBody, {
+  seller: requireAll(sellerBody).nullable(),
+  shippingRates: z.array(
+    requireAll(shippingRateBody, {
+      price: moneyResponse,
+      freeFrom: optionalMoneyResponse,
+      subtotalMin: optionalMoneyResponse,
+      subtotalBelow: optionalMoneyResponse,
+    }),
+  ),
+  taxRates: z.array(
+    requireAll(taxRateBody, { rate: z.string().describe('A percentage, as exact decimal text') }),
+  ),
+}).openapi('CheckoutSettings')
+
+function toShippingRate(
+  body: z.output<typeof shippingRateBody>,
+  path: string,
+  currency: Currency,
+): ShippingRate {
+  return {
+    ...body,
+    price: toAmount(body.price, `${path}.price`, currency),
+    freeFrom: toOptionalAmount(body.freeFrom, `${path}.freeFrom`, currency),
+    subtotalMin: toOptionalAmount(body.subtotalMin, `${path}.subtotalMin`, currency),
+    subtotalBelow: toOptionalAmount(body.subtotalBelow, `${path}.subtotalBelow`, currency),
+  }
+}
+
+/** Serializes the checkout settings for the API and the feed. */
+export function serializeCheckoutSettings(settings: CheckoutSettings, currency: Currency): object {
+  const shippingRates = settings.shippingRates.map((rate) => ({
+    ...rate,
+    price: serializeMoney(rate.price, currency),
+    freeFrom: serializeOptionalMoney(rate.freeFrom, currency),
+    subtotalMin: serializeOptionalMoney(rate.subtotalMin, currency),
+    subtotalBelow: serializeOptionalMoney(rate.subtotalBelow, currency),
+  }))
+  return { ...settings, shippingRates }
+}
+
+function toResponse(
+  { node, responses }: AppContext,
+  { value, revision }: SettingValue<CheckoutSettings>,
+): Response {
+  return responses.json(
+    serializeCheckoutSettings(value, node.catalog.currency()),
+    200,
+    toEtagHeader(revision),
+  )
+}
+
+/** The endpoints that read and replace the checkout settings. */
+export const checkoutSettingsRoutes = [
+  administrator('settings:read').get('/api/admin/checkout-settings', {
+    summary: 'Get the checkout settings: location, seller, shipping rates and tax rates',
+    responses: { 200: checkoutSettingsResponse },
+    handler: ({ shop }) => toResponse(shop, shop.node.quotes.settings()),
+  }),
+  administrator('settings:write').put('/api/admin/checkout-settings', {
+    ...replaceSpec,
+    summary: 'Replace the checkout settings. Omitted fields get their defaults',
+    body: settingsBody,
+    bodySizeBytesMax: productSizeBytesMax,
+    responses: { 200: checkoutSettingsResponse },
+    handler: async ({ shop, context, body }) => {
+      const currency = shop.node.catalog.currency()
+      const shippingRates = body.shippingRates.map((rate, index) =>
+        toShippingRate(rate, `shippingRates.${index}`, currency),
+      )
+      const value = prepareSettings({ ...body, shippingRates })
+      const revision = await shop.node.quotes.configure(value, readIfMatch(context) ?? undefined)
+      return toResponse(shop, { value, revision })
+    },
+  }),
+]

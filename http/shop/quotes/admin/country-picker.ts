@@ -1,0 +1,53 @@
+/** The checkboxes that choose the countries of a shipping rate. */
+
+import { html } from 'hono/html'
+import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { FormState, FormValues } from '../../../core/ui/forms/fields.ts'
+import { checkbox, fieldGroup, type Choice } from '../../../core/ui/forms/settings-form.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { englishName, euCountries, listCountryChoices } from './places.ts'
+
+const prefix = 'country.'
+
+/** Returns the checked countries. `eu` checks every member state but the shop's own, which has its own checkbox. */
+export function readCountries(typed: FormValues, home: string | null): string[] {
+  const single = Object.keys(typed).flatMap((name) =>
+    name.startsWith(prefix) ? name.slice(prefix.length) : [],
+  )
+  const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
+  return [...new Set([...single, ...eu])].sort()
+}
+
+/** Returns the form values that check these countries. */
+export function toCountryValues(countries: readonly string[]): FormValues {
+  return Object.fromEntries(countries.map((country) => [prefix + country, 'on']))
+}
+
+/** Renders the picker. The member states are always checked one by one, so that each can be unchecked without JavaScript. */
+export function countryPicker(state: FormState, home: string | null): Html {
+  const chosen = new Set(readCountries(state.typed, home))
+  const form = { ...state, typed: toCountryValues([...chosen]) }
+  const abroad = listCountryChoices().filter(([code]) => code !== home)
+  const [eu = [], rest = []] = [true, false].map((isEu) =>
+    abroad.filter(([code]) => euCountries.has(code) === isEu),
+  )
+  const group = (name: string, legend: string, choices: readonly Choice[]): Html =>
+    html`<fieldset class="countries ${name}">
+      <legend>${legend}</legend>
+      <div>${choices.map(([code, label]) => checkbox(form, prefix + code, label))}</div>
+    </fieldset>`
+  const names = abroad.filter(([code]) => chosen.has(code)).map(([, name]) => name)
+  const euLabel = euCountries.has(home ?? '') ? 'Rest of the European Union' : 'European Union'
+  const inputs = html`${home === null ? '' : checkbox(form, prefix + home, englishName(home), 'Your own country')}
+    ${checkbox(form, 'eu', euLabel, `${eu.length} countries`)}
+    ${checkbox(form, prefix + otherCountries, 'All other countries', 'Every country that none of your rates names')}
+    <details class="country-picker">
+      <summary>Choose single countries</summary>
+      <input type="search" placeholder="Find a country" aria-label="Find a country" hidden />
+      <div class="choices">
+        ${group('eu', 'European Union', eu)} ${group('rest', 'Other countries', rest)}
+      </div>
+    </details>
+    <p class="chosen-countries">${names.join(', ')}</p>`
+  return fieldGroup(state, 'countries', 'Ships to', inputs)
+}

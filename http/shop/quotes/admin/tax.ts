@@ -1,0 +1,142 @@
+/** The lists of tax rates, by country and within one, and the routes of their pages. */
+
+import { html } from 'hono/html'
+import type { TaxRate } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { isCountry } from '../../../../node/util/countries.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import { breadcrumb, capitalize, renderWithError, searchInput } from '../../../core/ui/admin-components.ts'
+import { alert, nextPageLink, select, table } from '../../../core/ui/components.ts'
+import { createForm } from '../../../core/ui/forms/settings-form.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
+import { countryReminder, deleteRate, doneNotice, fingerprint, requireRate, settingsView } from './editing.ts'
+import { englishName, listCountryChoices, regionName } from './places.ts'
+import { requireCountry, saveTaxRate, taxFormView, taxPath as path, toTaxValues } from './tax-form.ts'
+import { taxTablePages } from './tax-table.ts'
+import { findTaxWarnings, warningsHtml } from './warnings.ts'
+
+const pageSize = 100
+const shippingLabels = { goods: 'Like the goods', taxed: 'At this rate', untaxed: 'Not taxed' } as const
+
+function countryRow({ i18n }: AppContext, country: string, rates: readonly TaxRate[]): Html[] {
+  const whole = rates.filter(({ region, postalPrefix }) => (region ?? postalPrefix) === null)
+  const standard = whole.find(({ taxClass }) => taxClass === null)
+  const localCount = rates.length - whole.length
+  const others = [
+    ...whole.flatMap(({ taxClass, rate }) => (taxClass === null ? [] : `${taxClass} ${i18n.percent(rate)}`)),
+    ...(localCount === 0 ? [] : [`${localCount} regional ${localCount === 1 ? 'rate' : 'rates'}`]),
+  ]
+  return [
+    html`<a href="${path}/${country}">${englishName(country)}</a>`,
+    html`${others.join(', ')}`,
+    html`${standard === undefined ? 'None' : i18n.percent(standard.rate)}`,
+  ]
+}
+
+function overview(shop: AppContext, message: Html | ''): View {
+  const settings = shop.node.quotes.settings().value
+  const byCountry = Map.groupBy(settings.taxRates, ({ country }) => country)
+  const rows = listCountryChoices(byCountry.keys()).map(([code]) =>
+    countryRow(shop, code, byCountry.get(code)!),
+  )
+  const countries = listCountryChoices().map(([code, name]) => [code, name] as const)
+  const body = html`${settingsHead(path)} ${message} ${countryReminder(settings)}
+    ${warningsHtml(findTaxWarnings(shop, settings))}
+    <p class="intro">
+      Orders are taxed at the rate of their shipping address. Your prices
+      <a href="/admin/checkout">${settings.pricesIncludeTax ? 'include' : 'exclude'} tax</a>.
+    </p>
+    <form class="filters add-rate needs-write" method="get" action="${path}/new">
+      ${select('country', 'Country of the new rate', countries, settings.country ?? '')}
+      <button>Add rate</button>
+      <a href="${path}/table">Edit all rates as a table</a>
+    </form>
+    <section class="box">
+      ${rows.length === 0 ? html`<p class="empty-state">You have no tax rates, so no tax is charged.</p>` : table('list amounts', ['Country', 'Other rates', 'Standard rate'], rows)}
+    </section>`
+  return settingsView('Tax rates', body)
+}
+
+function describePlace({ country, region, postalPrefix }: TaxRate): string {
+  const parts = [
+    region === null ? [] : regionName(country, region),
+    postalPrefix === null ? [] : `postal codes ${postalPrefix}…`,
+  ]
+  return capitalize(parts.flat().join(', '))
+}
+
+function countryView(visit: AdminVisit, message: Html | ''): View {
+  const { shop, context } = visit
+  const country = requireCountry(visit)
+  const { q = '', cursor = '' } = context.req.query()
+  const listPath = `${path}/${country}`
+  const all = shop.node.quotes.settings().value.taxRates.filter((rate) => rate.country === country)
+  const words = q.trim().toLowerCase()
+  const found = all
+    .map((rate) => ({ rate, place: describePlace(rate), taxClass: rate.taxClass ?? '' }))
+    .filter(({ rate, place, taxClass }) =>
+      `${place} ${rate.region ?? ''} ${taxClass}`.toLowerCase().includes(words),
+    )
+    .sort(
+      (one, other) =>
+        one.place.localeCompare(other.place, 'en') || one.taxClass.localeCompare(other.taxClass, 'en'),
+    )
+  const start = /^\d{1,6}$/.test(cursor) ? Number(cursor) : 0
+  const rows = found
+    .slice(start, start + pageSize)
+    .map(({ rate, place, taxClass }) => [
+      html`<a href="${listPath}/${fingerprint(rate)}">${place || 'Whole country'}</a>`,
+      taxClass || 'Standard',
+      taxClass === '' ? shippingLabels[rate.shipping] : '',
+      shop.i18n.percent(rate.rate),
+    ])
+  const search = html`<form class="filters" method="get" action="${listPath}">
+    ${searchInput(q, { placeholder: 'Region, postal code or class', label: 'Find a rate', lengthMax: 100 })}
+    <button class="secondary">Find</button>
+  </form>`
+  const title = `Tax in ${englishName(country)}`
+  const body = html`${breadcrumb(path, 'Tax')}
+    <header class="page-head">
+      <h1>${title}</h1>
+      <div class="toolbar needs-write"><a role="button" href="${listPath}/new">Add rate</a></div>
+    </header>
+    ${message} ${all.length > 20 || q !== '' ? search : ''}
+    <section class="box">
+      ${rows.length === 0 ? html`<p class="empty-state">No rates found.</p>` : table('list amounts', ['Place', 'Tax class', 'Shipping', 'Rate'], rows)}
+    </section>
+    ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}`
+  return settingsView(title, body)
+}
+
+/** The admin pages that list, add, edit and delete tax rates. */
+export const taxPages = [
+  adminPage('settings:read').get(path, (visit) => overview(visit.shop, doneNotice(visit, 'Rates'))),
+  ...taxTablePages,
+  adminPage('settings:write').get(`${path}/new`, ({ shop, context }) => {
+    const country = context.req.query('country') ?? ''
+    return seeOther(shop, isCountry(country) ? `${path}/${country}/new` : path)
+  }),
+  adminPage('settings:read').get(`${path}/:country`, (visit) =>
+    countryView(visit, doneNotice(visit, 'Rate')),
+  ),
+  adminPage('settings:write').get(`${path}/:country/new`, (visit) =>
+    taxFormView(visit.shop, requireCountry(visit), undefined, createForm({ shipping: 'goods' })),
+  ),
+  adminPage('settings:write').post(`${path}/:country/new`, saveTaxRate),
+  adminPage('settings:read').get(`${path}/:country/:id`, (visit) => {
+    const rate = requireRate(visit, 'taxRates')
+    return taxFormView(visit.shop, rate.country, fingerprint(rate), createForm(toTaxValues(visit.shop, rate)))
+  }),
+  adminPage('settings:write').post(`${path}/:country/:id`, saveTaxRate),
+  adminPage('settings:write').post(`${path}/:country/:id/delete`, async (visit) => {
+    const country = requireCountry(visit)
+    try {
+      await deleteRate(visit.shop, 'taxRates', visit.context.req.param('id'))
+      return seeOther(visit.shop, `${path}/${country}?done=deleted`)
+    } catch (error) {
+      return renderWithError(error, (reason) => countryView(visit, alert(reason)))
+    }
+  }),
+]

@@ -1,0 +1,81 @@
+/** The schemas of a shopper's choices at checkout, and of the reasons why a cart can't be ordered. */
+
+import { z } from '@hono/zod-openapi'
+import {
+  discountCodeLengthMax,
+  discountRefusalSchema,
+  normalizeCode,
+} from '../../../node/shop/discounts/discount.ts'
+import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
+import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
+import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
+import {
+  moneyResponse,
+  shippingOptionResponse,
+  timeField,
+  variantFields,
+} from '../../core/routes/response-schemas.ts'
+
+/** The request fields that a quote and an order share, besides the contact. */
+export const choiceFields = {
+  shippingMethod: z
+    .string()
+    .min(1)
+    .max(shippingMethodLengthMax)
+    .optional()
+    .describe('The `name` of a shipping option. Defaults to the cheapest'),
+  discountCode: z
+    .string()
+    .overwrite(normalizeCode)
+    .min(1)
+    .max(discountCodeLengthMax)
+    .optional()
+    .describe('Case and spaces are ignored'),
+}
+
+/** The response schema of the reason why a discount code does not apply. */
+export const discountRefusalResponse = z
+  .object({
+    reason: z.enum(discountRefusalSchema.shape.reason.options),
+    subtotalMin: moneyResponse.optional().describe('below-minimum: the smallest subtotal for the code'),
+    startsAt: timeField.optional().describe('not-started: when the code becomes valid'),
+  })
+  .openapi('DiscountRefusal')
+
+/** The response schema of the reason why a cart can't be shipped as requested. */
+export const shippingRefusalResponse = z
+  .object({
+    reason: z
+      .enum(['country-not-served', 'no-rate', 'method-unavailable'])
+      .describe('No rate has the country; none covers this weight and value; or the chosen method does not'),
+  })
+  .openapi('ShippingRefusal')
+
+/** The fields of the problems `out-of-stock`, `unpaid-limit`, `total-changed`, `discount-invalid` and `not-shippable`. */
+export const refusalFields = {
+  shortages: z
+    .array(
+      z.object({
+        ...variantFields,
+        requested: z.int(),
+        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
+      }),
+    )
+    .optional()
+    .describe('out-of-stock: the variants of which too little was left'),
+  limit: z
+    .enum(unpaidLimitSchema.shape.limit.options)
+    .optional()
+    .describe('unpaid-limit: the limit that the order would exceed'),
+  old: moneyResponse.optional().describe('total-changed: the total that the shopper agreed to'),
+  new: moneyResponse.optional().describe('total-changed: the current total'),
+  ...discountRefusalResponse.shape,
+  reason: z
+    .enum([...discountRefusalResponse.shape.reason.options, ...shippingRefusalResponse.shape.reason.options])
+    .optional()
+    .describe('discount-invalid, not-shippable'),
+  shippingOptions: z
+    .array(shippingOptionResponse)
+    .optional()
+    .describe('not-shippable: the methods that apply'),
+}

@@ -1,0 +1,66 @@
+import { html } from 'hono/html'
+import type { Quote } from '../../../node/shop/quotes/quote.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+
+/** Renders one row of a `dl.totals`. */
+export function amountRow(label: string, value: string): Html {
+  return html`<div>
+    <dt>${label}</dt>
+    <dd>${value}</dd>
+  </div>`
+}
+
+type Formats = Pick<I18n, 't' | 'money' | 'percent'>
+type Amount = { readonly label: string; readonly value: string }
+
+/**
+ * Returns the rows `before` a quote's total (subtotal, discount, shipping and added taxes), and the taxes `included` in it.
+ * A quote that is just its lines has none.
+ */
+export function listTotals(
+  i18n: Formats,
+  quote: Quote,
+  currency: string,
+): { before: Amount[]; included: Amount[] } {
+  const { pricesIncludeTax, discountCode, shippingMethod } = quote
+  const money = (amount: number): string => i18n.money(amount, currency)
+  const taxes = quote.taxes
+    .filter(({ rate }) => rate !== '0')
+    .map(({ rate, tax }) => ({
+      label: i18n.t(pricesIncludeTax ? 'totals.taxIncluded' : 'totals.tax', { rate: i18n.percent(rate) }),
+      value: money(tax),
+    }))
+  const added: Amount[] = []
+  if (discountCode !== null) {
+    const isFreeShipping = quote.discount === 0 && shippingMethod?.price === 0
+    const value = isFreeShipping ? i18n.t('totals.freeShipping') : `−${money(quote.discount)}`
+    added.push({ label: i18n.t('totals.discount', { code: discountCode.code }), value })
+  }
+  if (shippingMethod !== null) {
+    const { name, price } = shippingMethod
+    const value = price === 0 ? i18n.t('totals.free') : money(price)
+    added.push({ label: i18n.t('totals.shipping', { name }), value })
+  }
+  if (!pricesIncludeTax) added.push(...taxes)
+  const subtotal = { label: i18n.t('totals.subtotal'), value: money(quote.subtotal) }
+  return { before: added.length === 0 ? [] : [subtotal, ...added], included: pricesIncludeTax ? taxes : [] }
+}
+
+/** Renders a quote's total with the rows of `listTotals`. `totalId` is the id of the total's element. */
+export function totalsHtml(
+  i18n: Formats,
+  quote: Quote,
+  currency: string,
+  totalLabel = i18n.t('cart.total'),
+  totalId?: string,
+): Html {
+  const { before, included } = listTotals(i18n, quote, currency)
+  const rows = (amounts: Amount[]): Html[] => amounts.map(({ label, value }) => amountRow(label, value))
+  const total = i18n.money(quote.total, currency)
+  const amount =
+    totalId === undefined ? html`<strong>${total}</strong>` : html`<strong id="${totalId}">${total}</strong>`
+  return html`${before.length === 0 ? '' : html`<dl class="totals">${rows(before)}</dl>`}
+    <p class="total">${totalLabel} ${amount}</p>
+    ${included.length === 0 ? '' : html`<dl class="totals included">${rows(included)}</dl>`}`
+}

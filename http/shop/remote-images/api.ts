@@ -1,0 +1,35 @@
+import { z } from '@hono/zod-openapi'
+import { copyStatusSchema } from '../../../node/shop/remote-images/status.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+
+const path = '/api/admin/remote-images'
+const statusResponse = z.object(copyStatusSchema.shape).openapi('RemoteImages')
+
+/** The query that selects a page of failures. */
+export const failuresQuery = z.object({ cursor: z.string().max(500).optional() })
+
+function startRoute(action: string, scope: 'catalog' | 'failures', summary: string) {
+  return administrator('catalog:write').post(`${path}/${action}`, {
+    summary,
+    responses: { 202: statusResponse },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop }) => {
+      await shop.node.remoteImages.copy(scope)
+      return shop.responses.json(await shop.node.remoteImages.status(), 202, { Location: path })
+    },
+  })
+}
+
+/** The endpoints that copy product images from other hosts into the cluster, and report the progress. */
+export const remoteImageRoutes = [
+  administrator('catalog:read').get(path, {
+    summary: 'Get the progress of copying images from other hosts, and the failures',
+    query: failuresQuery,
+    responses: { 200: statusResponse },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) =>
+      shop.responses.json(await shop.node.remoteImages.status(query.cursor)),
+  }),
+  startRoute('copy', 'catalog', 'Start copying the images of all products from other hosts'),
+  startRoute('retry', 'failures', 'Try again to copy the images that failed'),
+]

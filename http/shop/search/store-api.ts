@@ -1,0 +1,43 @@
+import type { NodeApi } from '../../../node/api.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { ProductPage } from '../../../node/shop/catalog/queries.ts'
+import { serializeMoney } from '../../core/routes/serializers.ts'
+import { findCheapestVariant, findLowestPrice } from '../../core/ui/i18n/price.ts'
+import { serializePricePerUnit } from '../catalog/unit-price.ts'
+
+const productsMax = 6
+const categoriesMax = 3
+/** The top products and categories for a partial query. */
+export type Suggestions = ReturnType<typeof suggest>
+
+/** Returns the id of the variant that a search names in a listed product, and the URL of the image to show for it. */
+export function findShownVariant({ matchedVariants }: ProductPage, { handle, variants, images }: Product) {
+  const variant = variants.find(({ id }) => id === matchedVariants[handle])
+  return { variant: variant?.id, image: variant?.image ?? images[0]?.src ?? null }
+}
+
+/** Returns the suggestions for a partial query. */
+export function suggest({ catalog, stock }: NodeApi, typed: string) {
+  const q = typed.trim()
+  if (q === '') return { products: [], categories: [], total: 0, nearest: null }
+  const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
+  const page = catalog.products(query)
+  const { items, total, nearest } = page
+  const products = items.map((text) => {
+    const product = JSON.parse(text) as Product
+    const { handle, title } = product
+    const { price, hasOtherPrices } = findLowestPrice(product)
+    const { unitPriceMeasurement } = findCheapestVariant(product)
+    const shown = findShownVariant(page, product)
+    return {
+      handle,
+      title,
+      ...shown,
+      price: serializeMoney(price.amount, catalog.currency()),
+      pricePerUnit: serializePricePerUnit(price.amount, unitPriceMeasurement, catalog.currency()),
+      hasOtherPrices,
+      available: product.variants.some(({ id }) => !stock.isSoldOut(id)),
+    }
+  })
+  return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
+}

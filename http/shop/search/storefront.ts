@@ -1,0 +1,75 @@
+import { html } from 'hono/html'
+import type { Handle } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { readQuery } from '../../core/routes/input.ts'
+import type { Visit } from '../../core/routes/page.ts'
+import { suggestionsQuery } from '../../core/routes/request-schemas.ts'
+import { productPath, toQueryString } from '../../core/ui/format.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { ProductPrice } from '../../core/ui/i18n/price.ts'
+import { productImage } from '../../core/ui/image.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { listNotes } from '../catalog/storefront/price-notes.ts'
+import { suggest, type Suggestions } from './store-api.ts'
+
+/** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
+const maxAgeSeconds = 60
+
+/** Formats a list price, as "from X" if the variants differ in price. */
+export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {
+  const money = i18n.money(price.amount, price.currency)
+  return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
+}
+
+/** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
+export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {
+  if (nearest === null) return ''
+  if (nearest.fits === 'partial') return i18n.t('catalog.partial')
+  return i18n.t(nearest.fits === 'all' ? 'catalog.spelled' : 'catalog.some', { q, other: nearest.q })
+}
+
+/** Renders one search suggestion. It is not a tab stop, because the focus stays in the search box (ARIA combobox). */
+function option(href: string, content: Html): Html {
+  return html`<a role="option" aria-selected="false" tabindex="-1" href="${href}">${content}</a>`
+}
+
+function notes(shop: AppContext, handle: Handle): Html | '' {
+  const product = shop.node.catalog.product(handle)
+  return product === null ? '' : listNotes(shop, product)
+}
+
+function list(shop: AppContext, q: string, found: Suggestions): Html {
+  const { i18n } = shop
+  const { products, categories, total, nearest } = found
+  const searched = nearest?.q ?? q
+  const note = describeCorrection(i18n, q, nearest)
+  return html`<p class="note">${total === 0 && nearest === null ? i18n.t('suggestions.none') : note}</p>
+    <div role="listbox" id="suggestions-list" aria-label="${i18n.t('suggestions.title')}">
+      ${products.map((product) =>
+        option(
+          productPath(product.handle) + toQueryString({ variant: product.variant }),
+          html`${productImage(product.image, '', 'thumbnail')}<span
+              >${product.title} ${notes(shop, product.handle)}</span
+            >
+            <strong>${formatListPrice(i18n, product)}</strong>`,
+        ),
+      )}
+      ${categories.map(({ name, count }) =>
+        option(
+          `/products${toQueryString({ q: searched, category: name })}`,
+          html`<span>${i18n.t('suggestions.in', { q: searched, category: name })}</span
+            ><small>${count}</small>`,
+        ),
+      )}
+      ${total === 0 ? '' : option(`/products${toQueryString({ q })}`, html`<span>${i18n.t('suggestions.all', { count: total })}</span>`)}
+    </div>`
+}
+
+/** Responds with the suggestions as an HTML fragment. */
+export async function suggestionsList({ shop, context }: Visit): Promise<Response> {
+  const { q } = readQuery(context, suggestionsQuery)
+  const found = suggest(shop.node, q)
+  const text = await list(shop, q.trim(), found)
+  const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
+  return shop.responses.html(text.toString(), 200, { 'Cache-Control': caching })
+}

@@ -1,0 +1,140 @@
+/** The setup checklist: a section of the dashboard until the shop is ready, and a page of its own. */
+
+import { html } from 'hono/html'
+import { z } from 'zod'
+import { hasPermission } from '../../core/auth/roles.ts'
+import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { check } from '../../core/routes/input.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
+import { notice, renderWithError } from '../../core/ui/admin-components.ts'
+import { alert, hidden } from '../../core/ui/components.ts'
+import type { FormValues } from '../../core/ui/forms/fields.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { settingsHead } from '../../core/ui/layouts/settings-head.ts'
+import { readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
+import { keepSample, partsExceptRates, removeSample } from './sample.ts'
+
+const path = '/admin/setup'
+const ratesByStep = { shipping: 'shippingRates', tax: 'taxRates' } as const
+const ratesSchema = z.enum(ratesByStep)
+const stepSchema = z.object({ step: z.enum(stepIds) })
+
+/** The forms by the last segment of their path, each with its confirmation. */
+const actions: {
+  readonly [name: string]: readonly [
+    done: string,
+    run: (visit: AdminVisit, form: FormValues) => Promise<void>,
+  ]
+} = {
+  skip: ['Step skipped.', ({ shop }, form) => setSkipped(shop, check(stepSchema, form, 'form').step, true)],
+  unskip: [
+    'Step reopened.',
+    ({ shop }, form) => setSkipped(shop, check(stepSchema, form, 'form').step, false),
+  ],
+  'remove-sample': [
+    'Sample content removed.',
+    ({ shop, staff }) => removeSample(shop, partsExceptRates, staff.name),
+  ],
+  'keep-rates': [
+    'The rates are now your own.',
+    ({ shop }, { rates }) => keepSample(shop, [check(ratesSchema, rates, 'form')]),
+  ],
+  'delete-rates': [
+    'Sample rates deleted.',
+    ({ shop, staff }, { rates }) => removeSample(shop, [check(ratesSchema, rates, 'form')], staff.name),
+  ],
+}
+
+function actionsHtml({ id, status, title }: Step, { sample }: Checklist, from: string): Html | '' {
+  if (status === 'done') return ''
+  const rates = id === 'shipping' || id === 'tax' ? ratesByStep[id] : null
+  const button = (action: string, text: string, style: string, about = title): Html =>
+    html`<button class="${style}" formaction="${path}/${action}" aria-label="${text}: ${about}">
+      ${text}
+    </button>`
+  const buttons = [
+    id === 'sample' ? button('remove-sample', 'Remove', '', 'sample content') : '',
+    ...(rates !== null && sample[rates] > 0
+      ? [
+          button('keep-rates', 'Keep', 'secondary', `sample ${id} rates`),
+          button('delete-rates', 'Delete', 'secondary', `sample ${id} rates`),
+        ]
+      : []),
+    button('skip', 'Skip', 'link'),
+  ]
+  return html`<form method="post" action="${path}/skip">
+    ${hidden({ step: id, from, rates: rates ?? '' })}
+    ${status === 'skipped' ? button('unskip', 'Undo', 'link') : buttons}
+  </form>`
+}
+
+function checklistHtml({ context, staff }: AdminVisit, checklist: Checklist): Html {
+  const { steps, ready } = checklist
+  const from = context.req.path === '/admin' ? 'dashboard' : 'page'
+  const count = steps.filter(({ status }) => status !== 'open').length
+  const item = (step: Step): Html =>
+    html`<li class="step-${step.status}">
+      <div>
+        <a href="${step.path}">${step.title}</a>
+        ${step.status === 'skipped' ? html`<span class="badge">Skipped</span>` : ''}
+        ${step.status === 'done' ? html`<span class="visually-hidden">Done</span>` : ''}
+        ${step.status === 'open' ? html`<small>${step.todo}</small>` : ''}
+      </div>
+      ${hasPermission(staff, 'system') ? actionsHtml(step, checklist, from) : ''}
+    </li>`
+  return html`<section class="box checklist" aria-labelledby="checklist">
+    <header>
+      <h2 id="checklist">${ready ? 'Your shop is ready' : 'Get ready to sell'}</h2>
+      <label
+        >${count} of ${steps.length} complete <progress value="${count}" max="${steps.length}"></progress
+      ></label>
+    </header>
+    <ol>
+      ${steps.map(item)}
+    </ol>
+    <small>
+      You can also <a href="/admin/import">import a catalog</a>, choose your
+      <a href="/admin/shop">logo and colors</a>, and write your <a href="/admin/home">home page</a>.
+    </small>
+  </section>`
+}
+
+function doneNotice({ context }: AdminVisit, { ready }: Checklist): Html | '' {
+  const name = context.req.query('done') ?? ''
+  const done = Object.hasOwn(actions, name) ? actions[name]?.[0] : undefined
+  if (done === undefined) return ''
+  return notice(ready ? `${done} Your shop is ready. The checklist stays under Settings.` : done)
+}
+
+/** Renders the dashboard's checklist for operators, until the shop is ready. */
+export async function checklistSection(visit: AdminVisit): Promise<Html | ''> {
+  if (!hasPermission(visit.staff, 'system')) return ''
+  const checklist = await readChecklist(visit.shop)
+  return html`${doneNotice(visit, checklist)} ${checklist.ready ? '' : checklistHtml(visit, checklist)}`
+}
+
+function pageView(visit: AdminVisit, checklist: Checklist, message: Html | ''): View {
+  const body = html`${settingsHead(path)} ${message} ${checklistHtml(visit, checklist)}`
+  return { title: 'Checklist', body }
+}
+
+/** The checklist's page and forms. */
+export const checklistPages = [
+  adminPage('catalog:read').get(path, async (visit) => {
+    const checklist = await readChecklist(visit.shop)
+    return pageView(visit, checklist, doneNotice(visit, checklist))
+  }),
+  ...Object.entries(actions).map(([name, [, run]]) =>
+    adminPage('system').post(`${path}/${name}`, async (visit) => {
+      const form = await readForm(visit.context)
+      try {
+        await run(visit, form)
+      } catch (error) {
+        const checklist = await readChecklist(visit.shop)
+        // A removal that fails may have removed some parts, which the list shows.
+        return renderWithError(error, (reason) => pageView(visit, checklist, alert(reason)))
+      }
+      return seeOther(visit.shop, `${form['from'] === 'page' ? path : '/admin'}?done=${name}`)
+    }),
+  ),
+]

@@ -1,0 +1,87 @@
+import { z } from '@hono/zod-openapi'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { readChecklist, setSkipped, stepIds } from './checklist.ts'
+import {
+  keepSample,
+  markSample,
+  partsExceptRates,
+  removeSample,
+  sampleParts,
+  settingParts,
+} from './sample.ts'
+
+const checklistResponse = z
+  .object({
+    ready: z.boolean().describe('True if no step is open'),
+    steps: z.array(
+      z.object({
+        id: z.enum(stepIds),
+        title: z.string(),
+        path: z.string().describe('The admin page for this step'),
+        status: z.enum(['open', 'done', 'skipped']),
+        todo: z.string().nullable().describe('What is missing'),
+      }),
+    ),
+    sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
+  })
+  .openapi('Checklist')
+
+const skipBody = z.strictObject({ step: z.enum(stepIds), skipped: z.boolean() }).openapi('SkipStep')
+
+const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
+const selectionBody = z
+  .strictObject({
+    products: names(1_000).describe('Handles'),
+    discounts: names(10).describe('Codes'),
+    collections: names(50).describe('Handles'),
+    settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
+  })
+  .openapi('SampleSelection')
+const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)
+
+const common = {
+  responses: { 200: checklistResponse },
+  problems: ['conflict', 'no-primary', 'outcome-unknown'],
+} as const
+
+async function respondAfter(shop: AppContext, write: Promise<void>): Promise<Response> {
+  await write
+  return shop.responses.json(await readChecklist(shop))
+}
+
+/** The endpoints of the setup checklist and the sample shop. */
+export const setupRoutes = [
+  administrator('catalog:read').get('/api/admin/setup', {
+    summary: 'Get the setup checklist',
+    responses: common.responses,
+    handler: async ({ shop }) => shop.responses.json(await readChecklist(shop)),
+  }),
+  administrator('system').post('/api/admin/setup/skip', {
+    ...common,
+    summary: 'Skip a step of the checklist, or take that back',
+    body: skipBody,
+    handler: ({ shop, body }) => respondAfter(shop, setSkipped(shop, body.step, body.skipped)),
+  }),
+  administrator('system').post('/api/admin/sample', {
+    ...common,
+    summary: 'Record items, as they are now, as sample content. The launcher does this',
+    body: selectionBody,
+    handler: ({ shop, body }) => respondAfter(shop, markSample(shop, body)),
+  }),
+  administrator('system').post('/api/admin/sample/remove', {
+    ...common,
+    summary: 'Remove the sample content that nobody has edited. Idempotent',
+    body: z.strictObject({
+      parts: parts.optional().describe('By default all but the shipping and tax rates'),
+    }),
+    handler: ({ shop, staff, body }) =>
+      respondAfter(shop, removeSample(shop, body.parts ?? partsExceptRates, staff.name)),
+  }),
+  administrator('system').post('/api/admin/sample/keep', {
+    ...common,
+    summary: 'Keep parts of the sample as the shop’s own',
+    body: z.strictObject({ parts }),
+    handler: ({ shop, body }) => respondAfter(shop, keepSample(shop, body.parts)),
+  }),
+]

@@ -1,0 +1,164 @@
+/** The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done follows from the shop. */
+
+import { z } from 'zod'
+import type { Setting } from '../../../node/shop/settings/setting.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import type { AppContext } from '../../core/context.ts'
+import { resolveBrand } from '../../core/ui/theme/brand.ts'
+import { legalPageLabels, listMissingLegalPages } from '../content/legal.ts'
+import {
+  countSample,
+  countSampleItems,
+  hasOwnProduct,
+  offersSamplePayment,
+  partsExceptRates,
+  type SampleCounts,
+} from './sample.ts'
+
+/** The steps, in the order in which they are shown. */
+export const stepIds = [
+  'sample',
+  'storefront',
+  'products',
+  'seller',
+  'shipping',
+  'tax',
+  'payment',
+  'email',
+  'legal',
+] as const
+/** A step of the checklist. */
+export type StepId = (typeof stepIds)[number]
+
+/** A step with its state. `todo` says what is missing, and is null if nothing is. */
+export type Step = {
+  readonly id: StepId
+  readonly title: string
+  /** The admin page on which the step is done. */
+  readonly path: string
+  readonly status: 'open' | 'done' | 'skipped'
+  readonly todo: string | null
+}
+
+/** The state of the setup. The shop is ready if no step is open. */
+export type Checklist = {
+  readonly ready: boolean
+  readonly steps: readonly Step[]
+  readonly sample: SampleCounts
+}
+
+const skippedSetting: Setting<string[]> = { name: 'skipped-steps', schema: z.array(z.string()), initial: [] }
+
+const formatList = (items: readonly string[]): string => new Intl.ListFormat('en').format(items)
+
+function checkSample(_shop: AppContext, sample: SampleCounts): string | null {
+  const names: { readonly [part in (typeof partsExceptRates)[number]]: string } = {
+    products: formatCount(sample.products, 'product'),
+    discounts: formatCount(sample.discounts, 'discount code'),
+    collections: formatCount(sample.collections, 'collection'),
+    home: 'the welcome',
+    seller: 'the seller',
+    payments: 'the payment instructions',
+  }
+  const left = partsExceptRates.filter((part) => sample[part] > 0).map((part) => names[part])
+  return left.length === 0
+    ? null
+    : `Removes ${formatList(left)} of the sample shop. Anything you added or edited stays.`
+}
+
+function checkStorefront({ branding }: AppContext): string | null {
+  const { name } = resolveBrand({}, {})
+  if (branding.brand.name !== name) return null
+  return `Your pages and emails still say “${name}”. Enter your shop’s name, and choose its language.`
+}
+
+function checkProducts(shop: AppContext): string | null {
+  if (hasOwnProduct(shop)) return null
+  return 'Add one and set its status to Active, or import a file from Shopify or WooCommerce.'
+}
+
+function checkSeller(shop: AppContext): string | null {
+  const { seller, country } = shop.node.quotes.settings().value
+  if (countSampleItems(shop, 'seller') > 0)
+    return 'Invoices still show the sample’s name, address or note. Replace them, and check your country and time zone.'
+  if (seller === null || seller.address.trim() === '')
+    return 'Enter your name and address for invoices, and check your country and time zone.'
+  return country === null ? 'Choose your shop’s country.' : null
+}
+
+function describeSampleRates(count: number): string {
+  return `Shoppers are charged ${formatCount(count, 'sample rate')}. Edit, keep or delete ${count === 1 ? 'it' : 'them'}.`
+}
+
+function checkShipping({ node }: AppContext, sample: SampleCounts): string | null {
+  if (sample.shippingRates > 0) return describeSampleRates(sample.shippingRates)
+  if (node.quotes.settings().value.shippingRates.length > 0) return null
+  return 'Without a rate, shipping is free to every country. Skip this if you ship nothing.'
+}
+
+function checkTax({ node }: AppContext, sample: SampleCounts): string | null {
+  if (sample.taxRates > 0) return describeSampleRates(sample.taxRates)
+  const { country, taxRates } = node.quotes.settings().value
+  if (taxRates.some((rate) => rate.country === country && rate.taxClass === null)) return null
+  return 'Orders in your country are not taxed. Skip this if you charge no tax.'
+}
+
+function checkPayment(shop: AppContext): string | null {
+  if (offersSamplePayment(shop)) return 'Shoppers still get the sample’s payment instructions.'
+  if (shop.node.stripe.isTestMode())
+    return 'Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.'
+  if (shop.payments.listMethods().length > 0) return null
+  return 'Offer bank transfer, payment on delivery, or cards through Stripe.'
+}
+
+function checkEmail({ node }: AppContext): string | null {
+  if (!node.mail.isOn())
+    return 'Customers get no order confirmations or password resets until you connect an SMTP server.'
+  return node.mail.isConfigured() ? null : 'Enter the address that your emails are sent from.'
+}
+
+function checkLegal({ node }: AppContext): string | null {
+  const missing = listMissingLegalPages(node).map((kind) => legalPageLabels[kind].toLowerCase())
+  return missing.length === 0 ? null : `Missing: ${formatList(missing)}.`
+}
+
+type Check = (shop: AppContext, sample: SampleCounts) => string | null
+
+const definitions: { readonly [id in StepId]: readonly [title: string, path: string, check: Check] } = {
+  sample: ['Remove the sample content', '/admin/products', checkSample],
+  storefront: ['Name your shop', '/admin/shop', checkStorefront],
+  products: ['Add your products', '/admin/new', checkProducts],
+  seller: ['Enter your business details', '/admin/checkout', checkSeller],
+  shipping: ['Set shipping rates', '/admin/shipping', checkShipping],
+  tax: ['Set tax rates', '/admin/tax', checkTax],
+  payment: ['Choose how you get paid', '/admin/payments', checkPayment],
+  email: ['Set up email', '/admin/mail', checkEmail],
+  legal: ['Add your legal pages', '/admin/legal', checkLegal],
+}
+
+/** Returns the checklist. It needs no primary. */
+export async function readChecklist(shop: AppContext): Promise<Checklist> {
+  await shop.node.catalog.preparingLists()
+  const sample = await countSample(shop)
+  const skipped = shop.node.settings.read(skippedSetting).value
+  const steps = stepIds.map((id): Step => {
+    const [title, path, check] = definitions[id]
+    const todo = check(shop, sample)
+    return {
+      id,
+      title,
+      path,
+      todo,
+      status: todo === null ? 'done' : skipped.includes(id) ? 'skipped' : 'open',
+    }
+  })
+  return { ready: steps.every(({ status }) => status !== 'open'), steps, sample }
+}
+
+/** Skips a step, or takes the skip back. @throws like a setting's write */
+export async function setSkipped({ node }: AppContext, id: StepId, isSkipped: boolean): Promise<void> {
+  await node.settings.update(skippedSetting, (ids) => [
+    ...ids.filter((other) => other !== id),
+    ...(isSkipped ? [id] : []),
+  ])
+}

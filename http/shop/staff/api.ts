@@ -1,0 +1,106 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { ApiKey, ApiKeys } from '../../core/auth/api-keys.ts'
+import { roles, parseStaffName } from '../../core/auth/roles.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { idempotencyKey, invalidField, requireSameAsPath } from '../../core/routes/input.ts'
+import { keyHeader, pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../core/routes/response-schemas.ts'
+
+const role = z
+  .enum(roles)
+  .describe(
+    '`catalog`: manages products, images, imports, synonyms and branding. `orders`: manages orders and reads the catalog. `reader`: reads both. `operator`: everything, including API keys and the cluster',
+  )
+const ends = z.iso.datetime({ offset: true }).nullable().describe('When the key expires; null for never')
+const keyFields = {
+  name: z.string().describe('Shown in change histories'),
+  role,
+  ends,
+  createdAt: z.iso.datetime(),
+  by: z.string().describe('Who created the key'),
+  lastUsedOn: z.iso.date().nullable().describe('The UTC day of the last use; null if never used'),
+}
+const apiKeySchema = z.object(keyFields).openapi('Key')
+const createdApiKeySchema = z
+  .object({
+    ...keyFields,
+    key: z
+      .string()
+      .optional()
+      .describe(
+        'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry with the same Idempotency-Key. It is never stored',
+      ),
+  })
+  .openapi('KeyMade')
+/** The request body that creates or updates an API key. */
+const keyBody = z
+  .strictObject({
+    role,
+    ends: ends.default(null),
+    name: pathField,
+    createdAt: readOnlyField,
+    by: readOnlyField,
+    lastUsedOn: readOnlyField,
+  })
+  .openapi('KeyWish')
+
+/** Returns the API representation of an API key, without its secret. */
+function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
+  const { name, role: given, ends: end, createdAt, by } = key
+  return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
+}
+
+/** Names that an API key may not have, because order and catalog histories use them for other actors. */
+const reservedNames = ['admin', 'system', 'user']
+
+/** Validates the name of a new API key. @throws `invalid-request` */
+export function parseNewKeyName(raw: string | undefined): string {
+  const name = parseStaffName(raw)
+  if (name === null)
+    throw invalidField('name', "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit")
+  if (reservedNames.includes(name.toLowerCase())) throw invalidField('name', 'this name is reserved')
+  return name
+}
+
+function keyName(context: Context): string {
+  const name = parseStaffName(context.req.param('name'))
+  if (name === null) throw new SoukError('not-found', 'there is no such API key')
+  return name
+}
+
+/** The endpoints that list, create, update and revoke API keys. */
+export const keyRoutes = [
+  administrator('system').get('/api/admin/keys', {
+    summary: 'List API keys, without their secrets',
+    responses: { 200: createListSchema(apiKeySchema) },
+    handler: ({ shop: { responses, apiKeys } }) =>
+      responses.json({ items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)), next: null }),
+  }),
+  administrator('system').put('/api/admin/keys/{name}', {
+    summary: 'Create an API key, or update the role and expiry of an existing one',
+    headers: keyHeader,
+    body: keyBody,
+    responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
+    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    handler: async ({ shop: { responses, apiKeys }, context, staff, body }) => {
+      const name = parseNewKeyName(context.req.param('name'))
+      requireSameAsPath('name', name, body.name)
+      const until = body.ends === null ? null : new Date(body.ends).toISOString()
+      const input = { name, role: body.role, ends: until }
+      const { key, secret, isNew } = await apiKeys.put(input, staff, { requestKey: idempotencyKey(context) })
+      const shown = secret === null ? {} : { key: secret }
+      return responses.json({ ...serializeApiKey(apiKeys, key), ...shown }, isNew ? 201 : 200)
+    },
+  }),
+  administrator('system').delete('/api/admin/keys/{name}', {
+    summary: 'Revoke an API key: at once on this node, and within a second on all connected nodes',
+    responses: { 204: 'Revoked, or did not exist' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: async ({ shop: { responses, apiKeys }, context }) => {
+      await apiKeys.revoke(keyName(context))
+      return responses.empty(204)
+    },
+  }),
+]

@@ -1,0 +1,158 @@
+/** The admin page on which staff find and edit stock. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import { lowQuantityMax, type StockChange } from '../../../../node/shop/stock/stock.ts'
+import { isSoukError } from '../../../../node/util/errors.ts'
+import { formatCount } from '../../../../node/util/format-count.ts'
+import { hasPermission } from '../../../core/auth/roles.ts'
+import { productSizeBytesMax } from '../../../core/limits.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
+import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { breadcrumb, notice, renderWithError, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
+import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { productHref } from '../../catalog/admin/history.ts'
+import { readConflicts } from '../api.ts'
+import { listStock, stockQuery } from '../list.ts'
+import { readRows, rowHtml, rowsMax, toChange, toRow, withConflict, type StockRow } from './rows.ts'
+
+const path = '/admin/stock'
+const states = [
+  [undefined, 'All', 'No variants found.'],
+  ['tracked', 'Tracked', 'No tracked variants found. Enter a quantity to start tracking one.'],
+  ['low', 'Low', `No variants with ${lowQuantityMax} or fewer found.`],
+  ['sold-out', 'Sold out', 'No sold-out variants found.'],
+  ['untracked', 'Not tracked', 'No untracked variants found.'],
+] as const
+
+function readQuery({ context }: AdminVisit) {
+  return checkQuery({ ...nonEmptyQuery(context), limit: String(rowsMax) }, stockQuery)
+}
+
+/** Returns the URL of the current page of the list. */
+function formatHref(visit: AdminVisit, saved?: number): string {
+  const { q, handle, sku, state, cursor } = readQuery(visit)
+  return `${path}${toQueryString({ q, handle, sku, state, cursor, saved: saved?.toString() })}`
+}
+
+function formHtml(visit: AdminVisit, rows: readonly StockRow[], key: string): Html {
+  const canWrite = hasPermission(visit.staff, 'catalog:write')
+  const firstError = rows.findIndex(({ error }) => error !== undefined)
+  return html`<form method="post" action="${formatHref(visit)}" class="stock-form" autocomplete="off">
+    ${hidden({ key })}
+    <table class="list stock">
+      <thead>
+        <tr>
+          <th scope="col">Variant</th>
+          <th scope="col">Quantity</th>
+          <th scope="col">Track</th>
+          <th scope="col">Sell when out of stock</th>
+        </tr>
+      </thead>
+      <tbody>
+        ${rows.map((row, at) => rowHtml(row, at, { canWrite, hasFocus: at === firstError }))}
+      </tbody>
+    </table>
+    ${canWrite ? html`<div class="actions"><button>Save</button> <small>Quantities exclude units that are already ordered.</small></div>` : ''}
+  </form>`
+}
+
+type Content = {
+  readonly rows: readonly StockRow[]
+  readonly message: Html | ''
+  readonly next?: string | null
+  readonly key?: string | undefined
+}
+
+function stockView(visit: AdminVisit, { rows, message, next = null, key = randomUUID() }: Content): View {
+  const { catalog } = visit.shop.node
+  const { q, handle, sku, state, cursor } = readQuery(visit)
+  const filter = { q, handle, sku, state }
+  const product = handle === undefined ? null : catalog.product(handle)
+  const links = states.map(([name, text]) => ({
+    href: `${path}${toQueryString({ ...filter, state: name })}`,
+    text,
+    isCurrent: name === state,
+  }))
+  const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : 'None found so far.'
+  const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
+    <header class="page-head">
+      <h1>Stock ${product === null ? '' : html`<small>${product.title}</small>`}</h1>
+      <div class="toolbar">
+        <a role="button" class="needs-write secondary outline" href="/admin/import">Import</a>
+        <span>Export <a href="/admin/export?format=csv">CSV</a></span>
+      </div>
+    </header>
+    ${message} ${tabs('Stock', links)}
+    <form class="filters" method="get" action="${path}" aria-label="Find variants">
+      ${hidden({ state })}
+      ${searchInput(q, { placeholder: 'Product, SKU or barcode', label: 'Search variants', lengthMax: 200 })}
+      <button class="secondary">Search</button>
+    </form>
+    ${rows.length === 0 ? html`<p class="empty-state">${emptyText}</p>` : formHtml(visit, rows, key)}
+    <p>
+      ${nextPageLink(path, filter, next)}
+      ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">First page</a>`}
+    </p>`
+  return { title: 'Stock', body, styles: ['admin-stock.css'], scripts: ['admin-stock.js'] }
+}
+
+async function showStock(visit: AdminVisit): Promise<View> {
+  const { items, next } = await listStock(visit.shop, readQuery(visit))
+  const saved = /^\d{1,4}$/.exec(visit.context.req.query('saved') ?? '')?.[0]
+  const text =
+    saved === '0' ? 'Nothing was changed.' : `Saved the stock of ${formatCount(Number(saved), 'variant')}.`
+  return stockView(visit, { rows: items.map(toRow), next, message: saved === undefined ? '' : notice(text) })
+}
+
+async function saveStock(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context } = visit
+  const form = await readForm(context, productSizeBytesMax)
+  const { rows, deletedCount } = readRows(shop, form)
+  const refuse = (shown: readonly StockRow[], reason: string, status: number): View => ({
+    ...stockView(visit, { rows: shown, message: alert(`Not saved. ${reason}`) }),
+    status,
+  })
+  const read = rows.map((row) => toChange(row, shop.i18n.locale))
+  const errorCount = read.filter((one) => typeof one === 'string').length
+  const withError = (row: StockRow, at: number): StockRow =>
+    typeof read[at] === 'string' ? { ...row, error: read[at] } : row
+  if (errorCount > 0)
+    return refuse(rows.map(withError), `Correct ${formatCount(errorCount, 'error')} below.`, 400)
+  if (deletedCount > 0)
+    return refuse(rows, 'A variant that you edited was deleted. Save again to keep your other changes.', 409)
+  const changes = read.filter((one): one is StockChange => typeof one === 'object' && one !== null)
+  const done = seeOther(shop, formatHref(visit, changes.length))
+  if (changes.length === 0) return done
+  const { key } = form
+  try {
+    await shop.node.stock.update(
+      changes,
+      key === undefined ? undefined : computeCommandId('stock-form', [key, changes]),
+    )
+    return done
+  } catch (error) {
+    // The form keeps its key, so saving again after an unknown outcome takes effect once.
+    if (!isSoukError(error) || error.code !== 'precondition-failed')
+      return renderWithError(error, (reason) => stockView(visit, { rows, key, message: alert(reason) }))
+    const quantities = new Map(readConflicts(error).map(({ variant, quantity }) => [variant, quantity]))
+    const shown = rows.map((row) => {
+      const quantity = quantities.get(row.item.variant)
+      return quantity === undefined ? row : withConflict(row, quantity)
+    })
+    return refuse(
+      shown,
+      `Orders or other staff have changed the stock of ${formatCount(quantities.size, 'variant')}.`,
+      412,
+    )
+  }
+}
+
+/** The admin pages that list and save stock. */
+export const stockPages = [
+  adminPage('catalog:read').get(path, showStock),
+  adminPage('catalog:write').post(path, saveStock),
+]

@@ -1,0 +1,164 @@
+/** The rows of the stock form. Each carries the stock that staff saw, so that only edits are saved, by compare-and-set. */
+
+import { html, raw } from 'hono/html'
+import {
+  canSell,
+  lowQuantityMax,
+  stockLevelSchema,
+  stockQuantityMax,
+  toStockItem,
+  type StockChange,
+  type StockItem,
+  type StockLevel,
+} from '../../../../node/shop/stock/stock.ts'
+import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
+import { tryParseJson } from '../../../../node/util/json.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { invalidRequest } from '../../../core/routes/input.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { readDecimal } from '../../../core/ui/forms/numbers.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { productHref } from '../../catalog/admin/history.ts'
+
+/** The rows of one page. */
+export const rowsMax = 100
+
+/** A variant with the stock that staff saw, and what its inputs hold. */
+export type StockRow = {
+  readonly item: StockItem
+  readonly isTracked: boolean
+  readonly quantity: string
+  readonly allowsOversell: boolean
+  readonly error?: string
+}
+
+/** Returns the row of a variant before any edit. */
+export function toRow(item: StockItem): StockRow {
+  const { level } = item
+  return {
+    item,
+    isTracked: level !== null,
+    quantity: String(level?.quantity ?? ''),
+    allowsOversell: level?.allowsOversell ?? false,
+  }
+}
+
+/** Returns the rows of a submitted form, and how many of its edits concern variants that were deleted. @throws `invalid-request` */
+export function readRows({ node }: AppContext, form: FormValues): { rows: StockRow[]; deletedCount: number } {
+  const rows: StockRow[] = []
+  let deletedCount = 0
+  for (let at = 0; at < rowsMax && form[`variant.${at}`] !== undefined; at += 1) {
+    const id = variantIdSchema.safeParse(form[`variant.${at}`]).data
+    const level = stockLevelSchema.nullable().safeParse(tryParseJson(form[`seen.${at}`] ?? '')).data
+    if (id === undefined || level === undefined)
+      throw invalidRequest('the form is incomplete; reload the page')
+    const quantity = (form[`quantity.${at}`] ?? '').trim()
+    // Entering a quantity starts tracking, also without the checkbox.
+    const isTracked = form[`tracked.${at}`] !== undefined || (level === null && quantity !== '')
+    const inputs = { isTracked, quantity, allowsOversell: form[`oversell.${at}`] !== undefined }
+    const info = node.catalog.variant(id)
+    if (info !== null) rows.push({ item: toStockItem(info, level), ...inputs })
+    else if (isEdited(inputs, level)) deletedCount += 1
+  }
+  return { rows, deletedCount }
+}
+
+function isEdited(
+  { isTracked, quantity, allowsOversell }: Omit<StockRow, 'item'>,
+  seen: StockLevel | null,
+): boolean {
+  if (seen === null) return isTracked || allowsOversell
+  return !isTracked || quantity !== String(seen.quantity) || allowsOversell !== seen.allowsOversell
+}
+
+/** Returns the change that a row asks for, null if it was not edited, or an error message. */
+export function toChange(row: StockRow, locale: string): StockChange | string | null {
+  const {
+    item: { variant, level: seen },
+    isTracked,
+    allowsOversell,
+  } = row
+  if (!isEdited(row, seen)) return null
+  if (!isTracked)
+    return seen === null
+      ? 'Enter a quantity. A variant that is not tracked always sells.'
+      : { variant, isTracked }
+  const text = readDecimal(row.quantity, locale)
+  const quantity = /^-?\d+(?:\.0*)?$/.test(text) ? Number(text) : NaN
+  if (!(Math.abs(quantity) <= stockQuantityMax)) return 'Enter a whole number, such as 12.'
+  return {
+    variant,
+    // An untouched quantity is not sent, so orders placed meanwhile cause no conflict.
+    ...(quantity === seen?.quantity
+      ? { mustBeTracked: true }
+      : { quantity, expectedQuantity: seen?.quantity ?? null }),
+    ...(allowsOversell === seen?.allowsOversell ? {} : { allowsOversell }),
+  }
+}
+
+/** Returns the row after its stock has changed to `quantity`. It is now relative to that, so saving again overwrites it. */
+export function withConflict(row: StockRow, quantity: number | null): StockRow {
+  const seen = row.item.level
+  const level = quantity === null ? null : { quantity, allowsOversell: seen?.allowsOversell ?? false }
+  const change =
+    quantity === null
+      ? 'Tracking was turned off'
+      : `The quantity changed ${seen === null ? '' : `from ${seen.quantity} `}to ${quantity}`
+  return {
+    ...row,
+    item: { ...row.item, level },
+    error: `${change} while you were editing. Check your number, and save again.`,
+  }
+}
+
+/** Renders a badge for stock that needs attention, or nothing. */
+export function stockBadge(level: StockLevel | null): Html | '' {
+  if (level === null || level.quantity > lowQuantityMax) return ''
+  if (!canSell(level)) return html`<span class="badge sold-out">Sold out</span>`
+  return html`<span class="badge low">${level.quantity < 0 ? 'Oversold' : 'Low'}</span>`
+}
+
+type RowOptions = { readonly canWrite: boolean; readonly hasFocus: boolean }
+
+/** Renders the row at position `at`. */
+export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOptions): Html {
+  const { variant, level, sku, handle, title, status } = row.item
+  const disabled = canWrite ? '' : 'disabled'
+  const checkbox = (name: string, label: string, isChecked: boolean): Html =>
+    html`<label
+      ><input
+        type="checkbox"
+        name="${name}.${at}"
+        value="on"
+        aria-label="${label}: ${title}"
+        ${isChecked ? 'checked' : ''}
+        ${disabled}
+      /><span aria-hidden="true">${label}</span></label
+    >`
+  const invalid = row.error === undefined ? '' : raw(`aria-invalid="true" aria-describedby="error-${at}"`)
+  return html`<tr>
+    <th scope="row">
+      <a href="${productHref(handle)}">${title}</a>
+      ${status === 'active' ? '' : html`<span class="badge">${status}</span>`} ${stockBadge(level)}
+      <small>${sku}</small>
+      ${row.error === undefined ? '' : html`<small class="error" id="error-${at}">${row.error}</small>`}
+    </th>
+    <td>
+      ${hidden({ [`variant.${at}`]: variant, [`seen.${at}`]: JSON.stringify(level) })}
+      <input
+        name="quantity.${at}"
+        value="${row.quantity}"
+        inputmode="numeric"
+        maxlength="20"
+        placeholder="Not tracked"
+        aria-label="Quantity: ${title}"
+        ${invalid}
+        ${hasFocus ? 'autofocus' : ''}
+        ${disabled}
+      />
+    </td>
+    <td>${checkbox('tracked', 'Track', row.isTracked)}</td>
+    <td>${checkbox('oversell', 'Sell when out of stock', row.allowsOversell)}</td>
+  </tr>`
+}

@@ -1,0 +1,281 @@
+/** The admin API for stock. A variant is named by its id or by its SKU. */
+
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { VariantInfo } from '../../../node/shop/catalog/queries.ts'
+import {
+  canSell,
+  stockChangesMax,
+  stockQuantityMax,
+  toStockItem,
+  type StockChange,
+  type StockConflict,
+  type StockItem,
+} from '../../../node/shop/stock/stock.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { productSizeBytesMax } from '../../core/limits.ts'
+import { administrator, catalogWriteProblems } from '../../core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey, invalidField, pathId } from '../../core/routes/input.ts'
+import { keyHeader, skuField, variantField } from '../../core/routes/request-schemas.ts'
+import { createListSchema, variantFields } from '../../core/routes/response-schemas.ts'
+import { listStock, readLevels, stockQuery } from './list.ts'
+
+/** The response schema of a variant's stock. */
+export const stockResponse = z
+  .object({
+    ...variantFields,
+    handle: z.string(),
+    title: z.string().describe('The titles of the product and the variant'),
+    tracked: z.boolean().describe('A variant that is not tracked always sells'),
+    quantity: z
+      .int()
+      .nullable()
+      .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
+    allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
+    available: z.boolean().describe('False if it is sold out'),
+  })
+  .openapi('Stock')
+
+/** Serializes a variant's stock. */
+export function serializeStock({
+  variant,
+  sku,
+  handle,
+  title,
+  level,
+}: StockItem): z.output<typeof stockResponse> {
+  const { quantity = null, allowsOversell = false } = level ?? {}
+  return {
+    variant,
+    sku,
+    handle,
+    title,
+    tracked: level !== null,
+    quantity,
+    allowsOversell,
+    available: canSell(level),
+  }
+}
+
+const units = z.int().min(-stockQuantityMax).max(stockQuantityMax)
+const changeFields = z.strictObject({
+  quantity: units.optional().describe('Sets the quantity, and starts tracking. Requires `expectedQuantity`'),
+  expectedQuantity: z
+    .union([z.int(), z.literal('*'), z.null()])
+    .optional()
+    .describe(
+      'Compare-and-set: the `quantity` that you read, which is null if it was not tracked. `*` overwrites any',
+    ),
+  delta: units
+    .optional()
+    .describe('Is added to the quantity of a tracked variant. Requires an Idempotency-Key'),
+  tracked: z
+    .boolean()
+    .optional()
+    .describe('`true` starts tracking with a quantity of 0. `false` discards the quantity'),
+  allowsOversell: z.boolean().optional(),
+})
+type ChangeFields = z.output<typeof changeFields>
+
+function checkChange(change: ChangeFields, context: z.RefinementCtx): void {
+  const { quantity, expectedQuantity, delta, tracked, allowsOversell } = change
+  const fail = (field: keyof ChangeFields, message: string): void =>
+    context.addIssue({ code: 'custom', path: [field], message })
+  const hasLevel = (quantity ?? delta ?? allowsOversell) !== undefined
+  if (quantity !== undefined && delta !== undefined) fail('delta', 'not together with quantity')
+  else if (tracked === false && hasLevel)
+    fail('tracked', 'a variant that is not tracked has no quantity and no overselling')
+  else if (tracked === undefined && !hasLevel)
+    fail('quantity', 'give quantity, delta, tracked or allowsOversell')
+  else if (quantity !== undefined && expectedQuantity === undefined)
+    fail(
+      'expectedQuantity',
+      'required with quantity: send the quantity that you read (null if not tracked), or "*" to overwrite any',
+    )
+}
+
+const changeBody = changeFields.superRefine(checkChange).openapi('StockChange')
+const batchBody = z
+  .strictObject({
+    changes: z
+      .array(
+        changeFields
+          .extend({ variant: variantField.optional(), sku: skuField.optional() })
+          .refine(({ variant, sku }) => (variant === undefined) !== (sku === undefined), {
+            path: ['variant'],
+            message: 'give either variant or sku',
+          })
+          .superRefine(checkChange),
+      )
+      .min(1)
+      .max(stockChangesMax),
+  })
+  .openapi('StockChanges')
+
+/** The most variants that the error for an ambiguous SKU names. */
+const candidatesMax = 20
+
+function fieldError(code: 'not-found' | 'conflict', path: string, message: string, data = {}): SoukError {
+  return new SoukError(code, message, { ...data, errors: [{ path, message }] })
+}
+
+/** Returns the only variant with a SKU. Archived products count only if no other has it. @throws `not-found`, `conflict` */
+function findBySku({ node }: AppContext, sku: Sku, path: string): VariantInfo {
+  const all = node.catalog.variantsBySku(sku, candidatesMax)
+  const inUse = all.filter(({ status }) => status !== 'archived')
+  const [only, ...others] = inUse.length > 0 ? inUse : all
+  if (only === undefined) throw fieldError('not-found', path, `no variant has the SKU ${sku}`)
+  if (others.length === 0) return only
+  const variants = [only, ...others].map(({ id }) => id)
+  throw fieldError('conflict', path, `several variants have the SKU ${sku}; name one by its id`, { variants })
+}
+
+/** Repeats a lookup that finds nothing on the newest catalog, because a client takes 404 as final. */
+async function findCurrent<Found>({ node }: AppContext, find: () => Found): Promise<Found> {
+  try {
+    return find()
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-found') throw error
+    await node.catalog.catchUp()
+    return find()
+  }
+}
+
+function findInPath(shop: AppContext, context: Context): Promise<VariantInfo> {
+  const name = pathId(context, 'variant', parseSku, 'variant')
+  return findCurrent(
+    shop,
+    () => shop.node.catalog.variant(name as string as VariantId) ?? findBySku(shop, name, 'variant'),
+  )
+}
+
+function findInBatch(
+  shop: AppContext,
+  { variant, sku }: z.output<typeof batchBody>['changes'][number],
+  path: string,
+): VariantInfo {
+  if (variant === undefined) return findBySku(shop, sku!, `${path}sku`)
+  const info = shop.node.catalog.variant(variant)
+  if (info === null) throw fieldError('not-found', `${path}variant`, `no variant has the id ${variant}`)
+  return info
+}
+
+/** One change of a request. `path` is the prefix of its fields in errors. */
+type Requested = { readonly info: VariantInfo; readonly fields: ChangeFields; readonly path: string }
+
+function toChange({ info, fields }: Requested): StockChange {
+  const { quantity, expectedQuantity, delta, tracked, allowsOversell } = fields
+  return omitUndefined({
+    variant: info.id,
+    isTracked: tracked,
+    quantity,
+    delta,
+    allowsOversell,
+    expectedQuantity: expectedQuantity === '*' ? undefined : expectedQuantity,
+    // Otherwise a delta of -1 would make a variant that nobody counts sold out.
+    mustBeTracked: (tracked === undefined && quantity === undefined) || undefined,
+  })
+}
+
+/** Returns the conflicts of a stock update that failed its preconditions. Rethrows any other error. */
+export function readConflicts(error: unknown): StockConflict[] {
+  if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
+  return error.data['conflicts'] as StockConflict[]
+}
+
+function toConflictError(requested: readonly Requested[], found: readonly StockConflict[]): SoukError {
+  const quantities = new Map(found.map(({ variant, quantity }) => [variant, quantity]))
+  const failed = requested.filter(({ info }) => quantities.has(info.id))
+  const conflicts = failed.map(({ info: { id, sku } }) => ({
+    variant: id,
+    sku,
+    quantity: quantities.get(id),
+  }))
+  const errors = failed.map(({ info, path }) => {
+    const quantity = quantities.get(info.id)
+    return quantity === null
+      ? { path: `${path}tracked`, message: 'the variant is not tracked' }
+      : { path: `${path}expectedQuantity`, message: `the quantity is now ${quantity}` }
+  })
+  return new SoukError('precondition-failed', `${errors[0]?.message}; nothing was changed`, {
+    conflicts,
+    errors,
+  })
+}
+
+async function update(
+  shop: AppContext,
+  context: Context,
+  requested: readonly Requested[],
+): Promise<object[]> {
+  const key = idempotencyKey(context)
+  if (key === undefined && requested.some(({ fields }) => fields.delta !== undefined))
+    throw invalidField('Idempotency-Key', 'required with delta, so that a retry does not add it twice')
+  const seen = new Set<VariantId>()
+  for (const { info, path } of requested) {
+    if (seen.has(info.id)) throw invalidField(`${path}variant`, 'an earlier change names the same variant')
+    seen.add(info.id)
+  }
+  const changes = requested.map(toChange)
+  const id = key === undefined ? undefined : computeCommandId('stock', [key, changes])
+  const levels = await shop.node.stock.update(changes, id).catch((error: unknown) => {
+    throw toConflictError(requested, readConflicts(error))
+  })
+  return requested.map(({ info }, at) => serializeStock(toStockItem(info, levels[at] ?? null)))
+}
+
+/** The endpoints that read and change stock. */
+export const stockRoutes = [
+  administrator('catalog:read').get('/api/admin/stock', {
+    summary: 'List variants with their stock',
+    query: stockQuery,
+    responses: { 200: createListSchema(stockResponse) },
+    problems: ['no-primary'],
+    handler: async ({ shop, query }) => {
+      const { items, next } = await listStock(shop, query)
+      return shop.responses.json({ items: items.map(serializeStock), next })
+    },
+  }),
+  administrator('catalog:write').post('/api/admin/stock', {
+    summary: `Change the stock of up to ${stockChangesMax} variants: all of them, or none`,
+    headers: keyHeader,
+    body: batchBody,
+    bodySizeBytesMax: productSizeBytesMax,
+    responses: { 200: z.object({ items: z.array(stockResponse) }) },
+    problems: catalogWriteProblems,
+    handler: async ({ shop, context, body }) => {
+      const requested = await findCurrent(shop, () =>
+        body.changes.map((fields, at) => {
+          const path = `changes.${at}.`
+          return { info: findInBatch(shop, fields, path), fields, path }
+        }),
+      )
+      return shop.responses.json({ items: await update(shop, context, requested) })
+    },
+  }),
+  administrator('catalog:read').get('/api/admin/stock/{variant}', {
+    summary: 'Get the stock of a variant, by its id or its SKU',
+    responses: { 200: stockResponse },
+    problems: ['not-found', 'conflict', 'no-primary'],
+    handler: async ({ shop, context }) => {
+      const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)])
+      return shop.responses.json(serializeStock(item!))
+    },
+  }),
+  administrator('catalog:write').patch('/api/admin/stock/{variant}', {
+    summary: 'Set or adjust the stock of a variant, by its id or its SKU',
+    headers: keyHeader,
+    body: changeBody,
+    responses: { 200: stockResponse },
+    problems: catalogWriteProblems,
+    handler: async ({ shop, context, body }) => {
+      const [item] = await update(shop, context, [
+        { info: await findInPath(shop, context), fields: body, path: '' },
+      ])
+      return shop.responses.json(item!)
+    },
+  }),
+]

@@ -1,0 +1,147 @@
+/** Lists variants with their stock, for the API and the admin pages. */
+
+import { setImmediate } from 'node:timers/promises'
+import { z } from '@hono/zod-openapi'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import { variantsMax } from '../../../node/shop/catalog/variant.ts'
+import {
+  canSell,
+  lowQuantityMax,
+  toStockItem,
+  trackedFilterSchema,
+  type StockItem,
+  type StockLevel,
+  type TrackedFilter,
+} from '../../../node/shop/stock/stock.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { AppContext } from '../../core/context.ts'
+import { invalidField } from '../../core/routes/input.ts'
+import { filterText, handleField, pageQuery, skuField } from '../../core/routes/request-schemas.ts'
+
+/** The query of the stock list. */
+export const stockQuery = pageQuery.extend({
+  q: filterText.describe('Only the variants of the products that this search finds'),
+  handle: handleField.optional(),
+  sku: skuField.optional(),
+  state: z
+    .enum([...trackedFilterSchema.options, 'untracked'])
+    .optional()
+    .describe(
+      `\`low\`: tracked, with ${lowQuantityMax} units or fewer. A short or empty page may still have a \`next\``,
+    ),
+})
+type StockQuery = z.output<typeof stockQuery>
+
+type StockPage = { readonly items: StockItem[]; readonly next: string | null }
+
+/** The products whose stock is read at once. */
+const productsPerStep = 100
+/** A page ends after this many steps, even if few of their variants matched. */
+const stepsMax = 50
+
+function hasState(level: StockLevel | null, state: StockQuery['state']): boolean {
+  if (state === undefined) return true
+  if (level === null) return state === 'untracked'
+  if (state === 'low') return level.quantity <= lowQuantityMax
+  return state === 'tracked' || (state === 'sold-out' && !canSell(level))
+}
+
+function listVariants({ handle, title, status, variants }: Product): StockItem[] {
+  return variants.map(({ id, sku, title: variantTitle }) =>
+    toStockItem({ id, sku, handle, title, variantTitle, status }, null),
+  )
+}
+
+/** Returns the items with their current stock. @throws `no-primary` */
+export async function readLevels({ node }: AppContext, items: readonly StockItem[]): Promise<StockItem[]> {
+  const levels = await node.stock.getLevels(items.map(({ variant }) => variant))
+  return items.map((item, at) => ({ ...item, level: levels[at]?.level ?? null }))
+}
+
+/** @throws `invalid-request` unless the cursor has the form of this list's cursors */
+function parseCursor(cursor: string | undefined, pattern: RegExp): (string | undefined)[] {
+  const parts = cursor === undefined ? [] : pattern.exec(cursor)?.slice(1)
+  if (parts !== undefined) return parts
+  throw invalidField('cursor', 'it does not belong to this list; start again without it')
+}
+
+/** Pages through the voters' index of tracked variants. */
+async function listTracked(
+  { node }: AppContext,
+  filter: TrackedFilter,
+  { cursor, limit }: StockQuery,
+): Promise<StockPage> {
+  const [after = ''] = parseCursor(cursor, /^v\.([\w-]+)$/)
+  const id = Buffer.from(after, 'base64url').toString().replaceAll('\0', '')
+  const found = await node.stock.listTracked(filter, id, limit + 1)
+  const last = found.length > limit ? found[limit - 1] : undefined
+  const next = last === undefined ? null : `v.${Buffer.from(last.variant).toString('base64url')}`
+  return { items: found.slice(0, limit), next }
+}
+
+/** Pages through the variants of one product, or with one SKU. */
+async function listNamed(
+  shop: AppContext,
+  { handle, sku, state, cursor, limit }: StockQuery,
+): Promise<StockPage> {
+  const { catalog } = shop.node
+  const first = Number(parseCursor(cursor, /^n\.(\d{1,4})$/)[0] ?? 0)
+  const product = handle === undefined ? null : catalog.product(handle)
+  const bySku = handle === undefined && sku !== undefined ? catalog.variantsBySku(sku, variantsMax) : []
+  const named = product === null ? bySku.map((info) => toStockItem(info, null)) : listVariants(product)
+  const found = (await readLevels(shop, named.slice(first)))
+    .map((item, at) => ({ item, at: first + at }))
+    .filter(({ item }) => (sku === undefined || item.sku === sku) && hasState(item.level, state))
+  const following = found[limit]
+  return {
+    items: found.slice(0, limit).map(({ item }) => item),
+    next: following === undefined ? null : `n.${following.at}`,
+  }
+}
+
+/** Pages through a product list. A cursor is the number of variants to skip in a product, and the list's cursor before it. */
+async function listByProduct(
+  shop: AppContext,
+  { q = '', state, cursor, limit }: StockQuery,
+): Promise<StockPage> {
+  const { catalog } = shop.node
+  const [skipped = 0, start] = parseCursor(cursor, /^p\.(\d{1,4})\.([\w-]+)?$/)
+  const list = { q: q.trim(), sort: q.trim() === '' ? 'title' : 'relevance' } as const
+  const items: StockItem[] = []
+  let [skip, after] = [Number(skipped), start]
+  for (let step = 0; step < stepsMax; step += 1) {
+    await catalog.preparingLists(q)
+    const readPage = (count: number) =>
+      catalog.products(omitUndefined({ ...list, limit: count, cursor: after }))
+    const page = readPage(productsPerStep)
+    const variants = page.items.map((text) => listVariants(JSON.parse(text) as Product))
+    const places = variants.flatMap((own, product) => own.map((_, at) => ({ product, at }))).slice(skip)
+    const wanted = variants.flat().slice(skip, state === undefined ? skip + limit + 1 : undefined)
+    for (const [index, item] of (await readLevels(shop, wanted)).entries()) {
+      if (!hasState(item.level, state)) continue
+      const { product, at } = places[index]!
+      if (items.length === limit)
+        return { items, next: `p.${at}.${(product === 0 ? after : readPage(product).next) ?? ''}` }
+      items.push(item)
+    }
+    if (page.next === null) return { items, next: null }
+    ;[skip, after] = [0, page.next]
+    await setImmediate()
+  }
+  return { items, next: `p.0.${after}` }
+}
+
+/**
+ * Returns a page of variants with their stock, in the order of the product list. Tracked variants alone are in the order of
+ * their ids.
+ * @throws `invalid-request`, `no-primary`
+ */
+export async function listStock(shop: AppContext, query: StockQuery): Promise<StockPage> {
+  const { q = '', handle, sku, state } = query
+  const isNamed = handle !== undefined || sku !== undefined
+  const isSearch = q.trim() !== ''
+  if (isNamed && isSearch) throw invalidField('q', 'not together with handle or sku')
+  if (isNamed) return await listNamed(shop, query)
+  if (isSearch || state === undefined || state === 'untracked') return await listByProduct(shop, query)
+  return await listTracked(shop, state, query)
+}

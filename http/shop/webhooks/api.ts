@@ -1,0 +1,193 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { Delivery } from '../../../node/shop/events/delivery/delivery.ts'
+import {
+  validateUrl,
+  webhookEventsMax,
+  webhookNamePattern,
+  webhookUrlLengthMax,
+  type WebhookView,
+} from '../../../node/shop/webhooks/webhook.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
+import { pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
+import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from '../events/event-serializer.ts'
+
+/** The request body that creates or updates a webhook. */
+export const webhookBody = z
+  .strictObject({
+    url: z
+      .string()
+      .max(webhookUrlLengthMax)
+      .superRefine((url, context) => {
+        const message = validateUrl(url)
+        if (message !== null) context.addIssue({ code: 'custom', message })
+      })
+      .openapi({ example: 'https://example.com/souk' }),
+    events: z
+      .array(eventTypeFilter)
+      .max(webhookEventsMax)
+      .default([])
+      .openapi({
+        description:
+          'Event types (`order.placed`) or subjects (`product`). Empty means all, including future types',
+        example: ['order'],
+      }),
+    enabled: z.boolean().default(true).describe('When re-enabled, delivery resumes where it stopped'),
+    name: pathField,
+    disabled: readOnlyField,
+    state: readOnlyField,
+    deliveries: readOnlyField,
+  })
+  .openapi('NewWebhook')
+
+const timestamp = z.iso.datetime()
+
+const webhookResponseSchema = z
+  .object({
+    name: z.string(),
+    url: z.string(),
+    events: z.array(z.string()),
+    enabled: z.boolean(),
+    disabled: z
+      .object({
+        at: timestamp,
+        why: z.string().nullable().describe('Null if an operator disabled it'),
+      })
+      .nullable(),
+    state: z
+      .object({
+        waiting: z.int().describe('Events that were sent but not yet accepted'),
+        oldestAt: timestamp.nullable().describe('The time of the oldest waiting event'),
+        failingSince: timestamp.nullable().describe('When deliveries started to fail'),
+        givenUp: z
+          .array(z.object({ event: z.string(), at: timestamp }))
+          .describe('The latest events that were dropped after three days of retries'),
+      })
+      .nullable()
+      .describe('Null while the primary is unreachable'),
+  })
+  .openapi('Webhook')
+
+const deliveryResponseSchema = z
+  .object({
+    at: timestamp,
+    event: z.string().nullable().describe('The `id` of the event; null for a test'),
+    type: z.string(),
+    subject: z.string().describe('The order, the account, or the handle of the product'),
+    status: z.int().nullable().describe('Null if there was no response'),
+    durationMs: z.number(),
+    answer: z.string().describe('The start of the response body, or the error'),
+  })
+  .openapi('WebhookDelivery')
+
+const secretResponseSchema = z
+  .object({ secret: z.string().describe('The signing secret. It is returned only once') })
+  .openapi('WebhookSecret')
+
+const replayBody = z
+  .strictObject({
+    after: feedCursorSchema.describe('An event `id` or `oldest`. `latest` skips the backlog'),
+  })
+  .openapi('WebhookReplay')
+
+function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSchema> {
+  const { name, url, events, disabled, state } = view
+  const webhook = { name, url, events, enabled: disabled === null, disabled }
+  if (state === null) return { ...webhook, state }
+  const { waiting, oldestAt, failingSince } = state
+  const givenUp = state.givenUp.map(({ event, at }) => ({ event: String(event), at }))
+  return { ...webhook, state: { waiting, oldestAt, failingSince, givenUp } }
+}
+
+function serializeDelivery(delivery: Delivery): z.input<typeof deliveryResponseSchema> {
+  return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
+}
+
+/** Returns the webhook name in the request path. @throws `not-found` if it is not a valid name */
+export function webhookName(context: Context): string {
+  return pathId(context, 'name', (raw) => z.string().regex(webhookNamePattern).parse(raw), 'webhook')
+}
+
+/** Returns the `not-found` error for a webhook. */
+export function unknownWebhook(): SoukError {
+  return new SoukError('not-found', 'there is no such webhook')
+}
+
+/** Returns a webhook with its recent deliveries. @throws `not-found` */
+export async function requireWebhook(shop: AppContext, name: string) {
+  const found = await shop.node.webhooks.find(name)
+  if (found === null) throw unknownWebhook()
+  return found
+}
+
+const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
+
+/** The endpoints that manage, test and replay webhooks. */
+export const webhookRoutes = [
+  administrator('system').get('/api/admin/webhooks', {
+    summary: 'List webhooks with their delivery state',
+    responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
+    handler: async ({ shop }) =>
+      shop.responses.json({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
+  }),
+  administrator('system').get('/api/admin/webhooks/{name}', {
+    summary: 'Get a webhook with its recent deliveries',
+    responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
+    problems: ['not-found'],
+    handler: async ({ shop, context }) => {
+      const found = await requireWebhook(shop, webhookName(context))
+      const deliveries = found.deliveries.map(serializeDelivery)
+      return shop.responses.json({ ...serializeWebhook(found), deliveries })
+    },
+  }),
+  administrator('system').put('/api/admin/webhooks/{name}', {
+    summary: 'Create or update a webhook. Names use lowercase letters, digits and dashes',
+    body: webhookBody,
+    responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
+    problems: ['not-found', ...writeProblems],
+    handler: async ({ shop, context, body }) => {
+      const { url, events, enabled } = body
+      const name = webhookName(context)
+      requireSameAsPath('name', name, body.name)
+      const secret = await shop.node.webhooks.save(name, { url, events, isOn: enabled })
+      const saved = serializeWebhook(await requireWebhook(shop, name))
+      return secret === null ? shop.responses.json(saved) : shop.responses.json({ ...saved, secret }, 201)
+    },
+  }),
+  administrator('system').delete('/api/admin/webhooks/{name}', {
+    summary: 'Delete a webhook. Idempotent',
+    responses: { 204: 'Deleted' },
+    problems: writeProblems,
+    handler: async ({ shop, context }) => {
+      await shop.node.webhooks.delete(webhookName(context))
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('system').post('/api/admin/webhooks/{name}/secret', {
+    summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
+    responses: { 200: secretResponseSchema },
+    problems: ['not-found', ...writeProblems],
+    handler: async ({ shop, context }) =>
+      shop.responses.json({ secret: await shop.node.webhooks.rotateSecret(webhookName(context)) }),
+  }),
+  administrator('system').post('/api/admin/webhooks/{name}/replay', {
+    summary: 'Redeliver all events after a cursor, with their original ids',
+    body: replayBody,
+    responses: { 204: 'The replay has started' },
+    problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
+    handler: async ({ shop, context, body: { after } }) => {
+      await shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after))
+      return shop.responses.empty(204)
+    },
+  }),
+  administrator('system').post('/api/admin/webhooks/{name}/test', {
+    summary: 'Send a `webhook.test` event, and wait up to 15 seconds for the response',
+    responses: { 200: deliveryResponseSchema },
+    problems: ['not-found'],
+    handler: async ({ shop, context }) =>
+      shop.responses.json(serializeDelivery(await shop.node.webhooks.test(webhookName(context)))),
+  }),
+]

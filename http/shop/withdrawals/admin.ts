@@ -1,0 +1,246 @@
+/** The admin pages of withdrawals, and their notices on the dashboard and on an order. */
+
+import { html } from 'hono/html'
+import type { OrderRecord } from '../../../node/shop/orders/order.ts'
+import {
+  openCountMax,
+  withdrawalIdSchema,
+  type Withdrawal,
+} from '../../../node/shop/withdrawals/withdrawal.ts'
+import { formatCount } from '../../../node/util/format-count.ts'
+import type { AppContext } from '../../core/context.ts'
+import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { check, checkQuery } from '../../core/routes/input.ts'
+import { bestEffort, readForm, seeOther } from '../../core/routes/page.ts'
+import {
+  breadcrumb,
+  relativeTime,
+  rowCheckbox,
+  selectAllCheckbox,
+  selectedIds,
+  tabs,
+} from '../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, table } from '../../core/ui/components.ts'
+import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
+import { toQueryString } from '../../core/ui/format.ts'
+import { field } from '../../core/ui/forms/fields.ts'
+import { createForm, FormReader, submit, type SettingsForm } from '../../core/ui/forms/settings-form.ts'
+import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { orderHref } from '../orders/admin/components.ts'
+import {
+  changeWithdrawal,
+  exportWithdrawals,
+  pathWithdrawal,
+  withdrawalPatchBody,
+  withdrawalsQuery,
+} from './admin-api.ts'
+import { findOrderNumber } from './store-api.ts'
+import { formatReceipt } from './storefront.ts'
+
+const path = '/admin/withdrawals'
+const pageLength = 50
+const shownPerOrder = 5
+const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
+
+function badges({ resolvedAt, order, isLate }: Withdrawal): Html {
+  return html`${resolvedAt === null ? html`<span class="badge placed">Open</span>` : html`<span class="badge">Resolved</span>`}
+  ${order === null ? html`<span class="badge pending">Unmatched</span>` : ''}
+  ${isLate ? html`<span class="badge pending">Possibly late</span>` : ''}`
+}
+
+/** Renders the dashboard's line about open withdrawals, if there are any. */
+export function openWithdrawalItems(count: number): Html[] {
+  if (count === 0) return []
+  const text = `${count === openCountMax ? 'At least ' : ''}${formatCount(count, 'withdrawal')}`
+  return [html`<li><a href="${path}">${text}</a> ${count === 1 ? 'is' : 'are'} open</li>`]
+}
+
+/** Renders the notices about an order's withdrawals. */
+export async function withdrawalNotices(shop: AppContext, { id }: OrderRecord): Promise<Html> {
+  const page = await bestEffort(
+    shop.node.withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true }),
+    2_000,
+  )
+  if (page === null) return html`<p class="notice">Withdrawals are temporarily unavailable.</p>`
+  return html`${page.items.map(
+    (withdrawal) =>
+      html`<p class="notice ${withdrawal.resolvedAt === null ? 'warning' : ''}">
+        The customer withdrew from ${withdrawal.statement?.items === undefined ? '' : 'part of '}this order
+        ${relativeTime(shop, withdrawal.receivedAt)}. <a href="${path}/${withdrawal.id}">View withdrawal</a>
+        ${badges(withdrawal)}
+      </p>`,
+  )}`
+}
+
+function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
+  const { id, receivedAt, statement, order } = withdrawal
+  const name = statement?.name ?? 'Erased customer'
+  return [
+    rowCheckbox(id, `the withdrawal of ${name}`),
+    html`<a href="${path}/${id}">${name}</a><small>${relativeTime(shop, receivedAt)}</small>`,
+    html`${order === null ? (statement?.order ?? '') : html`<a href="${orderHref(order.id)}">${order.number}</a>`}
+    ${statement?.items === undefined ? '' : html`<small>Some items</small>`}`,
+    badges(withdrawal),
+  ]
+}
+
+async function listView({ shop, context }: AdminVisit): Promise<View> {
+  const { status = 'open', cursor } = checkQuery(
+    nonEmptyQuery(context),
+    withdrawalsQuery.pick({ status: true, cursor: true }),
+  )
+  const { items, next } = await shop.node.withdrawals.list({ status, cursor, limit: pageLength })
+  const links = [
+    { href: path, text: 'Open', isCurrent: status === 'open' },
+    { href: `${path}?status=resolved`, text: 'Resolved', isCurrent: status === 'resolved' },
+  ]
+  const list = html`<form method="post" class="selectable" action="${path}">
+    ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
+    ${table(
+      'list withdrawals',
+      [selectAllCheckbox, 'Customer', 'Order', 'Status'],
+      items.map((item) => row(shop, item)),
+    )}
+    <div class="toolbar">
+      <button class="secondary">
+        ${status === 'open' ? 'Mark selected as resolved' : 'Reopen selected'}
+      </button>
+    </div>
+  </form>`
+  const empty = html`<p class="empty-state">
+    No ${status} withdrawals. Customers send them through the <a href="/admin/legal">withdrawal function</a>.
+  </p>`
+  const body = html`<header class="page-head">
+      <h1>Withdrawals</h1>
+      <p>Export <a href="${path}/export">JSON Lines</a></p>
+    </header>
+    ${tabs('Status', links)} ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
+  return { title: 'Withdrawals', body }
+}
+
+const receiptTexts: Readonly<Record<Withdrawal['receipt'], string>> = {
+  full: 'Shown on screen. The email repeats the statement.',
+  short:
+    'Shown on screen. The email leaves out the statement, because the address matched no order. If the withdrawal is genuine, confirm it yourself.',
+  none: 'Shown on screen only, because the limit on emails was reached. If the withdrawal is genuine, confirm it yourself.',
+}
+
+/** Renders a link that drafts the full receipt in the clerk's mail program, unless the shop mails it. */
+function receiptLink(shop: AppContext, { id, receivedAt, statement, receipt }: Withdrawal): Html | '' {
+  if (statement === undefined || receipt === 'full') return ''
+  const subject = shop.i18n.t('mail.withdrawal.subject')
+  const body = formatReceipt(shop, { id, receivedAt, statement })
+  return html`<a href="${toMailtoUrl(statement.email, { subject, body })}">Email the full receipt</a>`
+}
+
+function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
+  const { receivedAt, statement, receipt } = withdrawal
+  const facts = {
+    Received: shop.branding.english.date(receivedAt, exactTime),
+    ...(statement && {
+      Name: statement.name,
+      Email: html`<a href="${toMailtoUrl(statement.email)}">${formatEmail(statement.email)}</a>`,
+      Order: statement.order,
+      Items: statement.items ?? 'Entire order',
+    }),
+    Receipt: html`${receiptTexts[receipt]} ${receiptLink(shop, withdrawal)}`,
+  }
+  return html`<section class="box">
+    <h2>Statement</h2>
+    ${statement === undefined ? html`<p>The customer’s data was erased.</p>` : ''}
+    <dl class="statement">
+      ${Object.entries(facts).map(
+        ([name, value]) =>
+          html`<dt>${name}</dt>
+            <dd>${value}</dd>`,
+      )}
+    </dl>
+  </section>`
+}
+
+function orderCard({ id, order, statement, isLate }: Withdrawal, form: SettingsForm): Html {
+  const search = (q: string, text: string): Html =>
+    html`<li><a href="/admin/orders${toQueryString({ status: '', q })}">${text}</a></li>`
+  const number = findOrderNumber(statement?.order ?? '')
+  const unmatched = html`<p>
+      No order has both this number and this email address. Check who sent it before you act.
+    </p>
+    ${
+      statement === undefined
+        ? ''
+        : html`<ul>
+            ${number === null ? '' : search(number, `Find order ${number}`)}
+            ${search(statement.name, 'Find orders with this name')}
+          </ul>`
+    }`
+  return html`<section class="box">
+    <h2>Order</h2>
+    ${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">Order ${order.number}</a></p>`}
+    ${isLate ? html`<p class="notice warning">This may have arrived after the withdrawal period. Check the day of delivery.</p>` : ''}
+    <form method="post" action="${path}/${id}">
+      ${field({ ...form, optional: '' }, { name: 'orderNumber', label: 'Order number', lengthMax: 40, isOptional: true })}
+      <button class="secondary">${order === null ? 'Assign order' : 'Change order'}</button>
+    </form>
+  </section>`
+}
+
+function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
+  const text =
+    resolvedAt === null
+      ? 'Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.'
+      : html`Resolved ${relativeTime(shop, resolvedAt)}.`
+  return html`<section class="box">
+    <h2>Status</h2>
+    <p>${text}</p>
+    <form method="post" action="${path}/${id}">
+      ${hidden({ status: resolvedAt === null ? 'resolved' : 'open' })}
+      ${resolvedAt === null ? html`<button>Mark as resolved</button>` : html`<button class="secondary">Reopen</button>`}
+    </form>
+  </section>`
+}
+
+function withdrawalView(shop: AppContext, withdrawal: Withdrawal, form: SettingsForm): View {
+  const typed = { orderNumber: withdrawal.order?.number ?? '', ...form.typed }
+  const body = html`${breadcrumb(path, 'Withdrawals')}
+    <header class="page-head"><h1>Withdrawal ${badges(withdrawal)}</h1></header>
+    ${form.message}
+    <div class="columns">
+      <div>${statementCard(shop, withdrawal)}</div>
+      <div>${orderCard(withdrawal, { ...form, typed })} ${statusCard(shop, withdrawal)}</div>
+    </div>`
+  return { title: 'Withdrawal', body }
+}
+
+async function change({ shop, context }: AdminVisit): Promise<View | Response> {
+  const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
+  const reader = new FormReader(shop, await readForm(context))
+  const orderNumber = 'orderNumber' in reader.typed ? reader.text('orderNumber') : undefined
+  return await submit(reader, {
+    save: async () => {
+      const patch = check(withdrawalPatchBody, { status: reader.typed['status'], orderNumber }, 'form')
+      await changeWithdrawal(shop, withdrawal.id, patch)
+      return seeOther(shop, `${path}/${withdrawal.id}`)
+    },
+    toInput: (errorPath) => (errorPath === 'orderNumber' ? errorPath : undefined),
+    view: (form) => withdrawalView(shop, withdrawal, form),
+  })
+}
+
+async function changeSelected({ shop, context }: AdminVisit): Promise<Response> {
+  const typed = await readForm(context)
+  const patch = check(withdrawalPatchBody, { status: typed['status'] }, 'form')
+  const ids = check(withdrawalIdSchema.array().max(pageLength), selectedIds(typed), 'selection')
+  await Promise.all(ids.map((id) => changeWithdrawal(shop, id, patch)))
+  return seeOther(shop, patch.status === 'open' ? `${path}?status=resolved` : path)
+}
+
+/** The admin list of withdrawals, its export, and the page of one withdrawal. */
+export const adminWithdrawalPages = [
+  adminPage('orders:read').get(path, listView),
+  adminPage('orders:write').post(path, changeSelected),
+  adminPage('orders:read').get(`${path}/export`, ({ shop, context }) => exportWithdrawals(shop, context)),
+  adminPage('orders:read').get(`${path}/:id`, async ({ shop, context }) =>
+    withdrawalView(shop, await shop.node.withdrawals.get(pathWithdrawal(context)), createForm({})),
+  ),
+  adminPage('orders:write').post(`${path}/:id`, change),
+]

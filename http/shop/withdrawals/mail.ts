@@ -1,0 +1,63 @@
+/** The e-mails about a withdrawal. */
+
+import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
+import { paragraph, table, type Block, type Content, type MailContext } from '../../core/ui/mail/content.ts'
+import { findOrderNumber } from './store-api.ts'
+import { listReceiptFacts } from './storefront.ts'
+
+function receiptPanel(shop: MailContext, { id, receivedAt }: Withdrawal, statement: Statement): Block {
+  const rows = listReceiptFacts(shop, { id, receivedAt, statement }).map(([label, value]) => ({
+    label,
+    value,
+  }))
+  return { kind: 'panel', blocks: table('facts', rows) }
+}
+
+/** Returns the consumer's receipt. It says nothing about the order, because the sender is not verified. */
+export function describeReceipt(shop: MailContext, withdrawal: Withdrawal, typed: Statement): Content {
+  const { i18n } = shop
+  const isFull = withdrawal.receipt === 'full'
+  // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed text.
+  const statement = isFull
+    ? typed
+    : {
+        name: '',
+        email: typed.email,
+        order: findOrderNumber(typed.order) ?? '',
+        ...(typed.items === undefined ? {} : { items: i18n.t('mail.withdrawal.someItems') }),
+      }
+  return {
+    subject: i18n.t('mail.withdrawal.subject'),
+    title: i18n.t('withdraw.receiptTitle'),
+    intro: i18n.t('mail.withdrawal.text'),
+    blocks: [
+      receiptPanel(shop, withdrawal, statement),
+      ...paragraph(isFull ? '' : i18n.t('mail.withdrawal.shortened')),
+      ...paragraph(i18n.t('mail.withdrawal.notYou')),
+    ],
+  }
+}
+
+/** Returns the merchant's copy of a withdrawal. */
+export function describeWithdrawal(shop: MailContext, withdrawal: Withdrawal, statement: Statement): Content {
+  const { i18n, orderLinks } = shop
+  const { id, order, isLate } = withdrawal
+  const title =
+    order === null
+      ? i18n.t('withdraw.receiptTitle')
+      : i18n.t('mail.merchant.withdrawalTitle', { number: order.number })
+  return {
+    subject: title,
+    title,
+    intro: i18n.t(order === null ? 'mail.merchant.withdrawalUnmatched' : 'mail.merchant.withdrawalText'),
+    blocks: [
+      ...paragraph(isLate ? i18n.t('mail.merchant.withdrawalLate') : ''),
+      receiptPanel(shop, withdrawal, statement),
+      {
+        kind: 'button',
+        label: i18n.t('mail.merchant.open'),
+        url: `${orderLinks.shopUrl}/admin/withdrawals/${id}`,
+      },
+    ],
+  }
+}

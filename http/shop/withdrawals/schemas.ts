@@ -1,0 +1,59 @@
+/** The schemas and the serializer of withdrawals. */
+
+import { z } from '@hono/zod-openapi'
+import { statementLengthsMax, type Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
+import { emailField } from '../../core/routes/request-schemas.ts'
+
+const typed = (lengthMax: number) => z.string().trim().max(lengthMax)
+
+/** What a consumer declares. */
+export const statementBody = z
+  .strictObject({
+    name: typed(statementLengthsMax.name).min(1),
+    email: emailField.describe('Where the receipt goes'),
+    order: typed(statementLengthsMax.order)
+      .min(1)
+      .describe('The order number, or any other text that identifies the contract'),
+    items: typed(statementLengthsMax.items)
+      .optional()
+      .describe('The part of the order that is withdrawn. Leave it out for all of it'),
+  })
+  .openapi('WithdrawalStatement')
+
+const statementResponse = z.object({
+  name: z.string(),
+  email: z.string(),
+  order: z.string(),
+  items: z.string().optional(),
+})
+
+/** The acknowledgment of a withdrawal. It says nothing about the order. */
+export const receiptResponse = z
+  .object({ id: z.string(), receivedAt: z.iso.datetime(), statement: statementResponse })
+  .openapi('WithdrawalReceipt')
+
+/** A withdrawal as staff see it. */
+export const withdrawalResponse = z
+  .object({
+    id: z.string(),
+    receivedAt: z.iso.datetime(),
+    status: z.enum(['open', 'resolved']),
+    resolvedAt: z.iso.datetime().nullable(),
+    statement: statementResponse.nullable().describe('Unverified. Null if it was erased'),
+    order: z
+      .object({ id: z.string(), number: z.string() })
+      .nullable()
+      .describe('The order with the statement’s number and email, or the one that staff assigned'),
+    late: z.boolean().describe('Whether it probably arrived after the withdrawal period'),
+    receipt: z
+      .enum(['full', 'short', 'none'])
+      .describe('What to mail: the statement, no text that the sender typed, or nothing'),
+  })
+  .openapi('Withdrawal')
+
+/** Serializes a withdrawal for staff and integrations. */
+export function serializeWithdrawal(withdrawal: Withdrawal): z.input<typeof withdrawalResponse> {
+  const { id, receivedAt, resolvedAt, statement = null, order, isLate, receipt } = withdrawal
+  const status = resolvedAt === null ? 'open' : 'resolved'
+  return { id, receivedAt, status, resolvedAt, statement, order, late: isLate, receipt }
+}

@@ -1,0 +1,72 @@
+/** The role `catalog` puts no words of the branding on an order, an email or an invoice. */
+
+import { expect, test } from 'vitest'
+import { getBuiltInMessages } from '../../../../http/core/ui/i18n/messages.ts'
+import { brandSetting, type Brand } from '../../../../http/core/ui/theme/brand.ts'
+import { isCatalogText } from '../../../../http/shop/content/permissions.ts'
+import { buyLamps, configure } from '../../../fixtures/invoices.ts'
+import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { readMails } from '../../shop/mail/mailbox.ts'
+
+const marker = 'IBAN XX00'
+const stored = { name: 'Basar', footer: { links: [] }, texts: { 'pay.transferText': 'Please\npay.' } }
+
+async function start() {
+  const { app } = await stockedShop()
+  await app.node.settings.write(brandSetting, stored, 0)
+  const request = { method: 'PUT', headers: asAdmin, json: { role: 'catalog' } }
+  const token = String((await fetchFrom(app, '/api/admin/keys/bo', request)).json['key'])
+  const put = (change: Brand) =>
+    fetchFrom(app, '/api/admin/shop', { method: 'PUT', token, json: { ...stored, ...change } })
+  return { app, token, put, read: () => app.node.settings.read(brandSetting).value }
+}
+
+test('it can’t change or remove the name, language, logo, footer or a text about orders', async () => {
+  const { put, read } = await start()
+  const changes: Brand[] = [
+    { name: marker },
+    { locale: 'de' },
+    { logo: { type: 'image/svg+xml', base64: btoa('<svg/>') } },
+    { footer: { text: marker, links: [] } },
+    { texts: {} },
+    ...['pay.transferText', 'mail.pay.bank-transfer', 'sheet.transfer', 'catalog.title'].map((key) => ({
+      texts: { ...stored.texts, [key]: marker },
+    })),
+  ]
+  for (const change of changes) expect([change, (await put(change)).status]).toEqual([change, 403])
+  expect(read()).toEqual(stored)
+})
+
+test('nothing that it can change shows on an order’s pages or in its emails', async () => {
+  const { app, put } = await start()
+  await configure(app)
+  const keys = Object.keys(getBuiltInMessages('en')).filter(isCatalogText)
+  const texts = { ...stored.texts, ...Object.fromEntries(keys.map((key) => [key, marker])) }
+  expect((await put({ description: marker, accent: '#8a1c4b', texts })).status).toBe(200)
+  expect((await fetchFrom(app, '/products')).text).toContain(marker)
+  const { id, token } = await buyLamps(app)
+  for (const path of ['/orders', `/orders/${id}`, `/orders/${id}/invoices/INV-000001`]) {
+    const { status, text } = await fetchFrom(app, path, { token })
+    expect([path, status, text.slice(text.indexOf('<body')).includes(marker)]).toEqual([path, 200, false])
+  }
+  expect(JSON.stringify(await readMails(app))).not.toContain(marker)
+})
+
+test('its form has only what it can change, and keeps the rest', async () => {
+  const { app, token, read } = await start()
+  const clerk = new AdminClient(app)
+  await clerk.post('/admin/login', { token })
+  const post = async (change: object): Promise<number> => {
+    const fields = readFormFields((await clerk.get('/admin/shop')).text, 'brand-form')
+    const body = new FormData()
+    for (const [name, value] of Object.entries({ ...fields, ...change })) body.set(name, value)
+    const encoded = new Response(body)
+    const type = encoded.headers.get('content-type') ?? ''
+    return (
+      await fetchFrom(app, '/admin/shop', { headers: clerk.headers(), type, body: await encoded.text() })
+    ).status
+  }
+  expect([await post({ accent: '#8a1c4b' }), await post({ 'texts.pay.now': marker })]).toEqual([303, 403])
+  expect(read()).toEqual({ ...stored, accent: '#8a1c4b' })
+})

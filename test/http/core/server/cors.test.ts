@@ -1,0 +1,54 @@
+/** CORS opens the store API to the configured origins, and nothing else. storefront.test.ts covers it in a browser. */
+
+import { expect, test } from 'vitest'
+import { stockedShop } from '../../../fixtures/shop.ts'
+
+const origin = 'https://store.example'
+const preflight = { 'access-control-request-method': 'POST' }
+
+async function listening(): Promise<(path: string, init?: RequestInit) => Promise<Response>> {
+  const { app } = await stockedShop({ http: { corsOrigins: [origin] } })
+  const { port } = await app.app.listen('127.0.0.1', 0)
+  return async (path, init) => await fetch(`http://127.0.0.1:${port}${path}`, init)
+}
+
+test('an allowed origin passes the preflight and can read the exposed headers, without cookies', async () => {
+  const get = await listening()
+  const response = await get('/api/cart/items', { method: 'OPTIONS', headers: { origin, ...preflight } })
+  expect([response.status, response.headers.get('access-control-allow-origin')]).toEqual([204, origin])
+  expect(response.headers.get('access-control-allow-headers')).toContain('Authorization')
+  const paths = ['/api/products', '/api/products/lamp', '/api/products/none', '/api/cart']
+  for (const path of paths) {
+    const { headers } = await get(path, { headers: { origin } })
+    expect([path, headers.get('access-control-allow-origin')]).toEqual([path, origin])
+    expect(headers.get('access-control-expose-headers')).toContain('Souk-Node')
+    expect(headers.has('access-control-allow-credentials')).toBe(false)
+  }
+})
+
+test('the preflight succeeds for every store endpoint', async () => {
+  const get = await listening()
+  const { paths } = (await (await get('/openapi.json')).json()) as { paths: object }
+  const forShoppers = Object.keys(paths).filter((path) => /^\/api\/(?!admin|cluster)/.test(path))
+  expect(forShoppers).toContain('/api/password-resets/finish')
+  for (const path of forShoppers)
+    expect([
+      path,
+      (await get(path, { method: 'OPTIONS', headers: { origin, ...preflight } })).status,
+    ]).toEqual([path, 204])
+})
+
+test.each([
+  ['another site', 'https://evil.example', '/api/cart/items'],
+  ['a part of its name', 'https://a.store.example', '/api/cart/items'],
+  ['no site at all', 'null', '/api/cart/items'],
+  ['the administration', origin, '/api/admin/orders'],
+  ['the administration, written in another way', origin, '/api/%61dmin/orders'],
+  ['the cluster', origin, '/api/cluster'],
+  ['pages', origin, '/cart'],
+])('CORS is denied for %s', async (_, from, path) => {
+  const get = await listening()
+  const response = await get(path, { method: 'OPTIONS', headers: { origin: from, ...preflight } })
+  const read = await get(path, { headers: { origin: from } })
+  for (const { headers } of [response, read]) expect(headers.has('access-control-allow-origin')).toBe(false)
+})

@@ -1,0 +1,236 @@
+import { once } from 'node:events'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { connect, createServer, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { connect as connectTls } from 'node:tls'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import type { Audience, HttpOptions } from '../../../../http/core/context.ts'
+import { defaultTimeouts } from '../../../../http/core/limits.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
+import { dayMs } from '../../../../node/util/ids.ts'
+import { makeCertificate } from '../../../fixtures/certificate.ts'
+import { claimBasePort } from '../../../fixtures/ports.ts'
+import { until } from '../../../fixtures/real-cluster.ts'
+import { adminToken, asAdmin, fetchFrom, guest, stockedShop } from '../../../fixtures/shop.ts'
+import { withOwnCertificate } from '../../../fixtures/simulated-domain.ts'
+import { isListening, requestTls } from '../../../fixtures/tls-client.ts'
+import { needs, program } from '../../../harness/requirements.ts'
+
+const [host, origin] = ['127.0.0.1', 'https://shop.test']
+const groups = {
+  '/cluster': ['/cluster', '/api/cluster', '/api/cluster/events', '/api/cluster/history', '/api/%63luster'],
+  '/metrics': ['/metrics'],
+  '/docs': ['/docs', '/openapi.json'],
+}
+const restricted = Object.values(groups).flat()
+const form = { 'content-type': 'application/x-www-form-urlencoded' }
+
+type Options = Partial<HttpOptions> & { nodes?: number; publicPaths?: string[]; audience?: Audience }
+
+async function start({ nodes = 1, publicPaths = [], audience = 'everybody', ...http }: Options = {}) {
+  const directory = mkdtempSync(join(tmpdir(), 'souk-tls-'))
+  const files = makeCertificate(directory, host)
+  const [chain, key] = [readFileSync(files.certificate, 'utf8'), readFileSync(files.key, 'utf8')]
+  rmSync(directory, { recursive: true })
+  const { port, release } = await claimBasePort()
+  onTestFinished(release)
+  const shop = await stockedShop({
+    nodes,
+    https: () => withOwnCertificate({ chain, key }),
+    http: { publicUrl: origin, ...http },
+  })
+  const ports = { origin, publicPaths, address: { host, port }, redirect: { host, port: port + 1 } }
+  const listen = () => shop.app.app.listenPublic(ports, audience, async (one) => [one])
+  await listen()
+  await until(
+    'both ports listen',
+    () => shop.logged.filter(({ message }) => message.startsWith('listening')).length === 2,
+  )
+  const send = (path: string, headers = {}, body?: string) =>
+    requestTls(
+      { host, port, ca: chain, servername: '', path, headers, method: body === undefined ? 'GET' : 'POST' },
+      body,
+    )
+  const statuses = (headers = {}) =>
+    Promise.all(restricted.map(async (path) => (await send(path, headers)).status))
+  const open = (isTls: boolean): Socket => {
+    const socket = isTls ? connectTls({ host, port, ca: chain }) : connect(port, host)
+    onTestFinished(() => void socket.destroy())
+    return socket.on('error', () => undefined)
+  }
+  return { ...shop, port, send, statuses, open, listen }
+}
+
+describe('access at --https', needs(program('openssl')), () => {
+  test('operators’ paths need staff credentials, and stay open at --http', async () => {
+    const { app, statuses } = await start()
+    const { token } = await guest(app)
+    for (const [headers, status] of [
+      [{}, 401],
+      [{ authorization: 'Bearer wrong' }, 401],
+      [{ cookie: `souk_admin=${token}; souk_session=${token}` }, 401],
+      [{ authorization: `Bearer ${token}` }, 403],
+      [asAdmin, 200],
+    ] as const)
+      expect(await statuses(headers)).toEqual(restricted.map(() => status))
+    expect((await fetchFrom(app, '/metrics')).status).toBe(200)
+  })
+
+  test.each(Object.entries(groups))('--public-paths %s opens only that group', async (name, paths) => {
+    const { statuses } = await start({ publicPaths: [name] })
+    expect(await statuses()).toEqual(restricted.map((path) => (paths.includes(path) ? 200 : 401)))
+  })
+
+  test('with --admin-http, the admin is not served', async () => {
+    const { send } = await start({ audience: 'shoppers' })
+    for (const path of ['/admin/login', '/metrics']) expect((await send(path, asAdmin)).status).toBe(404)
+  })
+
+  test('a browser logs in and returns to the console, and its cookie does not open the admin API', async () => {
+    const { send, statuses } = await start()
+    expect((await send('/cluster', { accept: 'text/html' })).headers.location).toBe(
+      '/admin/login?next=%2Fcluster',
+    )
+    const body = `token=${adminToken}&next=/cluster`
+    expect((await send('/admin/login', { ...form, origin: 'http://shop.test' }, body)).status).toBe(403)
+    const { headers } = await send('/admin/login', { ...form, origin }, body)
+    const cookie = `souk_admin=${adminToken}`
+    expect(headers).toMatchObject({ location: '/cluster', 'strict-transport-security': 'max-age=15552000' })
+    expect(headers['set-cookie']).toContain(`${cookie}; Path=/; HttpOnly; Secure; SameSite=Strict`)
+    expect(await statuses({ cookie })).toEqual(restricted.map(() => 200))
+    expect((await send('/api/admin/log-level', { cookie })).status).toBe(401)
+    expect(String((await send('/admin/logout', form, '')).headers['set-cookie'])).toContain(
+      'souk_admin=; Max-Age=0; Path=/;',
+    )
+  })
+
+  test('the cluster’s event stream ends with its key', async () => {
+    const { app, open } = await start()
+    const socket = open(true)
+    socket.write(
+      `GET /api/cluster/events HTTP/1.0\r\nAccept: text/event-stream\r\nCookie: souk_admin=${adminToken}\r\n\r\n`,
+    )
+    expect(String(await once(socket, 'data'))).toContain('200 OK')
+    app.app.setAdminToken('another-token-of-the-administrator')
+    await until('the stream ends', () => socket.closed)
+  })
+
+  test('shoppers see neither a node’s own URL nor why it is not ready', async () => {
+    const { app, send } = await start()
+    const session = await send('/api/guests', {}, '')
+    const authorization = `Bearer ${(JSON.parse(session.text) as { token: string }).token}`
+    for (const response of [
+      session,
+      await send('/api/cart', { authorization }),
+      await send('/cart', { authorization }),
+    ]) {
+      expect(response.headers['souk-home']).toBe(`n1 ${origin}`)
+      expect(response.text).not.toContain(app.url)
+    }
+    app.host.parts.readiness.add(() => 'waiting for 10.0.0.2')
+    expect(JSON.parse((await send('/readyz')).text)).toMatchObject({ status: 503, detail: 'not ready' })
+  })
+
+  test('the dashboard warns of the certificate weeks ahead, also beside a worse problem', async () => {
+    const { cluster, app, send } = await start({ nodes: 3 })
+    cluster.host('n3').kill()
+    cluster.setClusterTime(340 * dayMs)
+    await until('n3 is dead', () => app.node.cluster.view().condition.sentence.includes('n3 is dead'))
+    expect((await send('/admin', { cookie: `souk_admin=${adminToken}` })).text).toContain(
+      'The certificate for shop.test at n1 expires on',
+    )
+  })
+
+  test('port 80 redirects to the public URL only', async () => {
+    const { port } = await start()
+    for (const [target, path] of [
+      ['/a?b=%20', '/a?b=%20'],
+      ['//other.test', '//other.test'],
+      ['http://other.test/', '/'],
+      ['*', '/'],
+    ]) {
+      const response = await text(
+        connect(port + 1, host).end(`GET ${target} HTTP/1.1\r\nHost: other.test\r\n\r\n`),
+      )
+      expect(response).toContain(`308 Permanent Redirect\r\nLocation: ${origin}${path}\r\n`)
+    }
+  })
+})
+
+describe('connections at --https', needs(program('openssl')), () => {
+  test('a client that is silent or slow before, during or after the handshake is disconnected', async () => {
+    const { open } = await start({ timeouts: { ...defaultTimeouts, headersMs: 500, checkIntervalMs: 50 } })
+    const sockets = [open(false), open(false), open(true)].map((socket) => socket.resume())
+    // The header of a handshake record of 512 bytes.
+    sockets[0]!.write(Uint8Array.of(22, 3, 1, 2, 0))
+    await vi.waitFor(() => {
+      sockets[0]!.write('a')
+      expect(sockets.map(({ closed }) => closed)).toEqual([true, true, true])
+    }, 5_000)
+  })
+
+  test('a client that reads no responses is disconnected', async () => {
+    const timeouts = {
+      ...defaultTimeouts,
+      responseMs: 200,
+      responseBytesPerSecondMin: 1e9,
+      checkIntervalMs: 50,
+    }
+    const { open, logged } = await start({ timeouts, publicPaths: ['/docs'] })
+    open(true).write('GET /openapi.json HTTP/1.1\r\nHost: shop.test\r\n\r\n'.repeat(60))
+    const line = await until('it is closed', () =>
+      logged.find(({ message }) => message.includes('did not read')),
+    )
+    expect(line.data).toMatchObject({ address: host })
+  })
+
+  test('unfinished handshakes count against the limit of their address', async () => {
+    const { open, send } = await start({ shoppersPerAddress: 1 })
+    const socket = open(false)
+    await once(socket, 'connect')
+    await expect(send('/healthz')).rejects.toMatchObject({ code: 'ECONNRESET' })
+    socket.destroy()
+    await vi.waitFor(() => send('/healthz'))
+    await vi.waitFor(() => send('/healthz'))
+  })
+
+  test('handshakes have a rate limit', async () => {
+    const { send } = await start({ budgets: { handshakes: { address: { perSecond: 0.001, burst: 2 } } } })
+    const results = await Promise.allSettled(Array.from({ length: 5 }, () => send('/healthz')))
+    expect(new Set(results.map(({ status }) => status))).toEqual(new Set(['fulfilled', 'rejected']))
+  })
+
+  test('a stopping node closes both ports at once, and finishes its requests', async () => {
+    const { app, open, port } = await start({ nodes: 3 })
+    const socket = open(true)
+    await once(socket, 'secureConnect')
+    socket.write('GET /healthz HTTP/1.1\r\n')
+    app.app.leave()
+    await until('both are closed', async () => !(await isListening(port)) && !(await isListening(port + 1)))
+    socket.write('Host: shop.test\r\n\r\n')
+    expect(await text(socket)).toMatch(/200 OK.*Connection: close/s)
+  })
+
+  test('the only node serves until it has stopped, unless its storage fails', async () => {
+    const { app, send, port } = await start()
+    app.app.leave()
+    for (const path of ['/', '/products']) expect((await send(path)).status).toBe(200)
+    app.app.fence({ error: new SoukError('internal', 'lost'), isSafeToKill: () => false })
+    await until('both are closed', async () => !(await isListening(port)) && !(await isListening(port + 1)))
+  })
+
+  test('a port that is taken fails the start, and is retried later on', async () => {
+    const { app, port, listen, logged, send } = await start()
+    await expect(listen()).rejects.toThrow('EADDRINUSE')
+    const gate = vi.spyOn(app.node.portGate, 'isOpen', 'get').mockReturnValue(false)
+    await until('it is closed', async () => !(await isListening(port)))
+    const other = createServer().listen(port, host)
+    await once(other, 'listening')
+    gate.mockRestore()
+    await until('it has logged the failure', () => logged.some(({ level }) => level === 'error'))
+    other.close()
+    await vi.waitFor(() => send('/healthz'), 5_000)
+  })
+})

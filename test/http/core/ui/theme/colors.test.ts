@@ -1,0 +1,55 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { darkPaper, computePalette } from '../../../../../http/core/ui/theme/colors.ts'
+import { cases } from '../../../../harness/settings.ts'
+
+const color = fc.integer({ min: 0, max: 0xffffff }).map((value) => `#${value.toString(16).padStart(6, '0')}`)
+
+/** The relative luminance of WCAG 2.2. */
+function luminance(hex: string): number {
+  const [red = 0, green = 0, blue = 0] = [...Buffer.from(hex.slice(1), 'hex')].map((byte) => {
+    const share = byte / 255
+    return share <= 0.04045 ? share / 12.92 : ((share + 0.055) / 1.055) ** 2.4
+  })
+  return 0.2126 * red + 0.7152 * green + 0.0722 * blue
+}
+
+function contrastRatio(one: string, other: string): number {
+  const ratio = (luminance(one) + 0.05) / (luminance(other) + 0.05)
+  return Math.max(ratio, 1 / ratio)
+}
+
+test('text has enough contrast on every background, for any colors, in light and dark mode', () => {
+  fc.assert(
+    fc.property(color, fc.oneof(color, fc.constant(darkPaper)), (accent, paper) => {
+      const of = computePalette(accent, paper) as Record<string, string>
+      const pairs = [
+        ['ink', 'paper'],
+        ['ink', 'card'],
+        ['muted', 'paper'],
+        ['muted', 'card'],
+        ['accent', 'paper'],
+        ['accent', 'card'],
+        ['ink', 'tint'],
+        ['muted', 'tint'],
+        ['accent', 'tint'],
+        ['on-fill', 'fill'],
+        ['on-fill', 'fill-hover'],
+      ]
+      expect(Object.keys(of)).toEqual(expect.arrayContaining(pairs.flat()))
+      for (const [text = '', ground = ''] of pairs)
+        expect(`${text} on ${ground}: ${contrastRatio(of[text] ?? '', of[ground] ?? '') >= 4.5}`).toContain(
+          'true',
+        )
+    }),
+    { numRuns: cases(2_000) },
+  )
+})
+
+test('a color with enough contrast is left unchanged', () => {
+  expect(computePalette('#1c5d57', '#ffffff')).toMatchObject({
+    fill: '#1c5d57',
+    accent: '#1c5d57',
+    paper: '#ffffff',
+  })
+})

@@ -1,0 +1,56 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { resolveBrand } from '../../../../../http/core/ui/theme/brand.ts'
+import { readTheme } from '../../../../../http/core/ui/theme/theme.ts'
+import { adminToken, asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'
+
+const toLogo = (text: string) => ({ type: 'image/svg+xml', base64: btoa(text) }) as const
+const [logo, darkLogo] = [toLogo('black'), toLogo('white')]
+const put = (app: TestNode, json: object) =>
+  fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json })
+
+/** Returns the content of the dark logo, and the color behind the logo in dark mode. */
+async function readDarkMode(app: TestNode): Promise<(string | undefined)[]> {
+  const url = /<source srcset="([^"]+)" media="\(prefers-color-scheme: dark\)"/.exec(
+    (await fetchFrom(app, '/')).text,
+  )
+  const { text: css } = await fetchFrom(app, '/assets/shop.css')
+  const background = /dark\)\{\.top \.brand img\{background:(#\w+)/.exec(css)?.[1]
+  return [url === null ? undefined : (await fetchFrom(app, url[1]!)).text, background]
+}
+
+test('dark mode shows the dark logo, or else the logo on its own background', async () => {
+  const { app } = await startShop()
+  const submit = async (name: string, value: string | File): Promise<number> => {
+    const body = new FormData()
+    body.set(
+      'revision',
+      (await fetchFrom(app, '/api/admin/shop', { headers: asAdmin })).headers.get('etag')!.slice(1, -1),
+    )
+    body.set(name, value)
+    const headers = { accept: 'text/html', cookie: `souk_admin=${adminToken}` }
+    return (await app.app.fetch(new Request(`${app.url}/admin/shop`, { method: 'POST', headers, body })))
+      .status
+  }
+  expect((await put(app, { darkLogo })).json).toMatchObject({ errors: [{ path: 'darkLogo' }] })
+  await put(app, { logo, paper: '#fff8ee' })
+  expect(await readDarkMode(app)).toEqual([undefined, '#fff8ee'])
+  expect(await submit('darkLogo', new File(['white'], 'a.gif', { type: 'image/gif' }))).toBe(400)
+  expect(await submit('darkLogo', new File(['white'], 'a.svg', { type: 'image/svg+xml' }))).toBe(303)
+  await submit('name', 'Kiln')
+  expect(await readDarkMode(app)).toEqual(['white', undefined])
+  await submit('noDarkLogo', 'true')
+  expect(await readDarkMode(app)).toEqual([undefined, '#fbfaf7'])
+})
+
+test('a theme’s dark logo goes only with the theme’s logo', () => {
+  using directory = mkdtempDisposableSync(join(tmpdir(), 'souk-theme-'))
+  writeFileSync(join(directory.path, 'logo-dark.svg'), 'white')
+  expect(() => readTheme(directory.path)).toThrow('but no logo')
+  writeFileSync(join(directory.path, 'logo.svg'), 'black')
+  const theme = readTheme(directory.path)
+  expect(resolveBrand(theme, {})).toMatchObject({ logo, darkLogo })
+  expect(resolveBrand(theme, { logo: toLogo('own') }).darkLogo).toBeUndefined()
+})

@@ -1,0 +1,166 @@
+/** Addresses in the checkout, the address book and the API. */
+
+import { describe, expect, test } from 'vitest'
+import { brandSetting } from '../../../../http/core/ui/theme/brand.ts'
+import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { parseUserId } from '../../../../node/util/ids.ts'
+import { fetchFrom, stockedShop, type TestResponse } from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+const account = { email: ada.email, password: 'correct horse' }
+const london = { country: 'GB', city: 'London', postalCode: 'sw1a1aa' }
+
+/** Starts a shop with an account that has a lamp in its cart. */
+async function setUp() {
+  const { app } = await stockedShop()
+  const { json } = await fetchFrom(app, '/api/accounts', { json: account })
+  const token = String(json['token'])
+  const addLamp = () => fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  await addLamp()
+  const order = (contact: object, key = 'k') =>
+    fetchFrom(app, '/api/orders', {
+      token,
+      json: { hash: '*', contact },
+      headers: { 'idempotency-key': key },
+    })
+  const logIn = async (): Promise<Shopper> => {
+    const shopper = new Shopper(app)
+    await shopper.post('/login', account)
+    return shopper
+  }
+  const orders = () => app.host.stores.shop.orders.page({ limit: 9 }).items
+  return { app, token, user: parseUserId(json['user']?.['id']), addLamp, order, logIn, orders }
+}
+
+function listPaths({ json }: TestResponse): unknown[] {
+  return (json['errors'] ?? []).map((error) => error['path'])
+}
+
+test.each([
+  ['NY', '10001-1234', false],
+  ['NY', '06390', false],
+  ['OR', '10097', true],
+  ['TN', '42223', true],
+])('an order to %s %s is placed; staff are warned: %s', async (region, postalCode, isWarned) => {
+  const { app, order } = await setUp()
+  const { status, json } = await order({ ...ada, region, postalCode })
+  const { text } = await (await AdminClient.at(app)).get(`/admin/orders/${String(json['id'])}`)
+  expect([status, text.includes('ZIP code is unusual')]).toEqual([201, isWarned])
+})
+
+describe('the API', () => {
+  test('refuses an invalid address at its fields, and stores a valid one normalized', async () => {
+    const { order, orders } = await setUp()
+    const refused = await order({ ...ada, region: undefined, postalCode: 'banana' })
+    expect([refused.status, listPaths(refused)]).toEqual([400, ['contact.region', 'contact.postalCode']])
+    expect(listPaths(await order({ ...ada, country: 'UK' }))).toEqual(['contact.country'])
+    expect(listPaths(await order({ address: '1 Lane', country: 'AE' }))).toEqual(['contact.region'])
+    expect(orders()).toEqual([])
+    const contact = { ...ada, region: 'new york', phone: '\u202a+1 555 0100\u202c' }
+    const [placed, again] = [await order(contact), await order(contact)]
+    expect(placed.json['contact']).toEqual({ ...ada, phone: '+1 555 0100' })
+    expect([again.status, again.json['id']]).toEqual([201, placed.json['id']])
+  })
+
+  test('accepts a contact without a country, or with its address in free text', async () => {
+    const { addLamp, order } = await setUp()
+    const whole = { address: '1 Lane, Albany, NY 12207', email: 'none', phone: 'n/a' }
+    for (const [index, contact] of [
+      whole,
+      { ...whole, country: 'US' },
+      { city: 'X', region: 'Y' },
+    ].entries()) {
+      await addLamp()
+      expect((await order(contact, `k${index}`)).json['contact']).toEqual(contact)
+    }
+  })
+
+  test('refuses free text where the tax depends on the region', async () => {
+    const { app, order } = await setUp()
+    const rate = {
+      country: 'US',
+      region: 'NY',
+      postalPrefix: null,
+      taxClass: null,
+      rate: '4',
+      shipping: 'untaxed',
+    } as const
+    const settings = { ...initialCheckoutSettings, country: 'US', taxRates: [rate] }
+    await app.node.quotes.configure(settings, 0)
+    expect(listPaths(await order({ address: '1 Lane, Albany, NY 12207', country: 'US' }))).toContain(
+      'contact.region',
+    )
+  })
+
+  test('finds the order of a retry whose contact new rates have made invalid', async () => {
+    const { app, order, orders } = await setUp()
+    const contact = { name: 'Max', address: '1 Lane, Albany', email: 'max@möbel.example' }
+    const placed = await order(contact)
+    const rate = { name: 'VAT', country: 'DE', region: null, postalPrefix: null, taxClass: null } as const
+    const taxRates = [{ ...rate, rate: '19', shipping: 'untaxed' } as const]
+    await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'DE', taxRates }, 0)
+    const retried = await order(contact)
+    expect([retried.status, retried.json['id']]).toEqual([201, placed.json['id']])
+    expect((await order({ ...contact, name: 'Eve' })).json['type']).toBe('/problems/key-reused')
+    expect(orders()).toHaveLength(1)
+  })
+
+  test('applies the rules to saved addresses', async () => {
+    const { app, token } = await setUp()
+    const put = (json: object) =>
+      fetchFrom(app, '/api/account/addresses/home', { method: 'PUT', token, json })
+    expect(listPaths(await put({ ...london, address: '1 Lane', postalCode: '10001' }))).toEqual([
+      'postalCode',
+    ])
+    const saved = await put({ ...london, address: '1 Lane', region: 'IL' })
+    expect(saved.json).toEqual({ ...london, id: 'home', address: '1 Lane', postalCode: 'SW1A 1AA' })
+  })
+})
+
+test('the checkout does not keep the state of a shopper who changes to the United Kingdom', async () => {
+  const { logIn, orders } = await setUp()
+  const shopper = await logIn()
+  await shopper.open('/checkout')
+  await shopper.send('/checkout', { ...ada, region: 'IL', ...london })
+  expect(orders()[0]?.contact).toEqual({ ...ada, ...london, region: undefined, postalCode: 'SW1A 1AA' })
+})
+
+test('the checkout asks to complete a saved address that has no state', async () => {
+  const { app, user, logIn, orders } = await setUp()
+  const { email: _email, region, ...old } = ada
+  await app.node.addresses.save(user, { ...old, id: 'old' })
+  const shopper = await logIn()
+  await shopper.open('/checkout')
+  const refused = await shopper.send('/checkout')
+  expect([refused.status, refused.text]).toEqual([422, expect.stringContaining('Select a state.')])
+  await shopper.send('/checkout', { region })
+  expect(orders().map(({ contact }) => contact)).toEqual([ada])
+})
+
+test('the address book shows the fields of another country on request, and saves nothing yet', async () => {
+  const { app, user, logIn } = await setUp()
+  const shopper = await logIn()
+  await shopper.open('/account/addresses/new')
+  const [, path = ''] = /action="(\/account\/addresses\/[\w-]+)"/.exec(shopper.text) ?? []
+  const updated = await shopper.send(path, { ...ada, country: 'AE', step: 'update' })
+  expect([updated.status, updated.text]).toEqual([200, expect.not.stringContaining('aria-invalid')])
+  expect(shopper.form(path)).toMatchObject({ country: 'AE', name: ada.name, region: '' })
+  expect(shopper.form(path)).not.toHaveProperty('postalCode')
+  expect(await app.node.addresses.list(user)).toEqual([])
+  await shopper.send(path, { region: 'DU' })
+  expect(shopper.text).toMatch(/Dubai<br \/>\s*United Arab Emirates/)
+})
+
+test('a packing slip names the country unless it is the shop’s own', async () => {
+  const { app, order } = await setUp()
+  const { json } = await order(ada)
+  const clerk = await AdminClient.at(app)
+  const namesCountry = async () =>
+    (await clerk.get(`/admin/orders/${String(json['id'])}/slip`)).text.includes('United States')
+  expect(await namesCountry()).toBe(true)
+  await app.node.settings.write(brandSetting, { locale: 'en-US' }, 0)
+  expect(await namesCountry()).toBe(false)
+  await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'CA' }, 0)
+  expect(await namesCountry()).toBe(true)
+})

@@ -1,0 +1,97 @@
+import { expect, test } from 'vitest'
+import type { Sku, VariantId } from '../../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { Shopper } from '../../../fixtures/shopper.ts'
+
+const htmxHeaders = { 'hx-request': 'true' }
+
+async function visit() {
+  const { app } = await stockedShop()
+  return { app, shopper: new Shopper(app) }
+}
+
+test('the first addition creates a guest; the quantity can then be typed or stepped', async () => {
+  const { shopper } = await visit()
+  await shopper.open('/products/lamp')
+  await shopper.send('/cart/items', { quantity: '2' })
+  expect([shopper.path, shopper.cookie('souk_items')]).toEqual(['/cart', '2'])
+  expect(shopper.text).toContain('$259.98')
+  await shopper.send('/cart/change', { quantity: '3' })
+  expect(shopper.text).toContain('$389.97')
+  await shopper.send('/cart/change', { step: '1' })
+  expect([shopper.form('/cart/change')['quantity'], shopper.cookie('souk_items')]).toEqual(['4', '4'])
+  await shopper.send('/cart/change', { remove: 'true' })
+  expect(shopper.text).toContain('Your cart is empty.')
+  expect(shopper.cookie('souk_items')).toBe('0')
+})
+
+test('fragments report additions and changes, and offer to undo a removal', async () => {
+  const { shopper } = await visit()
+  const added = await shopper.post('/cart/items', { sku: 'LAMP', quantity: '2', key: 'a' }, htmxHeaders)
+  expect(added.text).toMatch(/^<div class="added">[^]*2 × Brass Lamp[^]*\$259\.98[^]*href="\/cart"/)
+  const changed = await shopper.post('/cart/change', { sku: 'LAMP', quantity: '3', key: 'b' }, htmxHeaders)
+  expect(changed.text).toMatch(/role="status">\s*Brass Lamp: quantity updated to 3\. Total: \$389\.97\./)
+  const gone = { sku: 'LAMP', quantity: '3', remove: 'true', title: '<b>Lamp', was: '3', key: 'c' }
+  const removed = await shopper.post('/cart/change', gone, htmxHeaders)
+  expect(removed.text).toContain('&lt;b&gt;Lamp was removed from your cart.')
+  await shopper.send('/cart/change')
+  expect(shopper.form('/cart/change')['quantity']).toBe('3')
+})
+
+test.each(['0', '', 'abc', '-1', '1.5', '1000'])(
+  'the quantity %j is rejected with a readable message and changes nothing',
+  async (quantity) => {
+    const { shopper } = await visit()
+    await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+    const refused = await shopper.post('/cart/items', { sku: 'LAMP', quantity, key: 'b' })
+    expect([refused.status, refused.text]).toEqual([400, expect.stringContaining('a whole number up to 999')])
+    expect(refused.text).not.toContain('pattern')
+    expect(shopper.form('/cart/change')['quantity']).toBe('1')
+  },
+)
+
+test('an item whose additions sum to more than 999 can be removed and restored', async () => {
+  const { shopper } = await visit()
+  for (const key of ['a', 'b']) await shopper.post('/cart/items', { sku: 'LAMP', quantity: '999', key })
+  expect(shopper.form('/cart/change')['quantity']).toBe('1998')
+  const removed = await shopper.post(
+    '/cart/change',
+    { ...shopper.form('/cart/change'), remove: 'true' },
+    htmxHeaders,
+  )
+  expect(removed.text).toContain('Your cart is empty.')
+  await shopper.send('/cart/change')
+  expect(shopper.form('/cart/change')['quantity']).toBe('999')
+})
+
+test('an item that is not for sale is rejected, in the full page and in the fragment', async () => {
+  const { shopper } = await visit()
+  const draft = { sku: 'SECRET', quantity: '1', key: 'a' }
+  const refused = await shopper.post('/cart/items', draft)
+  expect([refused.status, refused.text]).toEqual([409, expect.stringContaining('currently unavailable')])
+  const part = await shopper.post('/cart/items', draft, htmxHeaders)
+  expect([part.status, part.text]).toEqual([
+    200,
+    expect.stringMatching(/^<div class="added">[^]*currently unavailable/),
+  ])
+})
+
+test('checkout is not offered until items that are no longer for sale are removed', async () => {
+  const { app, shopper } = await visit()
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+  await fetchFrom(app, '/api/admin/products/lamp', { method: 'DELETE', headers: asAdmin })
+  await shopper.open('/cart')
+  expect(shopper.text).toContain('Remove unavailable items to check out.')
+  expect(shopper.text).not.toContain('href="/checkout"')
+})
+
+test('items added by a cart merge are listed by title', async () => {
+  const { app, shopper } = await visit()
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+  const { carts } = app.node
+  const view = carts.view.bind(carts)
+  const merged = [{ variant: 'lamp' as VariantId, sku: 'LAMP' as Sku, title: 'Brass Lamp', quantity: 2 }]
+  carts.view = async (user) => ({ ...(await view(user)), merged })
+  expect((await shopper.open('/cart')).text).toContain('2 × Brass Lamp')
+  expect((await shopper.open('/api/cart')).json['merged']).toEqual(merged)
+})

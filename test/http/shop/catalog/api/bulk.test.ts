@@ -1,0 +1,197 @@
+/** Bulk product changes: selection, preview, rounding, and protection of concurrent edits. */
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { importBatchProductsMax } from '../../../../../http/core/limits.ts'
+import { applyPriceChange } from '../../../../../http/shop/catalog/api/bulk.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../../fixtures/shop.ts'
+
+async function shop(nodes = 1) {
+  const made = await stockedShop({ nodes })
+  const { app } = made
+  const bulk = async (json: unknown, query = '', headers: { [name: string]: string } = {}, at = app) =>
+    await fetchFrom(at, `/api/admin/products/bulk${query}`, { json, headers: { ...asAdmin, ...headers } })
+  const product = async (handle: string) =>
+    (await fetchFrom(app, `/api/admin/products/${handle}`, { headers: asAdmin })).json
+  const prices = async (handle: string) =>
+    (await product(handle))['variants']?.map((variant) => variant['price']?.['amount'])
+  return { ...made, app, bulk, product, prices }
+}
+
+const percent = (value: number) => ({ kind: 'price-percent', percent: value }) as const
+
+describe('rounding', () => {
+  test.each([
+    [999, -10, 899],
+    [5, -10, 5],
+    [5, 10, 6],
+    [1, 50, 2],
+    [1, 49.99, 1],
+    [1_999, -33.33, 1_333],
+    [0, 10, 0],
+    [12_999, -100, 0],
+    [999_999_999, 0.01, null],
+  ])('%i %d %% is %s', (amount, by, wanted) => {
+    expect(applyPriceChange(amount, percent(by))).toBe(wanted)
+  })
+
+  test('matches exact arithmetic, half up', () => {
+    fc.assert(
+      fc.property(fc.nat(1_000_000_000), fc.integer({ min: -10_000, max: 100_000 }), (amount, hundredths) => {
+        const exact = (BigInt(amount) * BigInt(10_000 + hundredths) * 2n + 10_000n) / 20_000n
+        const wanted = exact <= 1_000_000_000n ? Number(exact) : null
+        expect(applyPriceChange(amount, percent(hundredths / 100))).toBe(wanted)
+      }),
+    )
+  })
+
+  test('added and fixed amounts stay within the valid price range', () => {
+    expect(applyPriceChange(100, { kind: 'price-add', amount: -100 })).toBe(0)
+    expect(applyPriceChange(100, { kind: 'price-add', amount: -101 })).toBeNull()
+    expect(applyPriceChange(100, { kind: 'price-set', amount: 7 })).toBe(7)
+  })
+})
+
+describe('POST /api/admin/products/bulk', () => {
+  test('a price filter narrows the selection', async () => {
+    const { bulk, product } = await shop()
+    const change = { kind: 'status', status: 'archived' }
+    expect((await bulk({ filter: { minPrice: 5_201, maxPrice: 20_000 }, change })).json['matched']).toBe(1)
+    expect([(await product('lamp'))['status'], (await product('shirt'))['status']]).toEqual([
+      'archived',
+      'active',
+    ])
+    expect((await bulk({ filter: { minPrice: '1' }, change })).status).toBe(400)
+  })
+
+  test('publishes and archives by filter or list, and records the author in the history', async () => {
+    const { app, bulk, product } = await shop()
+    const publish = { filter: { status: 'draft' }, change: { kind: 'status', status: 'active' } }
+    const response = await bulk(publish, '', { 'souk-admin': 'Ada' })
+    expect(response.json).toMatchObject({
+      matched: 1,
+      updated: 1,
+      unchanged: 0,
+      rejected: [],
+      catalogVersion: 4,
+    })
+    expect((await product('secret'))['status']).toBe('active')
+    const handles = ['lamp', 'shirt', 'lamp', 'nothing']
+    const archived = await bulk({ handles, change: { kind: 'status', status: 'archived' } })
+    expect(archived.json).toMatchObject({
+      matched: 3,
+      updated: 2,
+      rejected: [{ handle: 'nothing', reason: 'there is no such product' }],
+    })
+    const history = await fetchFrom(app, '/api/admin/products/secret/history', { headers: asAdmin })
+    expect(history.json['items']?.[0]).toMatchObject({
+      by: 'Ada',
+      fields: [{ field: 'status', after: 'active' }],
+    })
+  })
+
+  test('a price dry run returns the diff and version; confirming changes every variant once', async () => {
+    const { apps, bulk, prices } = await shop(2)
+    const [one, other] = apps as [TestNode, TestNode]
+    const raise = { filter: {}, change: percent(10) }
+    expect((await bulk(raise)).json['errors']).toMatchObject([{ path: 'catalogVersion' }])
+    const preview = await bulk(raise, '?dryRun=true')
+    expect(preview.json).toMatchObject({ matched: 3, updated: 2, unchanged: 1, catalogVersion: 3 })
+    expect(preview.json['diff']?.find(({ handle }) => String(handle) === 'shirt')?.['fields']).toMatchObject([
+      { field: 'variants.SHIRT-S.price', before: '4900 USD', after: '5390 USD' },
+      { field: 'variants.SHIRT-M.price', before: '5200 USD', after: '5720 USD' },
+    ])
+    expect([one.node.catalog.version(), await prices('shirt')]).toEqual([3, [4_900, 5_200]])
+    const agreed = { ...raise, catalogVersion: preview.json['catalogVersion'] }
+    expect((await bulk(agreed, '', {}, one)).json).toMatchObject({ updated: 2, rejected: [] })
+    // A retry on another node, even without an idempotency key, raises no price twice.
+    const again = await bulk(agreed, '', {}, other)
+    expect(again.json).toMatchObject({ updated: 0, unchanged: 1 })
+    expect(again.json['rejected']).toHaveLength(2)
+    expect(await prices('shirt')).toEqual([5_390, 5_720])
+    expect(await prices('lamp')).toEqual([14_299])
+  })
+
+  test('skips a product that changed after the given version', async () => {
+    const { app, bulk, prices, product } = await shop()
+    const patch = { method: 'PATCH', headers: asAdmin, json: { title: 'Newer' } }
+    await fetchFrom(app, '/api/admin/products/lamp', patch)
+    const cheaper = {
+      handles: ['lamp', 'shirt'],
+      change: { kind: 'price-set', amount: 1 },
+      catalogVersion: 3,
+    }
+    expect((await bulk(cheaper)).json).toMatchObject({
+      updated: 1,
+      rejected: [{ handle: 'lamp', reason: 'it was changed in catalog version 4' }],
+    })
+    expect([await prices('lamp'), (await product('lamp'))['title']]).toEqual([[12_999], 'Newer'])
+    const below = { handles: ['lamp'], change: { kind: 'price-add', amount: -13_000 }, catalogVersion: 9 }
+    expect((await bulk(below)).json['type']).toBe('/problems/behind')
+    expect((await bulk({ ...below, catalogVersion: 5 })).json['rejected']).toMatchObject([{ handle: 'lamp' }])
+  })
+
+  test('splits many products into batches, changing each product once', async () => {
+    const { app, bulk } = await shop()
+    const rows = Array.from({ length: 450 }, (_, index) => `p${index},P,1,bulk`)
+    const body = `Handle,Title,Variant Price,Type\n${rows.join('\n')}`
+    await fetchFrom(app, '/api/admin/import', { body, type: 'text/csv', headers: asAdmin })
+    const version = app.node.catalog.version()
+    const change = { filter: { category: 'bulk' }, change: percent(-50), catalogVersion: version }
+    expect((await bulk(change)).json).toMatchObject({
+      matched: 450,
+      updated: 450,
+      catalogVersion: version + Math.ceil(450 / importBatchProductsMax),
+    })
+  })
+
+  test('validates the request', async () => {
+    const { app, bulk } = await shop()
+    const status = { kind: 'status', status: 'active' }
+    for (const wrong of [
+      { change: status },
+      { filter: {}, handles: ['a'], change: status },
+      { filter: { colour: 'red' }, change: status },
+      { filter: {}, change: { kind: 'status', status: 'gone' } },
+      { filter: {}, change: { kind: 'price-percent', percent: 1.234 } },
+      { filter: {}, change: { kind: 'price-percent', percent: -101 } },
+      { filter: {}, change: { kind: 'price-set', amount: -1 } },
+      { handles: ['Not A Handle'], change: status },
+    ])
+      expect((await bulk(wrong, '?dryRun=true')).status).toBe(400)
+    expect((await fetchFrom(app, '/api/admin/products/bulk', { json: {} })).status).toBe(401)
+  })
+})
+
+test('the admin UI previews a bulk change and applies exactly that on confirmation', async () => {
+  const { app, prices } = await shop()
+  const type = 'application/x-www-form-urlencoded'
+  const entered = await fetchFrom(app, '/admin/login', { body: `token=${adminToken}&name=Ada`, type })
+  const cookie = entered.headers
+    .getSetCookie()
+    .map((one) => one.split(';')[0])
+    .join('; ')
+  const headers = { cookie, accept: 'text/html' }
+  const post = async (fields: { [name: string]: string }) =>
+    await fetchFrom(app, '/admin/bulk', { headers, type, body: new URLSearchParams(fields).toString() })
+  expect((await fetchFrom(app, '/admin/products?q=lamp', { headers })).text).toMatch(/Preview for all 1\s*</)
+  const fields = { q: 'lamp', action: 'price-add', value: '-10.50' }
+  const preview = await post(fields)
+  expect(preview.text).toContain('$129.99 → $119.49')
+  expect(await prices('lamp')).toEqual([12_999])
+  const version = /name="version" value="(\d+)"/.exec(preview.text)?.[1] ?? ''
+  for (let time = 0; time < 2; time += 1) {
+    const done = await post({ ...fields, version, key: 'k' })
+    expect(done.status).toBe(200)
+    expect(await prices('lamp')).toEqual([11_949])
+  }
+  for (const wrong of [
+    { ...fields, value: 'x' },
+    { ...fields, action: 'gone' },
+    { action: 'price-percent', value: '' },
+  ])
+    expect((await post(wrong)).status).toBe(400)
+  expect((await fetchFrom(app, '/admin/bulk', { body: 'action=active', type })).headers.get('location')).toBe(
+    '/admin/login',
+  )
+})

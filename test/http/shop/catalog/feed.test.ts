@@ -1,0 +1,180 @@
+/** The product feed for Google Merchant Center. */
+
+import { gunzipSync } from 'node:zlib'
+import { expect, test, vi } from 'vitest'
+import { configure, setStock } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+const path = '/feeds/google.xml'
+const price = { amount: 490, currency: 'USD' }
+
+async function load(app: TestNode, products: readonly object[]): Promise<void> {
+  const body = products.map((product) => JSON.stringify(product)).join('\n')
+  const { json } = await fetchFrom(app, '/api/admin/import', {
+    headers: asAdmin,
+    type: 'application/jsonl',
+    body,
+  })
+  expect(json['rejected']).toEqual([])
+}
+
+async function readItems(app: TestNode): Promise<{ [attribute: string]: string }[]> {
+  const { text } = await fetchFrom(app, path)
+  expect(text).toMatch(/^<\?xml[^]*<\/channel><\/rss>\n$/)
+  return [...text.matchAll(/<item>(.*)<\/item>/g)].map(([, item = '']) =>
+    Object.fromEntries(
+      [...item.matchAll(/<g:(\w+)>([^<]*)<\/g:\1>/g)].map(([, name, value]) => [name, value]),
+    ),
+  )
+}
+
+test('the feed has an item for each variant of an active product, whose link opens that variant', async () => {
+  const { app } = await stockedShop()
+  await setStock(app.node, 'SHIRT-M', 0)
+  const [lamp, ...shirts] = await readItems(app)
+  expect(lamp).toEqual({
+    id: expect.stringMatching(/^[\w-]{1,50}$/),
+    title: 'Brass Lamp',
+    description: 'Brass Lamp',
+    link: `${app.url}/products/lamp`,
+    product_type: 'lamps',
+    condition: 'new',
+    availability: 'in_stock',
+    price: '129.99 USD',
+    identifier_exists: 'no',
+  })
+  const shared = { item_group_id: 'shirt', brand: 'Loom Street', description: 'Cool in summer.' }
+  expect(shirts).toMatchObject([
+    { ...shared, size: 'S', availability: 'in_stock', image_link: 'https://images.example/shirt.jpg' },
+    { ...shared, size: 'M', availability: 'out_of_stock', title: 'Linen Shirt – M', price: '52.00 USD' },
+  ])
+  const { search } = new URL(shirts[1]!['link']!)
+  expect((await fetchFrom(app, `/products/shirt${search}`)).text).toContain('SKU: SHIRT-M')
+})
+
+test('a barcode becomes the GTIN that Google accepts, and never an item without an identifier', async () => {
+  const { app } = await startShop()
+  const gtins = {
+    '36000291452': '036000291452',
+    '0-306-40615-2': '9780306406157',
+    '080442957x': '9780804429573',
+    '96385074': '96385074',
+    '4006381333932': undefined,
+    // For use within a store or company, and a coupon.
+    '2001234567893': undefined,
+    '412345678903': undefined,
+    '9912345678909': undefined,
+  }
+  const variants = Object.keys(gtins).map((barcode) => ({ price, barcode, options: { Code: barcode } }))
+  await load(app, [{ handle: 'codes', title: 'Codes', variants }])
+  const items = await readItems(app)
+  expect(Object.fromEntries(items.map((item) => [item['attribute_value'], item['gtin']]))).toEqual(gtins)
+  expect(items.filter((item) => 'identifier_exists' in item)).toEqual([])
+})
+
+test('values are escaped, and keep to Google’s limits and units', async () => {
+  const { app } = await startShop()
+  const measured = (
+    quantityValue: number,
+    quantityUnit: string,
+    referenceValue: number,
+    referenceUnit: string,
+  ) => ({
+    price,
+    options: { Pack: quantityUnit },
+    unitPriceMeasurement: { quantityValue, quantityUnit, referenceValue, referenceUnit },
+  })
+  const sale = { id: 'ä'.repeat(51), barcode: '4006381333931', compareAtPrice: { ...price, amount: 600 } }
+  const variants = [
+    { ...measured(0.375, 'l', 1, 'l'), ...sale, weightGrams: 400 },
+    measured(255, 'mm', 1, 'm'),
+    measured(2, 'm2', 3, 'm2'),
+  ]
+  const description = '<p>Salt &amp; ]]&gt; &lt;pepper&gt;&#8;&#xffff;</p>'
+  const images = [
+    { src: '//images.example/a b.jpg' },
+    { src: 'javascript:1' },
+    { src: 'https://b.example/?a&b' },
+  ]
+  await load(app, [{ handle: 'h'.repeat(60), title: '🍵'.repeat(100), description, images, variants }])
+  const [bottle, ribbon, tile] = await readItems(app)
+  expect(bottle).toMatchObject({
+    id: expect.stringMatching(/^\w{32}$/),
+    item_group_id: expect.stringMatching(/^\w{32}$/),
+    title: `${'🍵'.repeat(73)} – l`,
+    description: 'Salt &amp; ]]&gt; &lt;pepper&gt; ',
+    image_link: 'https://images.example/a%20b.jpg',
+    additional_image_link: 'https://b.example/?a&amp;b',
+    price: '6.00 USD',
+    sale_price: '4.90 USD',
+    gtin: '4006381333931',
+    shipping_weight: '400 g',
+    unit_pricing_measure: '375 ml',
+    unit_pricing_base_measure: '1 l',
+    attribute_name: 'Pack',
+  })
+  expect(ribbon).toMatchObject({ title: `${'🍵'.repeat(72)} – mm`, unit_pricing_measure: '25.5 cm' })
+  expect([tile?.['unit_pricing_measure'], tile?.['unit_pricing_base_measure']]).toEqual(['2 sqm', undefined])
+})
+
+test('concurrent downloads share a bounded step per tick, also over drafts and within a large product', async () => {
+  const { app } = await startShop()
+  const drafts = Array.from({ length: 600 }, (_, at) => ({
+    handle: `d${at}`,
+    title: 'Draft',
+    status: 'draft',
+  }))
+  const variants = Array.from({ length: 600 }, (_, at) => ({ price, options: { Size: String(at) } }))
+  await load(app, [
+    ...drafts.map((draft) => ({ ...draft, variants: [{ price }] })),
+    { handle: 'large', title: 'Large', description: 'word '.repeat(200), variants },
+  ])
+  const { catalog, stock } = app.node
+  const all = catalog.allProducts.bind(catalog)
+  let [work, workMax, isRunning] = [0, 0, true]
+  const count = (): boolean => (workMax = Math.max(workMax, (work += 1))) < 0
+  vi.spyOn(catalog, 'allProducts').mockImplementation(() => Iterator.from(all()).filter(() => !count()))
+  vi.spyOn(stock, 'isSoldOut').mockImplementation(count)
+  const tick = (): void => {
+    work = 0
+    if (isRunning) setImmediate(tick)
+  }
+  tick()
+  const feeds = await Promise.all([1, 2, 3, 4].map(() => readItems(app)))
+  isRunning = false
+  expect(feeds.map(({ length }) => length)).toEqual([600, 600, 600, 600])
+  expect(workMax).toBeLessThan(200)
+})
+
+test('the feed is compressed on request, and its downloads are limited', async () => {
+  const { app } = await stockedShop({
+    http: { budgets: { feeds: { address: { perSecond: 0.001, burst: 2 } } } },
+  })
+  const headers = { 'accept-encoding': 'br, gzip' }
+  const packed = await app.app.fetch(new Request(app.url + path, { headers }))
+  expect(packed.headers.get('content-encoding')).toBe('gzip')
+  expect(gunzipSync(await packed.bytes()).toString()).toBe((await fetchFrom(app, path)).text)
+  await fetchFrom(app, path)
+  expect((await fetchFrom(app, path)).status).toBe(429)
+})
+
+test.each(['gzip', 'identity'])('a failure aborts the download in %s', async (encoding) => {
+  const { app } = await stockedShop()
+  vi.spyOn(app.node.catalog, 'allProducts').mockImplementation(() => {
+    throw new Error('unreadable')
+  })
+  await expect(fetchFrom(app, path, { headers: { 'accept-encoding': encoding } })).rejects.toThrow(
+    'unreadable',
+  )
+})
+
+test('the admin gives the URL, and warns of prices that Google would reject', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const clerk = await AdminClient.at(app)
+  await configure(app.node)
+  expect((await clerk.get('/admin/feed')).text).toContain(`https://shop.example${path}`)
+  expect((await clerk.get('/admin/feed')).text).not.toContain('Google requires')
+  await configure(app.node, { country: 'DE', region: null })
+  expect((await clerk.get('/admin/feed')).text).toContain('Your prices exclude tax.')
+})

@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest'
+import { fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
+
+const browser = { accept: 'text/html' }
+
+test('the sitemap lists every active product and category under the public URL', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const { text, headers } = await fetchFrom(app, '/sitemap.xml')
+  expect(headers.get('content-type')).toContain('application/xml')
+  const addresses = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address)
+  expect(new Set(addresses)).toEqual(
+    new Set([
+      'https://shop.example/',
+      'https://shop.example/products',
+      'https://shop.example/products?category=lamps',
+      'https://shop.example/products?category=textiles',
+      'https://shop.example/products/lamp',
+      'https://shop.example/products/shirt',
+    ]),
+  )
+  expect((await fetchFrom(app, '/robots.txt')).text).toContain('Sitemap: https://shop.example/sitemap.xml')
+  expect((await fetchFrom(app, '/sitemap.xml?page=2')).status).toBe(404)
+})
+
+test('a large catalog gets one sitemap page per 10,000 products', async () => {
+  const { app } = await stockedShop()
+  const { catalog } = app.node
+  catalog.products = () => ({ items: [], next: null, nearest: null, matchedVariants: {}, total: 25_000 })
+  catalog.activeHandles = (first, count) => Array.from({ length: count }, (_, index) => `p${first + index}`)
+  const { text } = await fetchFrom(app, '/sitemap.xml')
+  const pages = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address ?? '')
+  expect(pages.map((page) => page.replace(app.url, ''))).toEqual(
+    [1, 2, 3].map((page) => `/sitemap.xml?page=${page}`),
+  )
+  expect((await fetchFrom(app, pages[2] ?? '')).text).toContain('/products/p20000<')
+})
+
+test('a product page has structured data for price, availability, breadcrumbs and image', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const { text } = await fetchFrom(app, '/products/shirt', { headers: browser })
+  const blocks = [...text.matchAll(/<script type="application\/ld\+json">([\s\S]+?)<\/script>/g)]
+  const [product, way] = blocks.map(([, json]) => JSON.parse(json ?? '') as Record<string, unknown>)
+  expect(product).toMatchObject({
+    '@type': 'ProductGroup',
+    name: 'Linen Shirt',
+    description: 'Cool in summer.',
+    brand: { name: 'Loom Street' },
+    hasVariant: [
+      { offers: { price: '49.00', priceCurrency: 'USD', availability: 'https://schema.org/InStock' } },
+      { offers: { price: '52.00' } },
+    ],
+  })
+  expect(way).toMatchObject({
+    itemListElement: [{ position: 1 }, { name: 'textiles' }, { name: 'Linen Shirt' }],
+  })
+  expect(text).toContain('<meta name="description" content="Cool in summer." />')
+  expect(text).toContain('<meta property="og:image" content="https://images.example/shirt.jpg" />')
+})
+
+test('the home page and categories are indexable, but searches, filters and the cart are not', async () => {
+  const { app } = await stockedShop()
+  const isKept = async (path: string): Promise<boolean> =>
+    !(await fetchFrom(app, path, { headers: browser })).text.includes('name="robots" content="noindex"')
+  const kept = ['/', '/products', '/products?category=lamps', '/?category=lamps', '/products/lamp']
+  const left = ['/?q=lamp', '/?category=lamps&sort=price', '/cart', '/login', '/nothing']
+  for (const path of [...kept, ...left])
+    expect([path, await isKept(path)]).toEqual([path, kept.includes(path)])
+})

@@ -1,0 +1,156 @@
+/** Guards against ReDoS and other superlinear parsing: all input, valid or not, is processed in linear time. */
+
+import { html } from 'hono/html'
+import { describe, expect, test } from 'vitest'
+import { parseStaffName } from '../../../../../http/core/auth/roles.ts'
+import { check, checkQuery, parseJson } from '../../../../../http/core/routes/input.ts'
+import {
+  accountBody,
+  adminOrdersQuery,
+  orderBody,
+  productPatchBody,
+  productsQuery,
+} from '../../../../../http/core/routes/request-schemas.ts'
+import { plainText } from '../../../../../http/core/ui/description/plain-text.ts'
+import { safeDescription } from '../../../../../http/core/ui/description/sanitize.ts'
+import { findUnsupportedMarkup } from '../../../../../http/core/ui/description/unsupported.ts'
+import { parsePrice } from '../../../../../http/core/ui/i18n/price.ts'
+import { imageUrl } from '../../../../../http/core/ui/image.ts'
+import { ImportTally } from '../../../../../http/shop/imports/batches.ts'
+import { formatCsvHeader, formatCsvProduct } from '../../../../../http/shop/imports/csv/export.ts'
+import { readCsvProducts, type RowSpool } from '../../../../../http/shop/imports/csv/products.ts'
+import { productLine } from '../../../../../http/shop/imports/read.ts'
+import { readLines } from '../../../../../http/shop/imports/spool.ts'
+import type { Product } from '../../../../../node/shop/catalog/product.ts'
+import { expectLinear } from '../../../../fixtures/linear.ts'
+import { product } from '../../../../fixtures/stores.ts'
+
+/** Runs `work` and ignores a rejection; only the time matters here. */
+function ignoreRejection(work: () => unknown): void {
+  try {
+    work()
+  } catch {
+    // Rejecting the input is fine.
+  }
+}
+
+function rowsInMemory(): RowSpool {
+  const lines: string[] = []
+  return {
+    appendLine: (text) => Promise.resolve(void lines.push(text)),
+    // eslint-disable-next-line @typescript-eslint/require-await
+    async *lines() {
+      yield* lines
+    },
+  }
+}
+
+async function* toChunks(text: string, size = 4_096): AsyncGenerator<Buffer> {
+  const bytes = Buffer.from(text)
+  for (let at = 0; at < bytes.length; at += size) yield await Promise.resolve(bytes.subarray(at, at + size))
+}
+
+async function readProducts(csv: string): Promise<void> {
+  const options = {
+    currency: { code: 'USD', digits: 2 },
+    current: () => null,
+    findBySku: () => [],
+    nowMs: 0,
+    deletesVariants: false,
+  }
+  for await (const _ of readCsvProducts(() => toChunks(csv), rowsInMemory(), options, new ImportTally(0)));
+}
+
+describe('linear time', () => {
+  test('for a description on a page', async () => {
+    await expectLinear(safeDescription)
+    await expectLinear(imageUrl)
+    await expectLinear((text) => [plainText(text), findUnsupportedMarkup(`<img>${text}`)])
+    await expectLinear(
+      (text) =>
+        safeDescription(`<img style="${text}" class="${text}" srcset="x${text}x"><embed src="//${text}">`),
+      [' ', ';', ':', 'a', '1', ',', '/', 'align-'],
+    )
+  })
+
+  test('for deeply nested markup, which is shown as plain text', async () => {
+    const page = async (description: string): Promise<string> =>
+      (await html`${safeDescription(description)}`).toString()
+    const deep = '<b>'.repeat(5_000)
+    expect(await page('<b>'.repeat(500))).toMatch(/^<b>/)
+    expect(await page(deep)).toBe(deep.replaceAll('<', '&lt;').replaceAll('>', '&gt;'))
+    const list = '<ul><li>one<li><b>two</b><br></ul>'.repeat(2_000)
+    expect(await page(list)).toContain('<li>one</li><li><b>two</b><br /></li></ul>')
+  })
+
+  const wooHeader =
+    'Name,Type,SKU,Description,Regular price,Categories,Tags,Images,Attribute 1 name,Attribute 1 value(s)'
+  const valid: { [title: string]: string } = {
+    'Variant Price': '1',
+    'Regular price': '1',
+    Published: 'TRUE',
+    Status: 'active',
+  }
+  test.each([
+    ['Shopify', formatCsvHeader(1).trim(), []],
+    ['WooCommerce', wooHeader, ['\\n', '<p\n', '[a ']],
+  ])('for each column of a file from %s', async (_format, head, morePieces) => {
+    const titles = head.split(',')
+    for (const column of titles.keys())
+      await expectLinear(
+        async (text) => {
+          const row = titles.map((title, index) => (index === column ? text : (valid[title] ?? 'x')))
+          const quoted = row.map((field) => `"${field.replaceAll('"', '""')}"`).join(',')
+          await readProducts(`${head}\n${quoted}\n`)
+        },
+        [' ', ',', ', ', '<a', 'a', '""', '\r', '\u0316\u0301', ...morePieces],
+      )
+  })
+
+  test('for a file that is not CSV, and for one very long line', async () => {
+    await expectLinear(
+      async (text) => {
+        await readProducts(`Handle,Title\n${text}`).catch(() => undefined)
+      },
+      ['<a', ' ', ',', '"', '""', 'a', 'a,b\n'],
+    )
+    await expectLinear(
+      async (text) => {
+        for await (const _ of readLines(toChunks(text, 1_024), 'the file', 1e9));
+      },
+      ['a', '\n'],
+    )
+  })
+
+  test('for a product as JSON, and written as CSV', async () => {
+    await expectLinear((text) => {
+      const body = JSON.stringify({
+        handle: text,
+        title: text,
+        description: text,
+        tags: [text],
+        vendor: text,
+      })
+      ignoreRejection(() => check(productLine, parseJson(body, 'the line'), 'line'))
+      ignoreRejection(() => check(productPatchBody, parseJson(body, 'the line'), 'line'))
+    })
+    await expectLinear((text) => formatCsvProduct(product('lamp', 1, { description: text } as Product), 1, 2))
+  })
+
+  test('for shopper and staff input', async () => {
+    await expectLinear((text) => {
+      const contact = { name: text, email: text, address: text }
+      ignoreRejection(() => check(orderBody, { hash: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', note: text }, 'body'))
+      ignoreRejection(() => check(orderBody, { hash: '*', contact }, 'body'))
+      ignoreRejection(() =>
+        check(accountBody, { email: `a@${text}.org`, password: text, name: text }, 'body'),
+      )
+      ignoreRejection(() => check(accountBody, { email: `${text}@b.org`, password: text }, 'body'))
+      ignoreRejection(() => checkQuery({ q: text, category: text, cursor: text }, productsQuery))
+      ignoreRejection(() => checkQuery({ from: text, to: text, number: text }, adminOrdersQuery))
+      ignoreRejection(() => parsePrice(text, 2))
+      ignoreRejection(() => parseStaffName(text))
+    })
+  })
+})

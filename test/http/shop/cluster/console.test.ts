@@ -1,0 +1,124 @@
+import { expect, test, vi } from 'vitest'
+import { adminToken, fetchFrom, startShop, type TestResponse, type TestNode } from '../../../fixtures/shop.ts'
+import { waitTimeoutMs } from '../../../fixtures/simulated-cluster.ts'
+
+const browser = { accept: 'text/html' }
+const form = 'application/x-www-form-urlencoded'
+
+async function page(app: TestNode, path = '/cluster', cookie = ''): Promise<string> {
+  return (await fetchFrom(app, path, { headers: { ...browser, cookie } })).text
+}
+
+/** The HTML of a member's card. */
+function card(text: string, node: string): string {
+  return text.split('<article').find((part) => part.includes(`data-member="${node}"`)) ?? ''
+}
+
+function chart(text: string, title: string): string {
+  const figures = text.match(/<figure[^]*?<\/figure>/g) ?? []
+  return figures.find((figure) => figure.includes(`aria-label="${title}, last hour"`)) ?? ''
+}
+
+async function operator(app: TestNode): Promise<{
+  cookie: string
+  post: (path: string, body?: string) => Promise<TestResponse>
+}> {
+  const path = '/admin/login'
+  const entered = await fetchFrom(app, path, { headers: browser, type: form, body: `token=${adminToken}` })
+  const cookie = entered.headers.get('set-cookie')?.split(';')[0] ?? ''
+  const headers = { ...browser, cookie }
+  return { cookie, post: async (at, body = '') => await fetchFrom(app, at, { headers, type: form, body }) }
+}
+
+test("shows a health problem with its remedy in the headline, on the node's card and in the events", async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const well = await page(app)
+  expect(well).toMatch(/<h1>The cluster is healthy\.<\/h1>/)
+  expect(well).not.toContain('class="error"')
+  cluster.host('n3').kill()
+  await vi.waitFor(async () => {
+    const text = await page(app)
+    expect(text).toMatch(/<h1>n3 is dead\. Orders continue[^<]*<\/h1>/)
+    expect(card(text, 'n3')).toMatch(/dead for [^]*class="error"[^]*Start n3\./)
+    expect(card(text, 'n2')).not.toBe('')
+    expect(card(text, 'n2')).not.toContain('class="error"')
+    expect(text).toMatch(/<ol id="events"[^]*n3 was killed or crashed\./)
+  }, waitTimeoutMs)
+})
+
+test('the charts show the last hour of every member, and label the outlier', async () => {
+  const { cluster, app } = await startShop({ nodes: 2 })
+  const load = async (shown: RegExp): Promise<string> =>
+    await vi.waitFor(async () => {
+      const figure = chart(await page(app), 'Load')
+      expect(figure).toMatch(shown)
+      return figure
+    }, waitTimeoutMs)
+  // The chart is 40 units high, and y counts from the top.
+  const peak = /<path class="worst" d="[^"]*[ML]\d+ 2(?![\d.])[^"]*">\s*<title>n2</
+  cluster.host('n2').loadPercent = 95
+  const busy = await load(/<strong>95<small>%[^]* on n2</)
+  expect(busy).toContain('class="chart bad"')
+  expect(busy).toMatch(peak)
+  expect(busy).toMatch(/<path class="" d="M[^"]+">\s*<title>n1</)
+  cluster.host('n2').loadPercent = 60
+  const calm = await load(/<strong>60<small>%/)
+  expect(calm).not.toContain('class="chart bad"')
+  expect(calm).toMatch(peak)
+})
+
+test('an operator makes another member the primary, after a confirmation', async () => {
+  const { cluster, app } = await startShop({ nodes: 3 })
+  const { cookie, post } = await operator(app)
+  const before = cluster.primary?.name
+  const next = before === 'n3' ? 'n2' : 'n3'
+  const path = `/admin/cluster/${next}/primary`
+  expect(card(await page(app, '/cluster', cookie), next)).toContain(`href="${path}"`)
+  const question = await page(app, path, cookie)
+  expect(question).toContain(`<h1>Make ${next} the primary?</h1>`)
+  expect(question).toContain(`<form method="post" action="${path}">`)
+  expect(cluster.primary?.name).toBe(before)
+  expect((await post(path)).headers.get('location')).toBe('/cluster')
+  await vi.waitFor(() => expect(cluster.primary?.name).toBe(next), waitTimeoutMs)
+})
+
+test('an action on a member needs the admin token and a confirmation', async () => {
+  const { app } = await startShop({ nodes: 2 })
+  const drain = '/admin/cluster/n2/drain'
+  const anonymous = await fetchFrom(app, drain, { type: form, body: '', headers: browser })
+  expect([anonymous.status, anonymous.headers.get('location')]).toEqual([303, '/admin/login'])
+  const { cookie, post } = await operator(app)
+  expect(await page(app, drain, cookie)).toContain('<h1>Drain n2?</h1>')
+  const isDraining = (): boolean | undefined =>
+    app.node.cluster.view().members.find(({ node }) => node === 'n2')?.draining
+  expect(isDraining()).toBe(false)
+  expect((await post(drain)).headers.get('location')).toBe('/cluster')
+  expect(isDraining()).toBe(true)
+  expect(card(await page(app), 'n2')).toContain('Undrain')
+  // Removing the member would leave only one replica of the orders.
+  const refused = await post('/admin/cluster/n2/remove')
+  expect([refused.status, refused.text.includes('anyway')]).toEqual([409, true])
+  expect((await post('/admin/cluster/n2/remove', 'confirm=one-disk')).status).toBe(303)
+  await vi.waitFor(async () => expect(card(await page(app), 'n2')).toBe(''), waitTimeoutMs)
+  expect((await post('/admin/cluster/n1/burn')).status).toBe(400)
+})
+
+test('the login redirects to the requested page, but never outside the admin', async () => {
+  const { app } = await startShop()
+  const confirmation = await fetchFrom(app, '/admin/cluster/n1/drain', { headers: browser })
+  const entry = confirmation.headers.get('location') ?? ''
+  expect(await page(app, entry)).toContain('name="next" value="/admin/cluster/n1/drain"')
+  const { post } = await operator(app)
+  const after = async (next: string): Promise<string | null> =>
+    (await post('/admin/login', `token=${adminToken}&next=${encodeURIComponent(next)}`)).headers.get(
+      'location',
+    )
+  expect(await after('/admin/cluster/n1/drain')).toBe('/admin/cluster/n1/drain')
+  for (const elsewhere of [
+    '//evil.example',
+    '/admin//evil.example',
+    '/admin/../cart',
+    'https://evil.example',
+  ])
+    expect(await after(elsewhere)).toBe('/admin')
+})

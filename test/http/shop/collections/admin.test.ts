@@ -1,0 +1,104 @@
+/** The admin's forms for collections and the home page, as a browser without JavaScript submits them. */
+
+import { expect, test } from 'vitest'
+import { findImageNames } from '../../../../node/shop/images/image.ts'
+import { fetchFrom, stockedShop, type TestNode, type TestResponse } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+import { createPhoto, listHandles, put } from './client.ts'
+
+const addPath = '/admin/add-collection'
+const visible = { published: 'on', inMenu: 'on' }
+const readSettingsForm = ({ text }: TestResponse) => readFormFields(text, 'settings-form')
+
+async function upload(app: TestNode, clerk: AdminClient, path: string, fields: object, bytes: Uint8Array) {
+  const form = new FormData()
+  for (const [name, value] of Object.entries(fields)) form.set(name, String(value))
+  form.set('image', new File([new Uint8Array(bytes)], 'photo.png'))
+  const request = new Response(form)
+  const type = request.headers.get('content-type') ?? ''
+  return await fetchFrom(app, path, {
+    headers: clerk.headers(),
+    type,
+    body: new Uint8Array(await request.arrayBuffer()),
+  })
+}
+
+test('products are found, added, moved and removed, and each form can be sent twice', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const postTwice = async (path: string, fields: { [name: string]: string }): Promise<void> => {
+    for (let count = 0; count < 2; count += 1) expect((await clerk.post(path, fields)).status).toBe(303)
+  }
+  await postTwice(addPath, { title: 'New', type: 'manual', ...visible })
+  const path = '/admin/collections/new/products'
+  const details = readSettingsForm(await clerk.get('/admin/collections/new'))
+  expect((await clerk.get(`${path}?q=linen`)).text.match(/name="pick\.\w+"/g)).toEqual(['name="pick.shirt"'])
+  await postTwice(path, { 'pick.shirt': 'on', 'pick.secret': 'on' })
+  const chosen = readFormFields((await clerk.get(path)).text, 'chosen')
+  await postTwice(path, { 'pick.lamp': 'on' })
+  await postTwice(path, { ...chosen, 'position.shirt': '9', 'remove.secret': 'on' })
+  await postTwice('/admin/collections/new', { ...details, title: 'Just in' })
+  expect(await listHandles(app, 'new')).toEqual(['lamp', 'shirt'])
+  const wrong = await clerk.post(path, { 'position.shirt': '-3', 'remove.lamp': 'on' })
+  expect([wrong.status, readFormFields(wrong.text, 'chosen')['position.shirt']]).toEqual([400, '-3'])
+  await put(app, 'collections/sale', { title: 'Sale' })
+  await postTwice('/admin/collections/sale/move', { position: '1' })
+  expect((await fetchFrom(app, '/api/collections')).json['items']).toMatchObject([
+    { title: 'Sale' },
+    { title: 'Just in' },
+  ])
+  await postTwice('/admin/collections/new/delete', {})
+  expect((await fetchFrom(app, '/collections/new')).status).toBe(404)
+})
+
+test('the filter of the product list is saved, and errors are shown at their fields with the input', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const link = `${addPath}?tag=linen`
+  expect((await clerk.get('/admin/products?tag=linen')).text).toContain(`href="${link}"`)
+  await put(app, 'collections/taken', { title: 'Other' })
+  const fields = { ...readSettingsForm(await clerk.get(link)), type: 'filter', title: 'Linen' }
+  const mistakes = {
+    title: { title: '' },
+    handle: { handle: 'taken' },
+    maxPrice: { minPrice: '9', maxPrice: '1' },
+  }
+  for (const [name, mistake] of Object.entries(mistakes)) {
+    const response = await clerk.post(addPath, { ...fields, ...mistake })
+    expect([response.status, response.text.includes(`id="${name}-error"`)]).toEqual([400, true])
+    expect(readSettingsForm(response)).toMatchObject({ 'tags.0': 'linen', ...mistake })
+  }
+  await clerk.post(addPath, fields)
+  expect(await listHandles(app, 'linen')).toEqual(['shirt'])
+})
+
+test.each([
+  ['/admin/collections/a', 'title', 'collections/a'],
+  ['/admin/home', 'heading', 'home'],
+])('%s overwrites another edit only when it is saved again', async (path, name, apiPath) => {
+  const { app } = await stockedShop()
+  await put(app, 'collections/a', { title: 'A' })
+  const clerk = await AdminClient.at(app)
+  const read = async () => (await fetchFrom(app, `/api/${apiPath}`)).json[name]
+  const fields = readSettingsForm(await clerk.get(path))
+  await put(app, apiPath, { [name]: 'Theirs' })
+  const stale = await clerk.post(path, { ...fields, [name]: 'Mine' })
+  expect([stale.status, await read()]).toEqual([412, 'Theirs'])
+  await clerk.post(path, readSettingsForm(stale))
+  expect(await read()).toBe('Mine')
+})
+
+test('an uploaded image survives an error in the form, and garbage collection keeps it', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const broken = await upload(app, clerk, addPath, { title: 'A', ...visible }, new Uint8Array([1, 2]))
+  expect([broken.status, readSettingsForm(broken)['title']]).toEqual([400, 'A'])
+  const untitled = await upload(app, clerk, addPath, visible, await createPhoto('red'))
+  await clerk.post(addPath, { ...readSettingsForm(untitled), title: 'A', type: 'manual' })
+  const home = { ...readSettingsForm(await clerk.get('/admin/home')), collection1: 'a' }
+  expect((await upload(app, clerk, '/admin/home', home, await createPhoto('blue'))).status).toBe(303)
+  const pages = await Promise.all(['/', '/collections/a'].map((path) => fetchFrom(app, path)))
+  const shown = new Set(pages.flatMap(({ text }) => findImageNames(text)))
+  expect(shown.size).toBe(2)
+  expect(await app.node.imageMaintenance.listReferenced()).toEqual(shown)
+})

@@ -1,0 +1,114 @@
+/** The home page, the pages of collections, and the header's menu. */
+
+import { expect, test, vi } from 'vitest'
+import { fetchFrom, startShop, shirt, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { put } from './client.ts'
+
+async function page(app: TestNode, path: string): Promise<string> {
+  return (await fetchFrom(app, path, { headers: { accept: 'text/html' } })).text
+    .replace(/\s+>/g, '>')
+    .replace(/\s+/g, ' ')
+}
+
+function listCards(text: string): unknown[] {
+  return Array.from(text.matchAll(/class="card" href="\/products\/([^"]+)"/g), ([, handle]) => handle)
+}
+
+function listMenu(text: string): unknown[] {
+  const menu = /<nav class="menu".*?<\/nav>/.exec(text)?.[0] ?? ''
+  return Array.from(menu.matchAll(/href="([^"]+)"/g), ([, href]) => href)
+}
+
+test('a shop that sets nothing shows its name and newest products, and `/` with a query lists products', async () => {
+  expect(await page((await startShop()).app, '/')).toContain('No products yet.')
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const home = await page(app, '/?utm_source=mail')
+  expect(home).toContain('<h1>Souk</h1>')
+  expect([listCards(home), listMenu(home)]).toEqual([['lamp', 'shirt'], []])
+  const filtered = await page(app, '/?category=textiles')
+  expect(listCards(filtered)).toEqual(['shirt'])
+  expect(filtered).toContain('rel="canonical" href="https://shop.example/products?category=textiles"')
+  const { headers } = await fetchFrom(app, '/collections/all?sort=price')
+  expect(headers.get('location')).toBe('/products?sort=price')
+})
+
+test('the home page shows the welcome, and the chosen collections that have products', async () => {
+  const { app } = await stockedShop()
+  await put(app, 'collections/light', { title: 'Light', filter: { categories: ['lamps'] } })
+  await put(app, 'collections/wear', { title: 'Wear', products: ['shirt'] })
+  await put(app, 'collections/empty', { title: 'Empty', inMenu: false })
+  const [text, button] = [
+    '<p>Hello</p><script>alert(1)</script>',
+    { label: 'Look', href: '/collections/wear' },
+  ]
+  await put(app, 'home', { heading: 'Tom & <Jerry>', text, button, collections: ['wear', 'empty', 'light'] })
+  const home = await page(app, '/')
+  expect(home).toContain('<h1>Tom &amp; &lt;Jerry&gt;</h1>')
+  expect(home).toContain('href="/collections/wear">Look</a>')
+  expect(home).not.toMatch(/alert\(1\)|Empty/)
+  expect(listCards(home)).toEqual(['shirt', 'lamp'])
+  expect(listMenu(await page(app, '/cart'))).toEqual(['/collections/light', '/collections/wear', '/products'])
+})
+
+test('a collection’s page keeps its filters, sorting and paging to itself, and is indexed', async () => {
+  const { app } = await stockedShop({ http: { publicUrl: 'https://shop.example' } })
+  const path = '/collections/gr%C3%BCn'
+  await put(app, path.slice(1), {
+    title: 'Grün',
+    description: '<p>All green.</p>',
+    products: ['shirt', 'lamp'],
+  })
+  const text = await page(app, `${path}?limit=1`)
+  expect(listCards(text)).toEqual(['shirt'])
+  for (const part of [
+    `href="${path}?category=lamps"`,
+    `href="${path}?limit=25#product-1"`,
+    `href="${path}" aria-current="page"`,
+    `rel="canonical" href="https://shop.example${path}"`,
+    '<meta name="description" content="All green." />',
+    '"@type":"CollectionPage"',
+    '>Featured</option>',
+  ])
+    expect(text).toContain(part)
+  const sorted = await page(app, `${path}?sort=-price`)
+  expect([listCards(sorted), sorted.includes('noindex')]).toEqual([['lamp', 'shirt'], true])
+  expect(await page(app, `${path}?tag=none`)).toContain(`href="${path}">Clear filters (2 products)`)
+  expect(await page(app, '/sitemap.xml')).toContain(`<loc>https://shop.example${path}</loc>`)
+})
+
+test('shoppers find no trace of an unpublished collection', async () => {
+  const { app } = await stockedShop()
+  await put(app, 'collections/surprise', { title: 'surprise', filter: {} })
+  await put(app, 'home', { collections: ['surprise'] })
+  await put(app, 'collections/surprise', { title: 'surprise', filter: {}, published: false })
+  for (const path of ['/', '/collections', '/sitemap.xml', '/api/collections', '/api/home'])
+    expect(await page(app, path)).not.toContain('surprise')
+  for (const path of [
+    '/collections/surprise',
+    '/api/collections/surprise',
+    '/api/collections/surprise/products',
+  ])
+    expect((await fetchFrom(app, path)).status).toBe(404)
+})
+
+test('the menu has ten collections, and links to the pages that list all', async () => {
+  const { app } = await stockedShop()
+  for (let index = 0; index < 25; index += 1) await put(app, `collections/c${index}`, { title: `C${index}` })
+  const first = await page(app, '/collections')
+  expect(listMenu(first).slice(9)).toEqual(['/collections/c9', '/collections', '/products'])
+  expect([first.includes('C24'), first.includes('href="/collections?page=2"')]).toEqual([false, true])
+  expect(await page(app, '/collections?page=2')).toContain('C24')
+  expect((await fetchFrom(app, '/collections?page=3')).status).toBe(404)
+})
+
+test('the list of collections shows first products’ images, and looks for them again only after a change', async () => {
+  const { app } = await stockedShop()
+  for (const handle of ['a', 'b'])
+    await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })
+  const scans = vi.spyOn(app.node.catalog, 'products')
+  await Promise.all([page(app, '/collections'), page(app, '/collections')])
+  expect(await page(app, '/collections')).toContain('shirt.jpg')
+  expect(scans).toHaveBeenCalledTimes(2)
+  await put(app, 'products/shirt', { ...shirt, images: [{ src: 'https://images.example/new.jpg', alt: '' }] })
+  expect(await page(app, '/collections')).toContain('new.jpg')
+})

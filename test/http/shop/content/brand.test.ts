@@ -1,0 +1,112 @@
+/** Branding changes take effect on all nodes without a restart. */
+
+import { expect, test, vi } from 'vitest'
+import {
+  adminToken,
+  asAdmin,
+  fetchFrom,
+  startShop,
+  stockedShop,
+  type TestResponse,
+  type TestNode,
+} from '../../../fixtures/shop.ts'
+
+const browser = { accept: 'text/html' }
+const path = '/api/admin/shop'
+/** Generous, for busy machines. */
+const pollOptions = { timeout: 15_000 }
+
+async function put(app: TestNode, json: unknown, headers = {}): Promise<TestResponse> {
+  return await fetchFrom(app, path, { method: 'PUT', headers: { ...asAdmin, ...headers }, json })
+}
+
+async function page(app: TestNode, address = '/'): Promise<string> {
+  return (await fetchFrom(app, address, { headers: browser })).text
+}
+
+test('branding set on one node appears on the pages of all nodes', async () => {
+  const { apps } = await startShop({ nodes: 2 })
+  const [one, other] = apps as [TestNode, TestNode]
+  expect(await page(other)).toContain('<title>')
+  const brand = {
+    name: 'Kiln & Co',
+    locale: 'de-AT',
+    accent: '#8c2f39',
+    footer: { text: 'Since 1998.', links: [{ label: 'Impressum', href: '/impressum' }] },
+    texts: { 'frame.cart': 'Tasche' },
+  }
+  expect((await put(one, brand)).json).toEqual(brand)
+  for (const app of [one, other])
+    await vi.waitFor(async () => {
+      const text = await page(app)
+      expect(text).toContain('Kiln &amp; Co</a>')
+      expect(text).toContain('<html lang="de-AT">')
+      expect(text).toMatch(/>Tasche\b[\s\S]+Since 1998\.[\s\S]+href="\/impressum"/)
+      expect(text).toContain('Bestellungen')
+      const [styles = ''] = /\/assets\/shop-\w+\.css/.exec(text) ?? []
+      expect((await fetchFrom(app, styles)).text).toContain('--souk-fill:#8c2f39')
+      expect((await fetchFrom(app, '/assets/worker.js')).text).toContain('Kiln &amp; Co')
+    }, pollOptions)
+})
+
+test('an invalid text override is rejected with its key and the reason, and changes nothing', async () => {
+  const { app } = await startShop()
+  const wrong: [string, string, string][] = [
+    ['problem.number', 'Number {number', 'a “{” is not closed'],
+    ['problem.number', 'Number {id}', 'unknown placeholder {id}: this message takes {number}'],
+    ['frame.cart', 'Cart {count}', 'unknown placeholder {count}: this message takes none'],
+    ['problem.number', '{number, plural, one {x} other {y}}', '{number} can’t be used in this way here'],
+    ['problem.number', '{number, plural, one {x}}', 'needs the case “other {…}”'],
+    ['frame.nothing', 'x', 'unknown message key'],
+  ]
+  for (const [name, text, reason] of wrong) {
+    const { status, json } = await put(app, { texts: { [name]: text } })
+    expect([status, json['detail']]).toEqual([400, expect.stringContaining(`texts.${name}: `)])
+    expect(json['detail']).toContain(reason)
+  }
+  for (const brand of [
+    { accent: 'red' },
+    { locale: 'klingon!' },
+    { name: '' },
+    { footer: { links: [{ label: 'x', href: 'javascript:x' }] } },
+  ])
+    expect((await put(app, brand)).status).toBe(400)
+  expect((await fetchFrom(app, path, { headers: asAdmin })).json).toEqual({})
+})
+
+test('the second of two concurrent edits gets a conflict', async () => {
+  const { app } = await startShop()
+  const { headers } = await fetchFrom(app, path, { headers: asAdmin })
+  const seen = { 'if-match': headers.get('etag') ?? '' }
+  expect((await put(app, { name: 'First' }, seen)).status).toBe(200)
+  expect((await put(app, { name: 'Second' }, seen)).status).toBe(412)
+  expect(await page(app)).toContain('First')
+})
+
+test('the form keeps its input on error, and saves only values that differ from the inherited brand', async () => {
+  const { app } = await stockedShop()
+  const headers = { ...browser, cookie: `souk_admin=${adminToken}` }
+  const send = async (fields: { [name: string]: string }, logo?: File): Promise<Response> => {
+    const body = new FormData()
+    const all = { revision: '0', name: 'Souk', locale: 'en', accent: '#1c5d57', paper: '#fbfaf7', ...fields }
+    for (const [name, value] of Object.entries(all)) body.set(name, value)
+    if (logo !== undefined) body.set('logo', logo)
+    return await app.app.fetch(new Request(`${app.url}/admin/shop`, { method: 'POST', headers, body }))
+  }
+  const refused = await send({ footer: 'Typed for long', links: 'Nowhere' })
+  expect(refused.status).toBe(400)
+  expect(await refused.text()).toContain('Typed for long')
+  const drawing = '<svg xmlns="http://www.w3.org/2000/svg"><script>alert(1)</script></svg>'
+  const saved = await send(
+    { 'texts.frame.cart': 'Bag' },
+    new File([drawing], 'a.svg', { type: 'image/svg+xml' }),
+  )
+  expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/shop?saved=true'])
+  const { json } = await fetchFrom(app, path, { headers: asAdmin })
+  expect(Object.keys(json).toSorted()).toEqual(['logo', 'texts'])
+  const [, logo = ''] = /<a class="brand"[^>]*><img src="([^"]+)" alt="Souk"/.exec(await page(app)) ?? []
+  const served = await fetchFrom(app, logo)
+  expect([served.headers.get('content-type'), served.text]).toEqual(['image/svg+xml', drawing])
+  expect(served.headers.get('content-security-policy')).toContain('sandbox')
+  expect((await send({ name: 'Too late' })).status).toBe(412)
+})

@@ -1,0 +1,105 @@
+/** Content pages: edited in the admin UI and linked from the storefront footer. */
+
+import { expect, test, vi } from 'vitest'
+import { contentPagesSetting, contentPagesSchema } from '../../../../http/shop/content/content-page.ts'
+import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+const browser = { accept: 'text/html' }
+/** Generous, for busy machines. */
+const pollOptions = { timeout: 15_000 }
+
+test('a page written as plain text appears in the footer on all nodes and in the sitemap', async () => {
+  const { apps } = await startShop({ nodes: 2 })
+  const [one, other] = apps as [TestNode, TestNode]
+  const clerk = await AdminClient.at(one)
+  const text = 'Send it back **within 30 days**.\r\n\r\n- in its box\r\n- with the slip'
+  const saved = await clerk.post('/admin/pages', { title: 'Shipping & Returns', text, revision: '0' })
+  expect([saved.status, saved.headers.get('location')]).toEqual([303, '/admin/pages?saved=true'])
+  const path = '/pages/shipping-returns'
+  await vi.waitFor(async () => {
+    const home = await fetchFrom(other, '/', { headers: browser })
+    expect(home.text).toContain(`<a href="${path}">Shipping &amp; Returns</a>`)
+  }, pollOptions)
+  const page = await fetchFrom(other, path, { headers: browser })
+  expect(page.text).toContain('<strong>within 30 days</strong>')
+  expect(page.text).toContain('<li>in its box</li>')
+  expect(page.text).toContain('<meta name="description" content="Send it back within 30 days.')
+  expect((await fetchFrom(other, '/sitemap.xml')).text).toContain(`${path}</loc>`)
+})
+
+test('the URL survives a title change, and a conflict loses neither the saved change nor the input', async () => {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  const fields = { title: 'Imprint', text: '<p>Here</p><script>alert(1)</script>' }
+  await clerk.post('/admin/pages', { ...fields, revision: '0' })
+  const shown = await fetchFrom(app, '/pages/imprint', { headers: browser })
+  expect([shown.status, shown.text.includes('alert(1)')]).toEqual([200, false])
+  const again = await clerk.post('/admin/pages', { title: 'Imprint', text: 'Typed for long', revision: '0' })
+  expect([again.status, again.text.includes('Typed for long')]).toEqual([400, true])
+  const late = await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision: '0' })
+  expect([late.status, late.text.includes('Also typed')]).toEqual([412, true])
+  const revision = /name="revision" value="(\d+)"/.exec(late.text)?.[1] ?? ''
+  await clerk.post('/admin/pages/imprint', { title: 'Legal', text: 'Also typed', revision })
+  expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).text).toContain('<h1>Legal</h1>')
+  const next = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
+  await clerk.post('/admin/pages/imprint', { remove: 'true', revision: next })
+  expect((await fetchFrom(app, '/pages/imprint', { headers: browser })).status).toBe(404)
+})
+
+test('a validation error does not mask a concurrent edit', async () => {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
+  const revisionIn = (text: string): string => /name="revision" value="(\d+)"/.exec(text)?.[1] ?? ''
+  const revision = revisionIn((await clerk.get('/admin/pages/imprint')).text)
+  await clerk.post('/admin/pages/imprint', { title: 'Imprint', text: 'There', revision })
+  const mine = { text: 'Nowhere', revision }
+  const wrong = await clerk.post('/admin/pages/imprint', { ...mine, title: '' })
+  expect(wrong.status).toBe(400)
+  const late = await clerk.post('/admin/pages/imprint', {
+    ...mine,
+    title: 'Imprint',
+    revision: revisionIn(wrong.text),
+  })
+  expect([late.status, late.text.includes('Someone else changed')]).toEqual([412, true])
+})
+
+test('resubmitting a new page after a lost response creates it once', async () => {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  const page = { title: ' Shipping', text: 'Send it **back**.\r\n\r\nIn its box.', revision: '0' }
+  await clerk.post('/admin/pages', page)
+  // Another page is added before the retry.
+  const revision = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
+  await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision })
+  const again = await clerk.post('/admin/pages', page)
+  expect([again.status, again.headers.get('location')]).toEqual([303, '/admin/pages?saved=true'])
+  const { json } = await fetchFrom(app, '/api/admin/pages', { headers: asAdmin })
+  expect(json['pages']?.map(({ name }) => name)).toEqual(['shipping', 'imprint'])
+})
+
+test('saving a concurrently deleted page recreates it, and deleting twice succeeds', async () => {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  await clerk.post('/admin/pages', { title: 'Imprint', text: 'Here', revision: '0' })
+  const seen = /name="revision" value="(\d+)"/.exec((await clerk.get('/admin/pages')).text)?.[1] ?? ''
+  for (let times = 0; times < 2; times += 1) {
+    const deleted = await clerk.post('/admin/pages/imprint', { remove: 'true', revision: seen })
+    expect(deleted.headers.get('location')).toBe('/admin/pages?saved=true')
+  }
+  const late = await clerk.post('/admin/pages/imprint', {
+    title: 'Imprint',
+    text: 'For long',
+    revision: seen,
+  })
+  expect([late.status, late.text.includes('For long')]).toEqual([412, true])
+})
+
+test('a stored name is accepted even if this runtime’s Unicode version lacks its letters', () => {
+  const unassignedCharacter = '\u{50000}'
+  const pages = [{ name: unassignedCharacter, title: 'Imprint', text: '' }]
+  expect(
+    [contentPagesSchema, contentPagesSetting.schema].map((schema) => schema.safeParse(pages).success),
+  ).toEqual([false, true])
+})

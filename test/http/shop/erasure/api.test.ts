@@ -1,0 +1,58 @@
+import { expect, test } from 'vitest'
+import { adminToken, fetchFrom, stockedShop } from '../../../fixtures/shop.ts'
+import { AdminClient, placeGuestOrder } from '../../admin-client.ts'
+
+const email = 'Ada@Example.org'
+
+test('the API previews, erases, reports a pending erasure, and does not log the email', async () => {
+  const { app, logged } = await stockedShop()
+  const { id } = await placeGuestOrder(app, 'Ada')
+  const path = `/api/admin/orders/${id}`
+  const send = (to: string, json: object) => fetchFrom(app, to, { token: adminToken, json })
+  const report = {
+    account: null,
+    formerAccounts: [],
+    closedOrders: 0,
+    openOrders: 1,
+    pending: [{ id, number: expect.any(String) }],
+    withdrawals: 0,
+    invoices: 0,
+    invoicesRetainedUntil: null,
+  }
+  expect((await send('/api/admin/erasures/preview', { email })).json).toEqual(report)
+  expect((await fetchFrom(app, path, { token: adminToken })).json['erasure']).toBeUndefined()
+  expect((await send('/api/admin/erasures', { email: '   ' })).status).toBe(400)
+  expect((await send('/api/admin/erasures', { email })).json).toEqual(report)
+  const open = await fetchFrom(app, path, { token: adminToken })
+  expect(open.json).toMatchObject({ erasure: 'pending', contact: { name: 'Ada' } })
+  const shipped = await fetchFrom(app, path, {
+    method: 'PATCH',
+    token: adminToken,
+    json: { status: 'shipped' },
+  })
+  expect([shipped.status, shipped.json['contact'], shipped.json['erasure']]).toEqual([
+    200,
+    undefined,
+    undefined,
+  ])
+  expect((await send('/api/admin/erasures', { email })).json).toMatchObject({
+    openOrders: 0,
+    closedOrders: 0,
+  })
+  expect(JSON.stringify(logged)).toContain('erased a person')
+  expect(JSON.stringify(logged)).not.toMatch(/ada@/i)
+})
+
+test('the admin page erases only after the confirmation', async () => {
+  const { app } = await stockedShop()
+  const { id } = await placeGuestOrder(app, 'Ada')
+  const clerk = await AdminClient.at(app)
+  const preview = async (given: string): Promise<string> =>
+    (await clerk.post('/admin/erasures/preview', { email: given })).text
+  expect(await preview('eve@example.org')).toContain('No account or orders')
+  expect(await preview(email)).toMatch(new RegExp(`/admin/orders/${id}[^]*Yes, erase`))
+  expect((await clerk.get('/admin/orders?sort=newest')).text).not.toContain('Erasure pending')
+  expect((await clerk.post('/admin/erasures', { email })).text).toContain('Customer data erased')
+  for (const path of ['/admin/orders?sort=newest', `/admin/orders/${id}`])
+    expect((await clerk.get(path)).text).toMatch(/^(?=[^]*Ada)[^]*Erasure pending/)
+})

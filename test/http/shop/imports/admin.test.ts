@@ -1,0 +1,80 @@
+/** Imports in the admin UI: preview first, then confirm without a second upload. */
+
+import { expect, test, vi } from 'vitest'
+import { previewFilesMax } from '../../../../http/core/limits.ts'
+import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+const file =
+  'Handle,Title,Variant SKU,Variant Price\nlamp,Brass Lamp,LAMP,116.99\ncup,Cup,CUP,5\nbad,Bad,BAD,free\n'
+
+/** Generous, for busy machines. */
+const pollOptions = { timeout: 10_000 }
+
+async function preview(clerk: AdminClient, app: TestNode, text = file, more = {}): Promise<string> {
+  const data = new FormData()
+  for (const [name, value] of Object.entries({ key: 'k', dryRun: 'true', ...more })) data.set(name, value)
+  data.set('file', new File([text], 'x.csv'))
+  const upload = { method: 'POST', body: data, headers: clerk.headers() }
+  const response = await app.app.fetch(new Request(`${app.url}/admin/import`, upload))
+  const address = response.headers.get('location') ?? ''
+  await vi.waitFor(
+    async () => expect((await clerk.get(address)).text).toMatch(/data-state="(done|failed)"/),
+    pollOptions,
+  )
+  return address
+}
+
+test('the preview shows prices and errors, and confirming on any node imports the file once', async () => {
+  const { apps } = await stockedShop({ nodes: 2 })
+  const [one, other] = apps as [TestNode, TestNode]
+  const clerk = await AdminClient.at(one)
+  const address = await preview(clerk, one)
+  const { text } = await clerk.get(address, other)
+  for (const seen of ['$129.99 → $116.99', 'Line 4', 'is not a price', 'Import 2 products', '1 line skipped'])
+    expect(text).toContain(seen)
+  expect(one.node.catalog.version()).toBe(3)
+  const imported = (await clerk.post(address, {}, other)).headers.get('location') ?? ''
+  expect(imported).toMatch(/^\/admin\/imports\//)
+  await vi.waitFor(
+    async () => expect((await clerk.get(imported, other)).text).toContain('data-state="done"'),
+    pollOptions,
+  )
+  const cup = await fetchFrom(one, '/api/admin/products/cup', { headers: asAdmin })
+  expect(cup.json['title']).toBe('Cup')
+  expect((await clerk.post(address, {}, one)).headers.get('location')).toBe(imported)
+  expect((await clerk.get(address)).text).toContain(`<a href="${imported}">imported</a>`)
+})
+
+test('the preview and the import show what is not kept, and delete variants only if asked', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const prices = 'Handle,Variant SKU,Variant Price,Cost per item\nshirt,SHIRT-S,€5,2\n'
+  expect((await clerk.get(await preview(clerk, app, prices))).text).toContain(
+    '1 variant not in the file kept',
+  )
+  const address = await preview(clerk, app, prices, { deleteVariants: 'true' })
+  const losses = /were read as USD[^]*1 product: [^]*shirt[^]*<td>Cost per item<\/td><td>1<\/td>/
+  expect((await clerk.get(address)).text).toMatch(losses)
+  expect((await clerk.get(address)).text).toContain('1 variant to delete')
+  const imported = (await clerk.post(address, {})).headers.get('location') ?? ''
+  await vi.waitFor(
+    async () => expect((await clerk.get(imported)).text).toContain('1 variant deleted'),
+    pollOptions,
+  )
+  expect((await clerk.get(imported)).text).toMatch(losses)
+})
+
+test('confirming an evicted preview asks for the file again and changes nothing', async () => {
+  const { app } = await stockedShop()
+  const clerk = await AdminClient.at(app)
+  const first = await preview(clerk, app)
+  for (let count = 0; count < previewFilesMax; count += 1) await preview(clerk, app)
+  const response = await clerk.post(first, {})
+  expect([response.status, response.text.includes('Upload the file again')]).toEqual([404, true])
+  expect(response.text).toContain('type="file"')
+  expect(app.node.catalog.version()).toBe(3)
+  const broken = await preview(clerk, app, 'Handle\n"never closed')
+  expect((await clerk.get(broken)).text).toContain('Preview failed')
+  expect((await clerk.get('/admin')).text).toContain('No rejected orders or failed imports')
+})

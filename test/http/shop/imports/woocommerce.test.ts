@@ -1,0 +1,196 @@
+import { stringify } from 'csv-stringify/sync'
+import { expect, test } from 'vitest'
+import { asAdmin, fetchFrom } from '../../../fixtures/shop.ts'
+import { listWarnings, startImportingShop } from './importing-shop.ts'
+
+type Cells = { readonly [title: string]: string | number }
+
+function toCsv(...rows: Cells[]): string {
+  return stringify(rows, { header: true, columns: [...new Set(rows.flatMap(Object.keys))] })
+}
+
+function attribute(number: number, name: string, values: string): Cells {
+  return { [`Attribute ${number} name`]: name, [`Attribute ${number} value(s)`]: values }
+}
+
+function variation(color: string, size: string, more: Cells): Cells {
+  return {
+    Type: 'variation',
+    Parent: 'id:7',
+    ...attribute(1, 'Color', color),
+    ...attribute(2, 'Size', size),
+    ...more,
+  }
+}
+
+test('variations: before their parent, for any value, disabled, and without a parent', async () => {
+  const { load, product } = await startImportingShop()
+  const report = await load(
+    toCsv(
+      variation('Red', '', { 'Regular price': 10, SKU: 'RED', Images: 'https://x.example/red.jpg' }),
+      {
+        ID: 7,
+        Type: 'variable',
+        SKU: 'TEE',
+        Name: 'Tee',
+        'Weight (lbs)': '.5',
+        'Tax status': 'none',
+        ...attribute(1, 'Color', 'Red, Blue'),
+        ...attribute(2, 'Size', '1\\,5, 2'),
+        ...attribute(3, 'Fabric', 'Wool, Silk & <more>'),
+      },
+      variation('Red', '2', { 'Regular price': 12, Parent: 'TEE', 'Weight (lbs)': 1 }),
+      variation('Blue', '2', { 'Regular price': 1, Published: 0 }),
+      variation('Blue', '1\\,5', {}),
+      variation('Blue', '2', { 'Regular price': 1, Parent: 'id:8' }),
+    ),
+  )
+  expect(product('tee')).toMatchObject({
+    description: expect.stringContaining('<th>Fabric</th><td>Wool, Silk &amp; &lt;more&gt;</td>'),
+    variants: [
+      {
+        title: 'Red / 1,5',
+        sku: 'RED',
+        weightGrams: 227,
+        taxable: false,
+        image: 'https://x.example/red.jpg',
+      },
+      { title: 'Red / 2', sku: null, weightGrams: 454, price: { amount: 1_200 } },
+    ],
+  })
+  expect(report).toMatchObject({ rejected: [{ line: 7 }], ignoredValues: { SKU: 1 } })
+  expect(listWarnings(report)).toMatch(/any value.* tee\n.*disabled or have no price.* tee/)
+})
+
+test('a sale price applies only between its dates', async () => {
+  const { load, prices } = await startImportingShop()
+  const dates = [
+    ['', ''],
+    ['2001-01-01 0:00:00', '31.12.2999'],
+    ['', '1/2/2001'],
+    ['2999-01-01', ''],
+    ['soon', ''],
+  ]
+  const rows = dates.map(([start = '', end = ''], index) => ({
+    Name: `p${index}`,
+    'Regular price': '9,995',
+    'Sale price': '5,50',
+    'Date sale price starts': start,
+    'Date sale price ends': end,
+  }))
+  const report = await load(toCsv(...rows))
+  expect(rows.flatMap(({ Name }) => prices(Name))).toEqual([550, 550, 1_000, 1_000, 1_000])
+  expect(listWarnings(report)).toMatch(/rounded.*\n.*no end date.* p1\n.*apply today.* p2,p3,p4/)
+})
+
+test('types, statuses and visibility', async () => {
+  const { load, product } = await startImportingShop()
+  const rows = [
+    { Type: 'simple, downloadable, virtual' },
+    { Published: 0 },
+    { Published: "'-1" },
+    { 'Visibility in catalog': 'hidden' },
+    { Type: 'external' },
+    { Type: 'grouped' },
+  ]
+  const report = await load(
+    toCsv(...rows.map((row, index) => ({ Name: `p${index}`, 'Regular price': 1, Published: 1, ...row }))),
+  )
+  expect(product('p0')).toMatchObject({ status: 'active', variants: [{ requiresShipping: false }] })
+  expect([1, 2, 3, 4].map((index) => product(`p${index}`).status)).toEqual(Array(4).fill('draft'))
+  expect(report.rejected).toEqual([{ line: 7, reason: expect.stringContaining('grouped') }])
+  expect(listWarnings(report)).toMatch(/hidden.* p3\nExternal.* p4/)
+})
+
+test('texts, categories and images', async () => {
+  const { load, product } = await startImportingShop()
+  await load(
+    toCsv({
+      Name: 'Salt &amp; Pepper',
+      'Regular price': 1,
+      Description: 'One\r\\nTwo \\\\n\\n\\n<ul>\\n<li>Three</li>\\n</ul>',
+      Categories: 'Home, Home > Pots\\, Pans, Gifts',
+      Images: 'https://x.example/w_1,h_2/a.jpg, https://x.example/b.jpg,https://x.example/c.jpg',
+      'GTIN, UPC, EAN, or ISBN': '0123',
+      Brands: 'Acme',
+    }),
+  )
+  expect(product('salt-pepper')).toMatchObject({
+    title: 'Salt & Pepper',
+    description: '<p>One<br>\nTwo \\n</p>\n<ul>\n<li>Three</li>\n</ul>',
+    category: 'Pots, Pans',
+    tags: ['Gifts'],
+    vendor: 'Acme',
+    images: [{ src: 'https://x.example/w_1,h_2/a.jpg' }, {}, {}],
+    variants: [{ barcode: '0123' }],
+  })
+})
+
+test('products with the same name stay apart, also in a later file with one of them', async () => {
+  const { load, prices } = await startImportingShop()
+  await load('ID,Name,Regular price\n1,Mug,1\n2,Mug,2\n')
+  await load('ID,Name,Regular price\n2,Mug,3\n')
+  expect([prices('mug'), prices('mug-2')]).toEqual([[100], [300]])
+})
+
+test('translated titles are found by their words, or by their order in a complete export', async () => {
+  const { load, product } = await startImportingShop()
+  await load(
+    'Typ;Artikelnummer;Name;Veröffentlicht;Gewicht (kg);Regulärer Preis\nsimple;T;Tasse;1;1.250;7,50\n',
+  )
+  expect(product('tasse').variants).toMatchObject([{ sku: 'T', weightGrams: 1_250, price: { amount: 750 } }])
+  const titles = Array.from({ length: 43 }, (_, at) => `kolumna ${'x'.repeat(at)}`)
+  Object.assign(titles, {
+    0: 'ID',
+    18: 'Waga (g)',
+    19: 'D (cm)',
+    20: 'S (cm)',
+    21: 'W (cm)',
+    36: 'Adres URL',
+  })
+  titles.splice(39, 4, 'Nazwa atrybutu 1', 'Wartości atrybutu 1', 'Atrybut 1 widoczny', 'Atrybut 1 globalny')
+  const toRow = (cells: Cells) => titles.map((_, at) => cells[at] ?? '')
+  const parent = toRow({
+    0: 1,
+    1: 'variable',
+    3: 'Kubek',
+    4: 1,
+    18: 300,
+    26: 'Kuchnia',
+    39: 'Kolor',
+    40: 'Biały',
+  })
+  await load(
+    stringify([titles, parent, toRow({ 1: 'variation', 25: 9, 32: 'id:1', 39: 'Kolor', 40: 'Biały' })]),
+  )
+  expect(product('kubek')).toMatchObject({
+    category: 'Kuchnia',
+    variants: [{ options: { Kolor: 'Biały' }, weightGrams: 300, price: { amount: 900 } }],
+  })
+})
+
+test('tax classes: inherited, standard, and kept by a file without the parent', async () => {
+  const { app, load, product } = await startImportingShop()
+  const classes = () => product('tee').variants.map(({ taxClass }) => taxClass)
+  const parent = { ID: 7, Type: 'variable', Name: 'Tee', 'Tax class': 'reduced-rate' }
+  const rows = ['parent', '', 'zero-rate', 'standard'].map((name, index) =>
+    variation('Red', `${index}`, { SKU: `T${index}`, 'Regular price': 10, 'Tax class': name }),
+  )
+  expect(listWarnings(await load(toCsv(parent, ...rows)))).toMatch(
+    /"reduced-rate".* tee\n.*"zero-rate".* tee$/,
+  )
+  expect(classes()).toEqual(['reduced-rate', null, 'zero-rate', null])
+  const row = (SKU: string, name: string) => ({
+    Type: 'variation',
+    SKU,
+    'Regular price': 9,
+    'Tax class': name,
+  })
+  await load(toCsv(row('T0', 'parent'), row('T1', 'x'.repeat(61)), row('T2', '')))
+  expect(classes()).toEqual(['reduced-rate', null, null, null])
+
+  const { text } = await fetchFrom(app, '/api/admin/export?format=jsonl', { headers: asAdmin })
+  const other = await startImportingShop()
+  await other.load(text, '', 'application/jsonl')
+  expect(other.product('tee').variants).toEqual(product('tee').variants)
+})

@@ -1,0 +1,207 @@
+/** The cart, the checkout and the order pages of a shop with rates, codes and stock, without JavaScript. */
+
+import { describe, expect, test, vi } from 'vitest'
+import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
+import { SoukError } from '../../../../../node/util/errors.ts'
+import { configure, putCode, setStock } from '../../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../../fixtures/shopper.ts'
+
+/** Returns a shopper at the checkout with shirts for 49.00 each, and the address filled in. */
+async function atCheckout(quantity = 1) {
+  const { app } = await stockedShop()
+  await configure(app.node, { payWithinHours: 24 })
+  await putCode(app.node, 'TEN', { usesMax: 1 })
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: String(quantity), key: 'a' })
+  await shopper.open('/checkout')
+  await shopper.send('/checkout', { ...ada, step: 'update' })
+  return {
+    app,
+    shopper,
+    send: async (fields = {}) => (await shopper.send('/checkout', fields)).status,
+    /** Returns the page's text without its markup. */
+    read: () => shopper.text.replaceAll(/<[^>]+>/g, ' ').replaceAll(/\s+/g, ' '),
+    countries: () => /name="country"[^]*?<\/select>/.exec(shopper.text)?.[0].match(/(?<=value=")\w+/g),
+    orders: () => app.host.stores.shop.orders.page({ limit: 9 }).items,
+  }
+}
+
+test('the cart shows its estimate, the way to free shipping, and sold-out lines', async () => {
+  const { app, shopper, read } = await atCheckout()
+  await shopper.open('/cart')
+  expect(read()).toContain('Add $51.00 more for free shipping.')
+  expect(read()).toContain('Subtotal $49.00 Shipping (Standard) $5.00 Tax (10%) $4.90 Estimated total $58.90')
+  await setStock(app.node, 'SHIRT-S', 0)
+  await shopper.open('/cart')
+  expect([read().includes('Sold out'), shopper.text.includes('href="/checkout"')]).toEqual([true, false])
+})
+
+describe('the total', () => {
+  test('follows the address and the shipping method, and is the one that is ordered', async () => {
+    const { shopper, send, read, orders } = await atCheckout()
+    expect(read()).toContain('Standard Delivery in 3–5 days $5.00 Express Delivery in 1 day $15.00')
+    await send({ country: 'DE', step: 'update' })
+    expect(read()).toContain('Shipping (International) $20.00 Total $69.00')
+    expect(shopper.form('/checkout')).not.toHaveProperty('region')
+    await send({ ...ada, fieldsCountry: 'US', shippingMethod: 'Express', step: 'update' })
+    expect([read().includes('Total $68.90'), orders()]).toEqual([true, []])
+    await send({ step: 'enter' })
+    expect([read().includes('has not been placed yet'), orders()]).toEqual([true, []])
+    await send()
+    expect(read()).toMatch(/Please pay by .*Total \$68\.90.* Shipping method Express · Delivery in 1 day/)
+    await shopper.open('/orders')
+    expect(read()).toMatch(/Pay by .* Express · Delivery in 1 day \$68\.90/)
+  })
+
+  test('is shown again, without a log entry, if it differs at submission', async () => {
+    const { app, shopper, send, read, orders } = await atCheckout()
+    expect([await send({ region: 'OR', postalCode: '97201' }), orders()]).toEqual([409, []])
+    expect(read()).toContain('Your total is now $54.00')
+    expect([await send({ country: 'DE', postalCode: '10115' }), orders()]).toEqual([409, []])
+    expect(read()).toContain('We selected International instead')
+    await configure(app.node, { shippingRates: [] })
+    expect([await send(), orders()]).toEqual([409, []])
+    expect(shopper.form('/checkout')).toMatchObject({ name: ada.name, email: ada.email })
+    await send()
+    expect(orders()).toMatchObject([{ status: 'placed', total: 4_900 }])
+  })
+})
+
+test('only countries with a rate are offered, unless nothing is shipped', async () => {
+  const { app, shopper, send, read, countries, orders } = await atCheckout(5)
+  expect(countries()).toEqual(['DE', 'US'])
+  expect(await send({ country: 'FR' })).toBe(422)
+  expect([await send({ country: 'DE' }), orders()]).toEqual([409, []])
+  expect(read()).toContain('No shipping method is available for this cart and country (Germany)')
+  const variants = [{ sku: 'PDF', requiresShipping: false, price: { amount: 900, currency: 'USD' } }]
+  await fetchFrom(app, '/api/admin/products/pdf', {
+    method: 'PUT',
+    headers: asAdmin,
+    json: { title: 'Pattern', variants },
+  })
+  await shopper.post('/cart/change', { sku: 'SHIRT-S', quantity: '0', key: 'b' })
+  await shopper.post('/cart/items', { sku: 'PDF', quantity: '1', key: 'c' })
+  await shopper.open('/checkout')
+  expect([countries()?.includes('JP'), read().includes('Shipping method')]).toEqual([true, false])
+})
+
+describe('a discount code', () => {
+  test('has no field in a shop without codes', async () => {
+    const { app, shopper, read } = await atCheckout()
+    expect(read()).toContain('Discount code')
+    await app.node.discounts.delete('TEN')
+    await shopper.open('/checkout')
+    expect(read()).not.toContain('Discount code')
+  })
+
+  test('is applied, survives a wrong one, is replaced and is removed', async () => {
+    const { app, send, read } = await atCheckout()
+    await putCode(app.node, 'BIG', { subtotalMin: 5_000 })
+    await putCode(app.node, 'SHIP', { value: { type: 'free-shipping' } })
+    await send({ code: 'ten', step: 'apply' })
+    expect(read()).toContain('Discount (TEN) −$4.90')
+    expect(await send({ code: 'big', step: 'apply' })).toBe(422)
+    expect(read()).toMatch(/requires a subtotal of at least \$50\.00.*Discount \(TEN\)/)
+    await send({ code: 'ship', step: 'apply' })
+    expect(read()).toContain('Discount (SHIP) Free shipping Shipping (Standard) Free')
+    await send({ step: 'remove' })
+    expect([read().includes('Discount ('), read().includes('Total $58.90')]).toEqual([false, true])
+  })
+
+  test('that is only typed holds up the order until the shopper has seen its effect', async () => {
+    const { send, read, orders } = await atCheckout()
+    await send({ code: 'TEN' })
+    expect([read().includes('Total $53.51'), orders()]).toEqual([true, []])
+    await send({ code: 'WRONG', step: 'enter' })
+    await send({ step: 'enter' })
+    expect([read().includes('This code doesn’t exist'), orders()]).toEqual([true, []])
+    await send()
+    expect(orders()).toMatchObject([{ total: 5_351 }])
+  })
+
+  test('that has ended since it was applied orders nothing', async () => {
+    const { app, send, read, orders } = await atCheckout()
+    await send({ code: 'TEN', step: 'apply' })
+    await putCode(app.node, 'TEN', { isEnabled: false })
+    expect([await send(), orders()]).toEqual([409, []])
+    expect(read()).toMatch(/This code has expired.*Total \$58\.90/)
+  })
+})
+
+describe('a retry', () => {
+  async function atLastUnit() {
+    const checkout = await atCheckout()
+    await setStock(checkout.app.node, 'SHIRT-S', 1)
+    await checkout.send({ code: 'TEN', shippingMethod: 'Express', step: 'apply' })
+    return checkout
+  }
+
+  test('finds the order that took the last unit and use, even if the cart was filled again', async () => {
+    const { shopper, orders } = await atLastUnit()
+    const form = shopper.form('/checkout')
+    await shopper.post('/checkout', form)
+    const { path } = shopper
+    await shopper.post('/checkout', form)
+    expect(shopper.path).toBe(path)
+    await shopper.post('/cart/items', { sku: 'SHIRT-S', quantity: '1', key: 'b' })
+    await shopper.post('/checkout', form)
+    expect([shopper.path, orders().length]).toEqual([path, 1])
+  })
+
+  test('after an unknown outcome repeats the shipping method and the code', async () => {
+    const { app, send, read, orders } = await atLastUnit()
+    const place = app.node.orders.place.bind(app.node.orders)
+    vi.spyOn(app.node.orders, 'place').mockImplementationOnce(async (user, request) => {
+      await place(user, request)
+      throw new SoukError('outcome-unknown', 'no answer in time')
+    })
+    expect([await send(), await send(), orders().length]).toEqual([504, 200, 1])
+    expect(read()).toContain('Thank you')
+  })
+
+  test('of a refused form with other values does not claim that it was ordered', async () => {
+    const { app, shopper, send, read } = await atCheckout(2)
+    await setStock(app.node, 'SHIRT-S', 1)
+    const form = shopper.form('/checkout')
+    await send()
+    await shopper.post('/checkout', { ...form, note: 'Please' })
+    expect(read()).toContain('Your order has not been placed yet.')
+  })
+})
+
+test('after `out-of-stock` the page says what is left, and one click adjusts the cart', async () => {
+  const { app, shopper, send, read, orders } = await atCheckout(3)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
+  await shopper.open('/checkout')
+  await send({ ...ada, step: 'update' })
+  await setStock(app.node, 'SHIRT-S', 2)
+  await setStock(app.node, 'LAMP', 0)
+  expect(await send()).toBe(409)
+  expect(read()).toMatch(/Brass Lamp: sold out Linen Shirt.*: only 2 left/)
+  await send({ adjust: /name="adjust" value="([^"]+)"/.exec(shopper.text)?.[1]?.replaceAll('&quot;', '"') })
+  expect([shopper.cookie('souk_items'), orders()]).toEqual(['2', []])
+  await send()
+  expect(orders()).toMatchObject([{ status: 'placed', lines: [{ quantity: 2 }], contact: ada }])
+})
+
+test('the order page explains a late refusal and an expiry', async () => {
+  const { app, shopper, send, read, orders } = await atCheckout(3)
+  await setStock(app.node, 'SHIRT-S', 2)
+  await send()
+  await shopper.open(`/orders/${orders()[0]?.id}?new=true`)
+  expect(read()).toMatch(/Not placed .* because an item sold out.*Linen Shirt.*: only 2 left View cart/)
+  await setStock(app.node, 'SHIRT-S', 3)
+  await shopper.open('/checkout')
+  await send({ ...ada, step: 'update' })
+  await send()
+  const order = orders()[0] as OrderRecord
+  const history = [...order.history, { status: 'cancelled', by: 'system', at: order.createdAt } as const]
+  vi.spyOn(app.node.orders, 'get').mockResolvedValue({
+    order: { ...order, status: 'cancelled', history },
+    stale: false,
+  })
+  await shopper.open(`/orders/${order.id}`)
+  expect(read()).toContain('Expired This order was canceled because we didn’t receive your payment in time.')
+  expect(read()).not.toContain('Please pay by')
+})

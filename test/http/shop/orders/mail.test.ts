@@ -1,0 +1,206 @@
+import { expect, test } from 'vitest'
+import type { ShopEvent } from '../../../../node/api.ts'
+import { mailedEvents } from '../../../../node/shop/mail/mail.ts'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import { configure, putCode } from '../../../fixtures/checkout.ts'
+import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
+import { contact, mailingShop, order, readMails } from '../mail/mailbox.ts'
+
+function expectTexts(text: string | undefined, ...parts: string[]): void {
+  for (const part of parts) expect(text).toContain(part)
+}
+
+/** Composes the e-mail about an order that no request can bring about quickly. */
+async function composeFor({ app }: TestNode, type: string, record: OrderRecord) {
+  const event: ShopEvent = { number: 1, type, at: record.createdAt, subject: record.id, order: record }
+  return await app.composeMail(event, 'customer')
+}
+
+test('the confirmation has the totals, how to pay, and a link that opens the order in any browser', async () => {
+  const app = await mailingShop()
+  await configure(app.node, { payWithinHours: 48 })
+  await putCode(app.node, 'TEN')
+  const { id } = await order(app, { discountCode: 'TEN', note: 'Ring twice' })
+
+  const [mail] = await readMails(app)
+  expect(mail).toMatchObject({
+    to: contact.email,
+    replyTo: 'owner@shop.example',
+    subject: 'Order S-000001 confirmed',
+  })
+  for (const part of [mail?.text, mail?.html])
+    expectTexts(
+      part,
+      'Please pay $102.02 by bank transfer',
+      'IBAN DE02',
+      'Please pay by',
+      'check your address',
+    )
+  expectTexts(
+    mail?.text,
+    '(2 × $49.00): $98.00',
+    'Subtotal: $98.00\nDiscount (TEN): −$9.80\nShipping (Standard): $5.00\nTax (10%): $8.82\nTotal: $102.02',
+    'Payment reference: S-000001',
+    'https://shop.example/withdraw',
+  )
+  const page = await fetchFrom(
+    app,
+    /https:\/\/shop\.example(\/orders\/\S+)/.exec(mail?.text ?? '')?.[1] ?? '',
+  )
+  expectTexts(page.text, 'S-000001', 'Ada Lovelace')
+
+  const [copy, ...others] = await readMails(app, 'merchant')
+  expect([copy, others]).toMatchObject([{ to: 'owner@shop.example', replyTo: contact.email }, []])
+  expectTexts(
+    copy?.text,
+    `https://shop.example/admin/orders/${id}`,
+    'Ada Lovelace',
+    'Albany',
+    'Ring twice',
+    'Total: $102.02',
+  )
+  expect(copy?.text).not.toContain('token=')
+})
+
+test('each e-mail reports its own step, although all are composed after the last', async () => {
+  const app = await mailingShop()
+  const { orders } = app.node
+  const { id } = await order(app)
+  await orders.change(id, { to: 'paid', reference: 'a', amount: 10_000 })
+  await orders.change(id, { to: 'paid', reference: 'b' })
+  const { history } = await orders.change(id, {
+    to: 'shipped',
+    shipment: { carrier: 'UPS', tracking: '1Z9' },
+  })
+  await orders.change(id, {
+    to: 'shipped',
+    shipment: { carrier: 'UPS', tracking: '1Z8' },
+    revision: history.length,
+  })
+  await orders.correctContact(id, { contact: { ...contact, name: 'Ada King' } })
+  await orders.change(id, { to: 'refunded', reference: 'c', lines: [{ line: 0, quantity: 1 }] })
+  await orders.change(id, { to: 'refunded', reference: 'd', amount: 100 })
+
+  const mails = await readMails(app)
+  expect(mails.map(({ subject }) => subject.replace('S-000001', '#'))).toEqual([
+    'Order # confirmed',
+    'Partial payment received for order #',
+    'Payment received for order #',
+    'Order # is on the way',
+    'Shipping update for order #',
+    'Refund for order #',
+    'Refund for order #',
+  ])
+  const [placed, part, rest, shipped, , refund, goodwill] = mails.map(({ text }) => text)
+  expectTexts(placed, 'Please pay $112.80')
+  expectTexts(part, 'payment of $100.00', 'Please pay $12.80')
+  expectTexts(rest, 'payment of $12.80')
+  expect(rest).not.toContain('Please pay')
+  expectTexts(shipped, 'https://www.ups.com/track?tracknum=1Z8', '× 2')
+  expectTexts(refund, 'refunded $53.90', '× 1')
+  expectTexts(goodwill, 'refunded $1.00', 'In total, we’ve refunded $54.90')
+})
+
+test('a cancellation says why, and a payment after it promises a refund instead of a parcel', async () => {
+  const app = await mailingShop()
+  const { id, user } = await order(app)
+  await app.node.orders.cancel(user, id)
+  await app.node.orders.change(id, { to: 'paid', reference: 'late' })
+
+  const [, cancelled, paid] = await readMails(app)
+  expectTexts(cancelled?.text, 'at your request', 'There is nothing to pay')
+  expectTexts(paid?.text, 'You will receive a refund of $112.80')
+  expect(paid?.text).not.toContain('ships')
+
+  const open = await order(app)
+  const history = [...open.history, { status: 'cancelled', at: open.createdAt, by: 'system' } as const]
+  const expired = await composeFor(app, 'order.cancelled', { ...open, status: 'cancelled', history })
+  expectTexts(expired?.text, 'didn’t receive your payment in time')
+})
+
+test('a credit that settles an order is no payment', async () => {
+  const app = await mailingShop()
+  const { id } = await order(app)
+  await app.node.orders.change(id, { to: 'paid', reference: 'short', amount: 11_200 })
+  expect(await app.node.orders.change(id, { to: 'credited', amount: 80 })).toMatchObject({ status: 'paid' })
+  expect(await readMails(app)).toHaveLength(2)
+})
+
+test('the confirmation and the shipping notice follow the payment method', async () => {
+  const app = await mailingShop({ http: { paymentUrl: 'https://pay.example/' } })
+  await order(app, { paymentMethod: 'online' })
+  const { id } = await order(app, { paymentMethod: 'on-delivery' })
+  await app.node.orders.change(id, { to: 'shipped' })
+
+  const [online, ...onDelivery] = await readMails(app)
+  expectTexts(online?.text, 'Pay now:\nhttps://pay.example/?reference=')
+  expect(onDelivery.map(({ text }) => text.includes('Please pay $112.80 on delivery'))).toEqual([true, true])
+})
+
+test('only a late refusal is mailed', async () => {
+  const app = await mailingShop()
+  const refused = await order(app, { discountCode: 'UNKNOWN' })
+  const late = { ...refused, isRefusedLate: true } as const
+
+  expect(await readMails(app)).toEqual([])
+  expect(await composeFor(app, 'order.refused', late)).toBeNull()
+  const mail = await composeFor(app, 'order.changed', late)
+  expectTexts(
+    mail?.text,
+    'discount code was no longer valid',
+    'not been charged',
+    'https://shop.example/cart',
+  )
+})
+
+test('an order without exactly one address is mailed only to the merchant', async () => {
+  const app = await mailingShop()
+  const { email: _email, ...address } = contact
+  await order(app, { contact: address })
+  for (const email of ['', 'a@example.org, b@example.org', 'a@example.org\r\nBcc: b@example.org'])
+    await order(app, { contact: { ...address, email } })
+
+  expect(await readMails(app)).toEqual([])
+  expect((await readMails(app, 'merchant')).map(({ replyTo }) => replyTo ?? null)).toEqual([
+    null,
+    null,
+    null,
+    null,
+  ])
+})
+
+test('an erased customer gets no link while the order is open, and no e-mail afterward', async () => {
+  const app = await mailingShop()
+  const { id } = await order(app)
+  await fetchFrom(app, '/api/admin/erasures', { headers: asAdmin, json: { email: contact.email } })
+  expect((await readMails(app)).map(({ text }) => text.includes('token='))).toEqual([false])
+
+  await app.node.orders.change(id, { to: 'cancelled' })
+  expect(await readMails(app)).toEqual([])
+  expect(JSON.stringify(await readMails(app, 'merchant'))).not.toMatch(/Lovelace|ada@/)
+})
+
+test('an event that has no history entry of its own is not told as an expiry or a new tracking number', async () => {
+  const app = await mailingShop()
+  const placed = await order(app)
+  const entry = { at: placed.createdAt, by: 'system', amount: placed.total } as const
+  const paid = [...placed.history, { ...entry, status: 'paid' } as const]
+  const refunded = { ...placed, history: [...paid, { ...entry, status: 'refunded' } as const] }
+  expect((await composeFor(app, 'order.cancelled', refunded))?.text).toContain('We’ve canceled your order')
+  const history = [...paid, { status: 'shipped', at: entry.at, by: 'admin' } as const]
+  expect(
+    await composeFor(app, 'order.changed', { ...placed, history, shipment: { tracking: '1Z9' } }),
+  ).toBeNull()
+})
+
+test('the customer is told of a refund that failed, but not of one that staff withdrew', async () => {
+  const app = await mailingShop()
+  const placed = await order(app)
+  const compose = (by: 'system' | 'admin') => {
+    const entry = { status: 'refund-failed', at: placed.createdAt, by, amount: 500 } as const
+    return composeFor(app, 'order.refund-failed', { ...placed, history: [...placed.history, entry] })
+  }
+  expect(mailedEvents.customer).toContain('order.refund-failed')
+  expectTexts((await compose('system'))?.text, 'We couldn’t return $5.00 for order S-000001')
+  expect(await compose('admin')).toBeNull()
+})

@@ -1,0 +1,238 @@
+/** Bank transfer and payment on delivery, from the settings to the invoice. */
+
+import { describe, expect, test } from 'vitest'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { putCode } from '../../../fixtures/checkout.ts'
+import { buyerContact, configure } from '../../../fixtures/invoices.ts'
+import { asAdmin, fetchFrom, guest, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
+import { Shopper, ada } from '../../../fixtures/shopper.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+
+const bankTransfer = { enabled: true, instructions: 'Basar <GmbH>\nIBAN DE99' }
+const onDelivery = { enabled: true, instructions: 'Exact cash, please.' }
+const http = { publicUrl: 'https://shop.example', paymentUrl: 'https://pay.example/' }
+
+const put = (app: TestNode, json: object, headers = {}) =>
+  fetchFrom(app, '/api/admin/payment-methods', { method: 'PUT', headers: { ...asAdmin, ...headers }, json })
+
+async function openShop(options: Parameters<typeof stockedShop>[0] = {}): Promise<TestNode> {
+  const { app } = await stockedShop(options)
+  await put(app, { bankTransfer, onDelivery })
+  return app
+}
+
+/** Fills a new guest's cart, and returns a function that orders it, always with the same key. */
+async function prepareOrder(app: TestNode) {
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  return (paymentMethod?: string) =>
+    fetchFrom(app, '/api/orders', {
+      token,
+      headers: { 'idempotency-key': 'k' },
+      json: { hash: '*', contact: buyerContact, paymentMethod },
+    })
+}
+
+const order = async (app: TestNode, method?: string) => (await (await prepareOrder(app))(method)).json
+
+async function atCheckout(app: TestNode): Promise<Shopper> {
+  const shopper = new Shopper(app)
+  await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'a' })
+  await shopper.open('/checkout')
+  return shopper
+}
+
+async function listNumbers(app: TestNode, open: string): Promise<unknown[]> {
+  const { json } = await fetchFrom(app, `/api/admin/orders?open=${open}&sort=oldest`, { headers: asAdmin })
+  return (json['items'] as unknown as { number: string }[]).map(({ number }) => number)
+}
+
+describe('the checkout', () => {
+  test('keeps the choice, and the order then shows how to pay', async () => {
+    const shopper = await atCheckout(await openShop())
+    expect(shopper.form('/checkout')['paymentMethod']).toBe('bank-transfer')
+    expect(shopper.text).not.toContain('IBAN')
+    await shopper.send('/checkout', { ...ada, email: 'wrong', paymentMethod: 'on-delivery' })
+    await shopper.send('/checkout', ada)
+    expect(shopper.text).toMatch(/Payment on delivery[^]*Amount due[^]*\$129\.99[^]*Exact cash/)
+    expect(shopper.text).not.toMatch(/IBAN|once we receive your payment/)
+  })
+
+  test('a transfer shows what is left to pay, with its reference, until it is paid', async () => {
+    const app = await openShop()
+    const shopper = await atCheckout(app)
+    await shopper.send('/checkout', ada)
+    expect(shopper.text).toMatch(
+      /\$129\.99[^]*Payment reference[^]*S-000001[^]*Basar &lt;GmbH&gt;\nIBAN DE99/,
+    )
+    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
+    await app.node.orders.change(id, { to: 'paid', reference: 'a', amount: 10_000 })
+    const lookup = () => new Shopper(app).post('/find-order', { number: 'S-000001', email: ada.email })
+    expect((await lookup()).text).toMatch(/\$29\.99[^]*IBAN DE99/)
+    await app.node.orders.change(id, { to: 'paid', reference: 'b' })
+    expect((await lookup()).text).not.toContain('IBAN')
+  })
+
+  test('asks again if the chosen method was disabled meanwhile', async () => {
+    const app = await openShop()
+    const shopper = await atCheckout(app)
+    await put(app, { bankTransfer })
+    const { status, text } = await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })
+    expect([status, text.includes('no longer available'), await listNumbers(app, 'any')]).toEqual([
+      409,
+      true,
+      [],
+    ])
+    expect((await shopper.send('/checkout')).text).toContain('IBAN DE99')
+  })
+
+  test('asks for no method if the order is free', async () => {
+    const app = await openShop()
+    await putCode(app.node, 'GIFT', { value: { type: 'percent', percent: '100' } })
+    const shopper = await atCheckout(app)
+    await shopper.send('/checkout', { ...ada, code: 'GIFT', step: 'apply' })
+    expect(shopper.form('/checkout')).not.toHaveProperty('paymentMethod')
+    expect((await shopper.send('/checkout')).text).not.toContain('Bank transfer')
+    expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001'])
+  })
+
+  test('names the unpaid order that holds a code for one use', async () => {
+    const app = await openShop()
+    await putCode(app.node, 'ONCE', { isOncePerCustomer: true })
+    const shopper = await atCheckout(app)
+    await shopper.send('/checkout', { ...ada, code: 'ONCE', step: 'apply' })
+    await shopper.send('/checkout')
+    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
+    await shopper.post('/cart/items', { sku: 'LAMP', quantity: '1', key: 'b' })
+    const apply = async (): Promise<string> => {
+      await shopper.open('/checkout')
+      const { text } = await shopper.send('/checkout', { ...ada, code: 'once', step: 'apply' })
+      return /id="code-error"[^]*?<\/small/.exec(text)![0]
+    }
+    expect(await apply()).toMatch(new RegExp(`unpaid order S-000001[^]*href="/orders/${id}"`))
+    await app.node.orders.change(id, { to: 'paid', reference: 'a' })
+    expect(await apply()).toContain('You have already used this code.')
+  })
+
+  test('offers no payment on delivery if nothing is delivered', async () => {
+    const app = await openShop()
+    const variants = [{ sku: 'COURSE', price: { amount: 900, currency: 'USD' }, requiresShipping: false }]
+    const json = { title: 'Course', status: 'active', variants }
+    await fetchFrom(app, '/api/admin/products/course', { method: 'PUT', headers: asAdmin, json })
+    const shopper = new Shopper(app)
+    await shopper.post('/cart/items', { sku: 'COURSE', quantity: '1', key: 'a' })
+    expect((await shopper.open('/checkout')).text).not.toContain('on-delivery')
+    expect((await shopper.send('/checkout', { ...ada, paymentMethod: 'on-delivery' })).status).toBe(409)
+    await put(app, { bankTransfer: { ...bankTransfer, enabled: false }, onDelivery })
+    await shopper.open('/checkout')
+    await shopper.send('/checkout', ada)
+    const id = /o\w{32}/.exec(shopper.path)![0] as OrderId
+    const { json: placed } = await fetchFrom(app, `/api/admin/orders/${id}`, { headers: asAdmin })
+    expect([placed['paymentMethod'], placed['payBy']]).toEqual([undefined, expect.any(String)])
+  })
+
+  test('leads to the provider only if it was chosen, and offers no transfer within the deadline of a card', async () => {
+    const app = await openShop({ http })
+    const pay = async (paymentMethod: string): Promise<Shopper> => {
+      const shopper = await atCheckout(app)
+      await shopper.send('/checkout', { ...ada, paymentMethod })
+      return shopper
+    }
+    const online = await pay('online')
+    expect(online.page?.headers.get('refresh')).toContain('https://pay.example/')
+    expect((await online.open(online.path.replace('/pay', ''))).text).not.toContain('IBAN')
+    expect((await pay('bank-transfer')).text).toMatch(/IBAN DE99[^]*pay\.example[^]*Pay online instead/)
+    expect((await pay('on-delivery')).text).not.toMatch(/pay\.example|IBAN/)
+  })
+})
+
+describe('the store API', () => {
+  test('lists the methods, and applies the first by default', async () => {
+    const app = await openShop()
+    expect((await fetchFrom(app, '/api/payment-methods')).json['methods']).toEqual([
+      { id: 'bank-transfer', name: 'Bank transfer', description: expect.not.stringContaining('IBAN') },
+      { id: 'on-delivery', name: 'Payment on delivery', description: onDelivery.instructions },
+    ])
+    expect(await order(app)).toMatchObject({
+      paymentMethod: 'bank-transfer',
+      paymentInstructions: {
+        amount: { amount: 12_999 },
+        reference: 'S-000001',
+        text: bankTransfer.instructions,
+      },
+    })
+  })
+
+  test('rejects a method that is not offered, but not a retry', async () => {
+    const app = await openShop()
+    const [chosen, unnamed] = [await prepareOrder(app), await prepareOrder(app)]
+    expect((await chosen('online')).json).toMatchObject({ status: 400, errors: [{ path: 'paymentMethod' }] })
+    const placed = [(await chosen('on-delivery')).json, (await unnamed()).json]
+    expect((await chosen('bank-transfer')).json['type']).toBe('/problems/key-reused')
+    await put(app, {
+      bankTransfer: { ...bankTransfer, enabled: false },
+      onDelivery: { ...onDelivery, enabled: false },
+    })
+    expect([(await chosen('on-delivery')).json, (await unnamed()).json]).toEqual(placed)
+    expect(await order(app)).not.toHaveProperty('paymentMethod')
+  })
+})
+
+describe('the admin', () => {
+  test('ships orders that are paid on delivery, and waits for transfers', async () => {
+    const { app } = await stockedShop()
+    await order(app)
+    await put(app, { bankTransfer, onDelivery })
+    const [transfer, cash] = [await order(app, 'bank-transfer'), await order(app, 'on-delivery')]
+    await put(app, {})
+    expect(await listNumbers(app, 'to-ship')).toEqual(['S-000001', 'S-000003'])
+    expect(await listNumbers(app, 'awaiting-payment')).toEqual(['S-000002'])
+    const clerk = await AdminClient.at(app)
+    const { text } = await clerk.get('/admin')
+    expect(text).toMatch(/<dd>2 <small>[^]*open=awaiting-payment[^>]*>1 awaiting payment/)
+    expect(text).not.toContain('S-000002')
+    const path = `/admin/orders/${String(cash['id'])}`
+    expect((await clerk.get(path)).text).toMatch(
+      /Collect on delivery: <strong>\$129\.99[^]*Payment on delivery/,
+    )
+    expect((await clerk.get(`${path}/slip`)).text).toContain('Due on delivery: $129.99')
+    const ship = async ({ id }: typeof cash): Promise<number> =>
+      (await clerk.post('/admin/orders/ship', { [`pick.${String(id)}`]: 'on', key: 'k' })).status
+    expect([await ship(transfer), await ship(cash)]).toEqual([409, 303])
+    const csv = await clerk.get('/admin/orders/export?format=csv')
+    expect(csv.text).toMatch(/Payment method,Holds\n[^]*on-delivery,\n[^]*bank-transfer,\n/)
+  })
+
+  test('issues an invoice that keeps its instructions, while the order shows the current ones', async () => {
+    const app = await openShop()
+    await configure(app)
+    const { id } = await order(app, 'bank-transfer')
+    const clerk = await AdminClient.at(app)
+    await clerk.post(`/admin/orders/${String(id)}/invoice`, {})
+    await put(app, { bankTransfer: { enabled: true, instructions: 'IBAN AT11' } })
+    const invoice = await clerk.get(`/admin/orders/${String(id)}/invoice`)
+    expect(invoice.text).toContain('with the reference S-000001.\nBasar &lt;GmbH&gt;\nIBAN DE99')
+    const { json } = await fetchFrom(app, `/api/admin/orders/${String(id)}`, { headers: asAdmin })
+    expect(json['paymentInstructions']).toMatchObject({ text: 'IBAN AT11' })
+  })
+
+  test('saves no transfer without an account, and nothing over an unseen change', async () => {
+    const { app } = await stockedShop()
+    const clerk = await AdminClient.at(app)
+    const path = '/admin/payments'
+    const form = { ...readFormFields((await clerk.get(path)).text, 'settings-form'), bankTransfer: 'on' }
+    const empty = await clerk.post(path, { ...form, onDeliveryInstructions: 'Cash' })
+    expect(empty.status).toBe(400)
+    expect(empty.text).toMatch(/id="bankTransferInstructions-error"[^]*Cash<\/textarea>/)
+    expect((await clerk.post(path, { ...form, bankTransferInstructions: 'A' })).status).toBe(303)
+    expect((await clerk.post(path, { ...form, bankTransferInstructions: 'B' })).status).toBe(412)
+    expect((await put(app, { onDelivery }, { 'if-match': '"0"' })).status).toBe(412)
+    expect((await put(app, { bankTransfer: { enabled: true } })).json['errors']).toMatchObject([
+      { path: 'bankTransfer.instructions' },
+    ])
+    expect((await fetchFrom(app, '/api/admin/payment-methods', { headers: asAdmin })).json).toEqual({
+      bankTransfer: { enabled: true, instructions: 'A' },
+      onDelivery: { enabled: false, instructions: '' },
+    })
+  })
+})

@@ -1,0 +1,158 @@
+/** Stripe through the storefront, the admin and the API. */
+
+import { expect, test } from 'vitest'
+import {
+  asAdmin,
+  fetchFrom,
+  guest,
+  stockedShop,
+  type ShopOptions,
+  type TestRequest,
+} from '../../../fixtures/shop.ts'
+import { errorResponse } from '../../../fixtures/stripe/account.ts'
+import { StripeConnection, signEvent } from '../../../fixtures/stripe/connection.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+const usd = (amount: number) => ({ amount, currency: 'USD' })
+
+/** Starts a shop with an order of a lamp for $129.99. */
+async function start(options: ShopOptions = {}) {
+  const stripe = new StripeConnection()
+  await stripe.gateway.load()
+  const { app } = await stockedShop({ ...options, stripe: stripe.gateway })
+  const { token } = await guest(app)
+  await fetchFrom(app, '/api/cart/items', { token, json: { sku: 'LAMP', quantity: 1 } })
+  const headers = { 'idempotency-key': 'order-key' }
+  const { json } = await fetchFrom(app, '/api/orders', { token, headers, json: { hash: '*' } })
+  const id = String(json['id'])
+  const clerk = await AdminClient.at(app)
+  const admin = (path: string, request: TestRequest = {}) =>
+    path.startsWith('/api/') ? fetchFrom(app, path, { headers: asAdmin, ...request }) : clerk.get(path)
+  const read = async () => (await admin(`/api/admin/orders/${id}`)).json
+  const openPaymentPage = (request?: TestRequest) => fetchFrom(app, String(json['paymentUrl']), request)
+  const deliver = (secret?: string) => {
+    const { body, signature } = signEvent(stripe.account.events.at(-1)!, secret)
+    const sent = { headers: { 'stripe-signature': signature }, type: 'application/json', body }
+    return fetchFrom(app, '/api/stripe/webhook', sent)
+  }
+  const pay = async (method?: 'debit') => {
+    await openPaymentPage()
+    stripe.account.pay(stripe.account.sessions[0]!.id, method)
+    await deliver()
+  }
+  const submit = (path: string, form: Record<string, string>) => clerk.post(path, form)
+  return { stripe, account: stripe.account, app, id, admin, read, openPaymentPage, deliver, pay, submit }
+}
+
+test('a shopper who returns in another browser sees the payment, without a webhook', async () => {
+  const { account, app, openPaymentPage } = await start()
+  const { headers } = await openPaymentPage()
+  const session = account.sessions[0]!
+  expect(headers.get('refresh')).toBe(`0; url=${session.url}`)
+  account.pay(session.id)
+  await expect
+    .poll(async () => (await fetchFrom(app, session.success_url!)).text)
+    .toContain('received your payment')
+})
+
+test('only a webhook with the right signature is accepted', async () => {
+  const { account, app, admin, read, openPaymentPage, deliver } = await start()
+  await openPaymentPage()
+  account.pay(account.sessions[0]!.id)
+  expect((await deliver('whsec_other')).status).toBe(400)
+  expect((await fetchFrom(app, '/api/stripe/webhook', { json: account.events[0] })).status).toBe(400)
+  const unsigned = { headers: { 'stripe-signature': 't=1,v1=' }, json: account.events[0] }
+  expect((await fetchFrom(app, '/api/stripe/webhook', unsigned)).status).toBe(400)
+  expect((await admin('/admin')).text).toContain('A webhook could not be verified')
+  expect([(await deliver()).status, (await deliver()).status]).toEqual([200, 200])
+  expect(await read()).toMatchObject({ status: 'paid', paid: { amount: 12_999 } })
+  expect((await admin('/admin')).text).not.toContain('could not be verified')
+})
+
+test('an order whose payment is processing does not ask for another', async () => {
+  const { account, app, read, pay } = await start()
+  await pay('debit')
+  expect(await read()).toMatchObject({ status: 'placed', isPaymentProcessing: true })
+  const { text } = await fetchFrom(app, account.sessions[0]!.cancel_url!)
+  expect(text).toContain('Your payment is being processed')
+  expect(text).not.toContain('Pay now')
+})
+
+test('with a wrong key, the shopper keeps the order and the dashboard says what to do', async () => {
+  const { account, admin, openPaymentPage } = await start()
+  account.key = 'sk_test_other'
+  const pages = [await openPaymentPage(), await admin('/admin'), await admin('/admin/payments')]
+  expect(pages[0]?.text).toContain('Pay now')
+  for (const { text } of pages.slice(1)) expect(text).toContain('Stripe rejects the API key')
+  expect(pages.map(({ text }) => text).join()).not.toContain('sk_test_fake')
+})
+
+test('while Stripe fails, the payment link says why, and works again later', async () => {
+  const { stripe, account, admin, openPaymentPage } = await start()
+  stripe.lose = () => 'request'
+  const { status, headers, text } = await openPaymentPage()
+  expect([status, headers.get('retry-after'), headers.get('refresh')]).toEqual([503, '5', null])
+  expect(text).toMatch(/unavailable right now[^]*href="\/orders\/\w+\?token=/)
+  expect((await admin('/admin')).text).toContain('Stripe can’t be reached')
+  stripe.lose = () => null
+  account.intercept = ({ method }) => (method === 'POST' ? errorResponse(400, 'amount_too_small') : undefined)
+  expect((await openPaymentPage()).text).toMatch(/This amount can’t be paid online[^]*order again/)
+  account.intercept = () => undefined
+  expect((await openPaymentPage()).headers.get('refresh')).toContain('cs_test_1')
+})
+
+test('a visitor can’t use up Stripe’s rate limit through the payment link', async () => {
+  const budgets = { payments: { address: { perSecond: 1e-6, burst: 2 } } }
+  const { openPaymentPage } = await start({ http: { budgets } })
+  const open = async () => (await openPaymentPage({ from: '203.0.113.1' })).status
+  expect([await open(), await open(), await open()]).toEqual([200, 200, 429])
+})
+
+test('a test key does not complete the payment step of the checklist', async () => {
+  const { stripe, admin } = await start()
+  const readSteps = async () => (await admin('/api/admin/setup')).json['steps']
+  const step = (more: object) => expect.objectContaining({ id: 'payment', ...more })
+  expect(await readSteps()).toContainEqual(
+    step({ status: 'open', todo: expect.stringContaining('test mode') }),
+  )
+  stripe.useKey('sk_live_new')
+  expect(await readSteps()).toContainEqual(step({ status: 'done' }))
+})
+
+test('the API refunds at Stripe once per reference, and records a manual refund', async () => {
+  const { account, id, admin, read, pay } = await start()
+  await pay()
+  const refund = (json: object) => admin(`/api/admin/orders/${id}/refunds`, { json })
+  const first = await refund({ reference: 'a', amount: usd(1_000) })
+  expect([first.status, first.json['refunding']]).toMatchObject([202, { amount: 1_000 }])
+  await refund({ reference: 'a', amount: usd(1_000) })
+  expect((await refund({ reference: 'b', amount: usd(500), manual: true })).status).toBe(200)
+  await admin(`/api/admin/orders/${id}`, { method: 'PATCH', json: { status: 'refunded', reference: 'c' } })
+  await expect.poll(async () => (await read())['status']).toBe('refunded')
+  expect(account.refunds.map(({ amount }) => amount)).toEqual([1_000, 11_499])
+  expect((await admin(`/api/admin/orders/${id}/stripe`)).json['refunds']).toMatchObject([
+    { id: 're_1', status: 'succeeded', isRecorded: true },
+    { id: 're_2' },
+  ])
+})
+
+test('the refund form refunds once, and a failed refund can be sent again from the order', async () => {
+  const { account, id, admin, read, pay, submit } = await start()
+  await pay()
+  account.intercept = ({ method }) =>
+    method === 'POST' ? errorResponse(400, 'x', 'It is disputed.') : undefined
+  const path = `/admin/orders/${id}`
+  const form = { key: 'first-key', revision: '3', amount: '10.00' }
+  const confirm = /name="confirm" value="([^"]+)"/.exec((await submit(`${path}/refund`, form)).text)![1]!
+  for (const _ of [1, 2]) expect((await submit(`${path}/refund`, { ...form, confirm })).status).toBe(303)
+  await expect
+    .poll(async () => (await admin(path)).text)
+    .toMatch(/It is disputed[^]*Refund \$10.00 through Stripe/)
+  expect((await admin('/admin')).text).toContain('failed. Try again')
+  account.intercept = () => undefined
+  const again = { key: 'second-key', revision: '5', status: 'refunded', amount: '10.00' }
+  for (const _ of [1, 2]) expect((await submit(path, again)).status).toBe(303)
+  expect((await submit(path, { ...again, key: 'another-tab' })).status).toBe(409)
+  await expect.poll(read).toMatchObject({ refunded: { amount: 1_000 }, balance: { amount: 0 } })
+  expect(account.refunds).toHaveLength(1)
+})

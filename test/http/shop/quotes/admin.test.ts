@@ -1,0 +1,285 @@
+/** The admin pages for checkout settings and discount codes, without JavaScript. */
+
+import { describe, expect, test } from 'vitest'
+import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { asAdmin, fetchFrom, startShop, type TestResponse } from '../../../fixtures/shop.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+
+type Fields = { readonly [name: string]: string }
+
+/** Opens the admin of a German shop, whose locale writes a decimal comma. */
+async function openAdmin() {
+  const { app } = await startShop()
+  await fetchFrom(app, '/api/admin/shop', { method: 'PUT', headers: asAdmin, json: { locale: 'de' } })
+  await app.node.quotes.configure({ ...initialCheckoutSettings, country: 'DE', timeZone: 'Europe/Berlin' })
+  const clerk = await AdminClient.at(app)
+  const open = async (path: string): Promise<Fields> => readFields(await clerk.get(path))
+  return {
+    app,
+    clerk,
+    open,
+    settings: () => app.node.quotes.settings().value,
+    fill: async (path: string, fields: Fields) =>
+      await clerk.post(path, { ...(await open(path)), ...fields }),
+    ratePaths: async (list: string) =>
+      [...(await clerk.get(list)).text.matchAll(/href="(\/admin\/[\w/]+\/[0-9a-f]{16})"/g)].map(
+        ([, path]) => path!,
+      ),
+  }
+}
+
+function readFields({ text }: TestResponse): Fields {
+  const checked = text.replace(/<input\s+type="radio"(?![^>]*\schecked)[^>]*>/g, '')
+  return readFormFields(checked, 'settings-form')
+}
+
+function listErrors({ text }: TestResponse): string[] {
+  return [...text.matchAll(/id="(\w+)-error"/g)].map(([, name]) => name!)
+}
+
+describe('the general settings', () => {
+  const path = '/admin/checkout'
+
+  test('are saved, and offer the regions of the chosen country', async () => {
+    const { clerk, fill, open, settings } = await openAdmin()
+    await fill(path, {
+      country: 'US',
+      prices: 'gross',
+      payWithin: '7',
+      sellerName: 'Kiln',
+      sellerAddress: 'A\r\nB',
+    })
+    await fill(path, { region: 'WA' })
+    const seller = { name: 'Kiln', address: 'A\nB' }
+    expect(settings()).toMatchObject({
+      country: 'US',
+      region: 'WA',
+      pricesIncludeTax: true,
+      payWithinHours: 168,
+      seller,
+    })
+    expect(await open(path)).toMatchObject({ payWithin: '7', payWithinUnit: 'days', region: 'WA' })
+    expect((await clerk.get(path)).text).toContain('<option value="America/Chicago">')
+    // Australia has a WA too.
+    await fill(path, { country: 'AU' })
+    expect(settings()).toMatchObject({ country: 'AU', region: null })
+  })
+
+  test('keep what was typed, with each error at its field', async () => {
+    const { fill, settings } = await openAdmin()
+    const before = settings()
+    const typed = { payWithin: '-1', sellerTaxId: 'DE1', invoiceRetentionYears: '31' }
+    const response = await fill(path, typed)
+    expect([response.status, listErrors(response)]).toEqual([
+      400,
+      ['payWithin', 'sellerName', 'invoiceRetentionYears'],
+    ])
+    expect(readFields(response)).toMatchObject(typed)
+    expect(listErrors(await fill(path, { country: 'XX', timeZone: 'Berlin' }))).toEqual([
+      'country',
+      'timeZone',
+    ])
+    expect(settings()).toEqual(before)
+  })
+
+  test('conflict with another edit of them, but not with a new rate', async () => {
+    const { clerk, fill, open, settings } = await openAdmin()
+    const form = await open(path)
+    await fill('/admin/tax/DE/new', { rate: '19' })
+    expect((await clerk.post(path, { ...form, payWithin: '1' })).status).toBe(303)
+    const stale = await clerk.post(path, { ...form, payWithin: '2' })
+    expect([stale.status, settings().payWithinHours]).toEqual([412, 24])
+    await clerk.post(path, readFields(stale))
+    expect(settings()).toMatchObject({ payWithinHours: 48, taxRates: [{ rate: '19' }] })
+  })
+})
+
+describe('a shipping rate', () => {
+  const [list, add] = ['/admin/shipping', '/admin/shipping/new']
+  const standard = { name: 'Standard', price: '4,90', 'country.DE': 'on' }
+
+  test('is added for the EU or all other countries, and an untouched form changes nothing', async () => {
+    const { clerk, fill, ratePaths, settings } = await openAdmin()
+    await fill(add, { ...standard, freeFrom: '1.000', weightMax: '2,5', daysMin: '2', daysMax: '4' })
+    await fill(add, { name: 'Standard', price: '9', eu: 'on' })
+    await fill(add, { name: 'Standard', price: '19', 'country.*': 'on' })
+    const { shippingRates } = settings()
+    expect(shippingRates).toMatchObject([
+      {
+        countries: ['DE'],
+        price: 490,
+        freeFrom: 100_000,
+        weightGramsMax: 2_500,
+        deliveryDays: { min: 2, max: 4 },
+      },
+      { countries: { length: 26 } },
+      { countries: ['*'] },
+    ])
+    for (const path of await ratePaths(list)) expect((await fill(path, {})).status).toBe(303)
+    expect(settings().shippingRates).toEqual(shippingRates)
+    expect((await clerk.get(list)).text).toMatch(
+      /Germany: no rate covers an order just over 2,5 kg[^]*Rest of the EU[^]*All other countries/,
+    )
+  })
+
+  test('that is invalid, or overlaps an earlier or a later one, gets an error at its field', async () => {
+    const { clerk, fill, ratePaths, settings } = await openAdmin()
+    await fill(add, { ...standard, weightMax: '2' })
+    await fill(add, { ...standard, weightOver: '2' })
+    const before = settings()
+    const cases: [Fields, string][] = [
+      [{}, 'countries'],
+      [{ 'country.XX': 'on', name: 'Other' }, 'countries'],
+      [{ name: ' ' }, 'name'],
+      ...['-1', '', 'free', '4,999', '99999999999'].map((price): [Fields, string] => [{ price }, 'price']),
+      [{ weightOver: '5', weightMax: '1' }, 'weightMax'],
+      [{ name: 'Other', daysMin: '5', daysMax: '1' }, 'daysMax'],
+    ]
+    for (const [fields, name] of cases)
+      expect([fields, listErrors(await clerk.post(add, { ...standard, ...fields }))]).toEqual([
+        fields,
+        [name],
+      ])
+    const [light] = await ratePaths(list)
+    expect(listErrors(await fill(light!, { weightMax: '3' }))).toEqual(['countries'])
+    expect(settings()).toEqual(before)
+  })
+
+  test('is never confused with another one by a stale form', async () => {
+    const { clerk, fill, open, ratePaths, settings } = await openAdmin()
+    for (const name of ['One', 'Two']) await fill(add, { ...standard, name })
+    const [one] = (await ratePaths(list)) as [string]
+    const form = await open(one)
+    expect((await clerk.post(`${one}/delete`, {})).status).toBe(303)
+    expect([(await clerk.post(one, form)).status, (await clerk.post(`${one}/delete`, {})).status]).toEqual([
+      412, 412,
+    ])
+    expect(settings().shippingRates).toMatchObject([{ name: 'Two' }])
+  })
+})
+
+describe('tax rates', () => {
+  test('are added, edited and deleted, with errors at their fields', async () => {
+    const { clerk, fill, ratePaths, settings } = await openAdmin()
+    const add = '/admin/tax/US/new'
+    await fill(add, { region: 'NY', rate: '8,875 %', shipping: 'taxed' })
+    expect(listErrors(await fill(add, { rate: '190' }))).toEqual(['rate'])
+    expect(listErrors(await fill(add, { region: 'NY', rate: '4' }))).toEqual(['rate'])
+    expect(listErrors(await fill(add, { region: 'ZZ', postalPrefix: 'AB', rate: '4' }))).toEqual([
+      'region',
+      'postalPrefix',
+    ])
+    await fill((await ratePaths('/admin/tax/US'))[0]!, { postalPrefix: '100' })
+    expect(settings().taxRates).toEqual([
+      { country: 'US', region: 'NY', postalPrefix: '100', taxClass: null, rate: '8.875', shipping: 'taxed' },
+    ])
+    await clerk.post(`${(await ratePaths('/admin/tax/US'))[0]}/delete`, {})
+    expect(settings().taxRates).toEqual([])
+  })
+
+  test('are pasted by the hundred, listed by page, and rejected by line', async () => {
+    const { clerk, fill, open, ratePaths, settings } = await openAdmin()
+    const table = '/admin/tax/table'
+    const pasted = Array.from({ length: 300 }, (_, index) => `US\tNew York\t${10_000 + index}\t\t8,875`)
+    await fill(table, { rates: ['DE;;;"Books; maps";5,5;goods', 'FR,,,,20', ...pasted].join('\r\n') })
+    const { taxRates } = settings()
+    expect([taxRates.length, taxRates[0]?.taxClass, taxRates[2]]).toMatchObject([
+      302,
+      'Books; maps',
+      { region: 'NY', rate: '8.875' },
+    ])
+    expect((await fill(table, {})).status).toBe(303)
+    expect([
+      (await ratePaths('/admin/tax/US')).length,
+      (await ratePaths('/admin/tax/US?q=10299')).length,
+    ]).toEqual([100, 1])
+    expect((await fill(table, { rates: 'DE,,,,19\n\nFR,,,,190' })).text).toContain(
+      'Line 3, rate: must be a percentage',
+    )
+    expect((await fill(table, { rates: 'DE,19' })).text).toContain('Line 1 must have')
+    expect(
+      (await clerk.post(table, { ...(await open(table)), rates: 'DE,,,,19', revision: 'old' })).status,
+    ).toBe(412)
+    expect(settings().taxRates).toEqual(taxRates)
+  })
+
+  test('warn of countries without tax, as shipping rates do of the own country without a rate', async () => {
+    const { clerk, fill } = await openAdmin()
+    await clerk.post('/admin/shipping/new', { name: 'Standard', price: '5', 'country.AT': 'on' })
+    await fill('/admin/tax/FR/new', { rate: '0,2' })
+    expect((await clerk.get('/admin/shipping')).text).toContain(
+      'Germany, your own country, has no shipping rate',
+    )
+    expect((await clerk.get('/admin/tax')).text).toMatch(
+      /Germany, your own country, has no standard tax rate[^]*Austria: no standard tax rate[^]*France has a rate of only/,
+    )
+  })
+})
+
+describe('a discount code', () => {
+  const [add, path] = ['/admin/discounts/new', '/admin/discounts/SPRING']
+
+  test('is valid through its last day in the shop’s time zone, also when the clocks change', async () => {
+    const { app, clerk, fill, open } = await openAdmin()
+    const days = { firstDay: '2027-03-01', lastDay: '2027-03-28' }
+    await fill(add, {
+      code: 'spring',
+      percent: '12,5',
+      subtotalMin: '50',
+      usesMax: '10',
+      oncePerCustomer: 'on',
+      ...days,
+    })
+    expect(await app.node.discounts.get('SPRING')).toMatchObject({
+      value: { type: 'percent', percent: '12.5' },
+      subtotalMin: 5_000,
+      startsAt: '2027-02-28T23:00:00.000Z',
+      endsAt: '2027-03-28T22:00:00.000Z',
+      isOncePerCustomer: true,
+      isEnabled: true,
+    })
+    expect(await open(path)).toMatchObject({ ...days, percent: '12,5' })
+    expect((await clerk.get('/admin/discounts?q=spr')).text).toMatch(
+      /SPRING[^]*through Mar 28, 2027[^]*0 of 10/,
+    )
+  })
+
+  test('gets each error at its field', async () => {
+    const { app, fill } = await openAdmin()
+    await fill(add, { code: 'SPRING', type: 'free-shipping' })
+    const cases: [Fields, string][] = [
+      [{ code: 'Spring' }, 'code'],
+      [{ percent: '0' }, 'percent'],
+      [{ percent: '110' }, 'percent'],
+      [{ type: 'amount', amount: '-5' }, 'amount'],
+      [{ usesMax: '0' }, 'usesMax'],
+      [{ firstDay: '2027-02-30' }, 'firstDay'],
+      [{ firstDay: '2027-03-02', lastDay: '2027-03-01' }, 'lastDay'],
+    ]
+    for (const [fields, name] of cases)
+      expect([fields, listErrors(await fill(add, { code: 'X', percent: '5', ...fields }))]).toEqual([
+        fields,
+        [name],
+      ])
+    expect((await app.node.discounts.list('', 10)).items).toMatchObject([
+      { value: { type: 'free-shipping' } },
+    ])
+  })
+
+  test('keeps an exact end when it is disabled, and is not changed by a stale form', async () => {
+    const { app, clerk, open } = await openAdmin()
+    const endsAt = '2027-03-01T11:30:00.000Z'
+    const json = { value: { type: 'free-shipping' }, endsAt }
+    await fetchFrom(app, '/api/admin/discounts/SPRING', { method: 'PUT', headers: asAdmin, json })
+    const { enabled: _enabled, ...form } = await open(path)
+    await clerk.post(path, form)
+    expect((await clerk.post(path, { ...form, enabled: 'on' })).status).toBe(412)
+    expect((await clerk.post(`${path}/delete`, form)).status).toBe(412)
+    expect(await app.node.discounts.get('SPRING')).toMatchObject({ isEnabled: false, endsAt })
+    expect((await clerk.post(`${path}/delete`, await open(path))).status).toBe(303)
+    expect([(await clerk.post(path, form)).status, await app.node.discounts.get('SPRING')]).toEqual([
+      412,
+      null,
+    ])
+  })
+})

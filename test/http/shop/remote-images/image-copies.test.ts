@@ -1,0 +1,72 @@
+/** The product form while the product's remote images are copied in the background. */
+
+import { expect, test, vi } from 'vitest'
+import { startShop } from '../../../fixtures/shop.ts'
+import { handle, merge, replace, variant } from '../../../fixtures/stores.ts'
+import { photo } from '../../../sim/machines/image-hosts.ts'
+import { AdminClient, readFormFields } from '../../admin-client.ts'
+
+const path = '/admin/products/hat'
+const src = 'https://old.example/hat.jpg'
+const hat = replace('hat', {
+  description: `<p><img src="${src}"></p>`,
+  images: [{ src, alt: '' }],
+  variants: [{ ...variant('HAT'), image: src }],
+})
+
+/** Opens the form of a product whose image is not copied yet. */
+async function openForm() {
+  const { app, cluster } = await startShop()
+  const { catalog, remoteImages } = app.node
+  cluster.network.imageHosts.respond = photo
+  const clerk = await AdminClient.at(app)
+  const { version } = await catalog.change([hat], 'test')
+  const fields = readFormFields((await clerk.get(path)).text, 'product-edit')
+  const read = () => catalog.product(handle('hat'))
+  const copyImages = async (): Promise<void> => {
+    await remoteImages.copy('catalog')
+    await vi.waitFor(() => expect(read()?.images[0]?.src).not.toBe(src), { timeout: 20_000 })
+  }
+  return { catalog, clerk, version, fields, read, copyImages }
+}
+
+test.each([true, false])(
+  'an edit is saved once, and keeps the copies; version retained: %s',
+  async (isRetained) => {
+    const { catalog, clerk, fields, read, copyImages } = await openForm()
+    await copyImages()
+    if (!isRetained) vi.spyOn(catalog, 'productAt').mockReturnValue(null)
+    const edited = {
+      ...fields,
+      description: `<p>New<img src="${src}"></p>`,
+      'picture.0.alt': 'Front',
+      'price.0': '7',
+    }
+    expect((await clerk.post(path, edited)).status).toBe(303)
+    const saved = read()
+    expect(saved).toMatchObject({
+      description: expect.stringContaining('New<img src="/pictures/'),
+      images: [{ alt: 'Front' }],
+      variants: [{ price: { amount: 700 }, image: saved?.images[0]?.src }],
+    })
+    expect(JSON.stringify(saved)).not.toContain(src)
+    expect((await clerk.post(path, edited)).status).toBe(303)
+    expect(read()).toEqual(saved)
+  },
+)
+
+test('the product can be deleted', async () => {
+  const { clerk, version, read, copyImages } = await openForm()
+  await copyImages()
+  await clerk.post(`${path}/delete`, { key: 'k', version: String(version) })
+  expect(read()).toBeNull()
+})
+
+test.each(['before', 'after'])('an edit by someone else %s the copy is still a conflict', async (when) => {
+  const { catalog, clerk, fields, read, copyImages } = await openForm()
+  if (when === 'after') await copyImages()
+  await catalog.change([merge('hat', { title: 'Theirs' })], 'image copy')
+  if (when === 'before') await copyImages()
+  expect((await clerk.post(path, { ...fields, title: 'Mine' })).status).toBe(412)
+  expect(read()?.title).toBe('Theirs')
+})

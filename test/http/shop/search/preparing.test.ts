@@ -1,0 +1,144 @@
+/** The list index is built in the background, and list requests wait for it. */
+
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
+import { segmentRows } from '../../../../node/shop/catalog/search/index/segment.ts'
+import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
+import { product, put, variant } from '../../../fixtures/stores.ts'
+import { AdminClient } from '../../admin-client.ts'
+
+test('a list request during indexing waits instead of indexing the rest synchronously', async () => {
+  const { app } = await startShop()
+  const server = await app.app.listen('127.0.0.1', 0)
+  const { shop, clock } = app.host.parts
+  const count = stepRows + 100
+  // Block the second background step until all requests have arrived.
+  const prepare = shop.lists.prepare.bind(shop.lists)
+  const defer = clock.defer.bind(clock)
+  const held = Promise.withResolvers<() => void>()
+  shop.lists.prepare = () => {
+    const hasMore = prepare()
+    if (hasMore) vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
+    return hasMore
+  }
+  await app.node.catalog.preparingLists()
+  shop.transaction(({ products }) => {
+    for (let number = 0; number < count; number += 1)
+      products.put(product(`p${number}`, 1, { variants: [variant(`s${number}`, 1)] }))
+  })
+  const step = await held.promise
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
+  const listed = vi.spyOn(shop.lists, 'page')
+  const responses = Promise.all([
+    fetch(`http://127.0.0.1:${server.port}/api/products`).then((response) => response.json()),
+    fetchFrom(app, '/api/admin/products', { headers: asAdmin }).then(({ json }) => json),
+  ])
+  // The socket request checks twice: in the response cache and in its route.
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(3)
+  expect(listed).not.toHaveBeenCalled()
+  defer(step)
+  expect(await responses).toMatchObject([{ total: count }, { total: count }])
+})
+
+test('a search waits for the text index, and a plain list does not', async () => {
+  const { app } = await startShop()
+  const server = await app.app.listen('127.0.0.1', 0)
+  const { shop } = app.host.parts
+  const get = async (path: string): Promise<unknown> =>
+    await (await fetch(`http://127.0.0.1:${server.port}${path}`)).json()
+  const indexing = vi.spyOn(shop.textIndex, 'prepare').mockReturnValue(true)
+  const refresh = vi.spyOn(shop.textIndex, 'refresh').mockImplementation(() => undefined)
+  put(shop, product('lamp', 1))
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
+  const searches = Promise.all([get('/api/products?q=lamp'), get('/api/products?q=lamps')])
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(4)
+  expect(await get('/api/products')).toMatchObject({ total: 1 })
+  expect(refresh).not.toHaveBeenCalled()
+  indexing.mockRestore()
+  expect(await searches).toMatchObject([{ total: 1 }, { total: 1 }])
+})
+
+test('requests that have waited for the lists resume one per event loop tick', async () => {
+  const { app } = await startShop()
+  const { lists } = app.host.parts.shop
+  const loaded = Promise.withResolvers<void>()
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists').mockReturnValue(loaded.promise)
+  const limits = [1, 2, 3, 4, 5]
+  const responses = Promise.all(limits.map((limit) => fetchFrom(app, `/api/products?limit=${limit}`)))
+  await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(limits.length)
+  spy.mockRestore()
+  let tick = 0
+  const countTick = (): void => {
+    tick += 1
+    ticker = setImmediate(countTick)
+  }
+  let ticker = setImmediate(countTick)
+  onTestFinished(() => clearImmediate(ticker))
+  const ticks = new Set<number>()
+  const page = lists.page.bind(lists)
+  lists.page = (query) => {
+    ticks.add(tick)
+    return page(query)
+  }
+  loaded.resolve()
+  expect((await responses).map(({ status }) => status)).toEqual(limits.map(() => 200))
+  expect(ticks.size).toBe(limits.length)
+})
+
+test('a search that has waited 20 seconds for the text index gets 503', async () => {
+  const { app } = await startShop()
+  const spy = vi.spyOn(app.node.catalog, 'preparingLists').mockReturnValue(new Promise(() => undefined))
+  const timers = vi.spyOn(globalThis, 'setTimeout')
+  const search = fetchFrom(app, '/api/products?q=lamp')
+  const findTimer = () => timers.mock.calls.find(([, delayMs]) => delayMs === 20_000)
+  await expect.poll(findTimer, { timeout: 10_000 }).toBeDefined()
+  findTimer()![0]()
+  expect((await search).status).toBe(503)
+  spy.mockRestore()
+  timers.mockRestore()
+})
+
+test('during a long build, shoppers get partial results that say so and are not cached, and staff find orders', async () => {
+  const { app } = await startShop()
+  const { shop, clock } = app.host.parts
+  const get = (path: string) => fetchFrom(app, path, { headers: asAdmin })
+  const clerk = await AdminClient.at(app)
+  const count = segmentRows + 50
+  // Hold the build once it has indexed the first segment. Each row takes one version.
+  const prepare = shop.textIndex.prepare.bind(shop.textIndex)
+  const defer = clock.defer.bind(clock)
+  const held = Promise.withResolvers<() => void>()
+  const { version } = shop.textIndex
+  const indexing = vi.spyOn(shop.textIndex, 'prepare').mockImplementation(() => {
+    const hasMore = prepare()
+    if (shop.textIndex.version < version + segmentRows + 10) return hasMore
+    vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
+    return hasMore
+  })
+  const pins = Array.from({ length: count }, (_, number) => {
+    const [title, description] = number < segmentRows - 1 ? ['Pin', ''] : ['Needle pin', 'x '.repeat(5_000)]
+    return product(`p${number}`, 1, {
+      title,
+      description,
+      vendor: 'Acme',
+      variants: [variant(`s${number}`, 1)],
+    })
+  })
+  put(shop, ...pins)
+  const step = await held.promise
+  indexing.mockRestore()
+  const path = '/api/products?q=pin&nearest=true&facets=true'
+  const withTotal = (total: number) => ({ total, facets: { vendor: [{ count: total }] } })
+  expect((await get(path)).json).toMatchObject({
+    ...withTotal(segmentRows - 1),
+    nearest: { fits: 'partial' },
+  })
+  expect((await get('/?q=needle')).text).toContain('some products may be missing')
+  expect((await get('/suggestions?q=needle')).headers.get('cache-control')).toBe('no-store')
+  expect((await get('/api/admin/orders?q=ada')).status).toBe(200)
+  expect((await clerk.get('/admin/search?q=ada')).text).toContain('The search index is being built')
+  const exact = get('/api/products?q=pin')
+  defer(step)
+  expect((await exact).json).toMatchObject({ total: count })
+  expect((await get(path)).json).toMatchObject({ ...withTotal(count), nearest: null })
+})

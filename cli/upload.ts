@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ImportResponse, ImportJob } from '../http/core/routes/response-schemas.ts'
+import type { ImportResponse, ImportJob } from '../http/shop/imports/schemas.ts'
 import { formatCount } from '../node/util/format-count.ts'
 import {
   tryFetch,

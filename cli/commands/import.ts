@@ -1,5 +1,5 @@
 import { extname } from 'node:path'
-import type { ImportResponse, ImportWarning } from '../../http/core/routes/response-schemas.ts'
+import type { ImportResponse, ImportWarning } from '../../http/shop/imports/schemas.ts'
 import type { CopyStatus } from '../../node/shop/remote-images/status.ts'
 import { formatCount } from '../../node/util/format-count.ts'
 import { ClusterClient, clusterFlags } from '../client.ts'

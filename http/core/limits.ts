@@ -4,42 +4,6 @@ export const jsonSizeBytesMax = 64 * 1024
 export const productSizeBytesMax = 2 * 1024 * 1024
 /** The size limit of a submitted product form. Percent-encoding can triple a product's size. */
 export const productFormSizeBytesMax = 3 * productSizeBytesMax
-/** The size limit of a file imported through the API. It fits a million products as CSV. */
-export const importSizeBytesMax = 1024 * 1024 * 1024
-/** The size limit of a file imported through the admin form. The file is held in memory. */
-export const importFormSizeBytesMax = 64 * 1024 * 1024
-/** The size limit of one uploaded image. The largest phone photos take about 20 MB. */
-export const imageUploadSizeBytesMax = 20 * 1024 * 1024
-/** The size limit of a form with several images, which browsers send only without JavaScript. It is held in memory. */
-export const imageFormSizeBytesMax = 64 * 1024 * 1024
-/** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
-export const imagePixelsMax = 50_000_000
-/** The limit of concurrent image uploads. Each is held in memory. */
-export const uploadsMax = 8
-/** The limit of products per import. Their handles are held in memory, at about 100 bytes each. */
-export const importProductsMax = 1_000_000
-/** The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster. */
-export const concurrentImportsMax = 2
-/** How many import jobs a node retains, with their results. */
-export const retainedImportJobsMax = 20
-/** How many uploaded files a node retains on disk after their import preview (dry run). */
-export const previewFilesMax = 4
-/** How long a node retains an uploaded file after its import preview (dry run). */
-export const previewFileRetentionMs = 30 * 60_000
-/**
- * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms. Smaller batches
- * slow the import down: at half the size, each product takes 20% longer.
- */
-export const importBatchProductsMax = 100
-/** The size limit of one batch of imported products, which is committed as one log entry. */
-export const importBatchSizeBytesMax = 128 * 1024
-/**
- * How many batches of an import are in flight: one commits while another is applied. More would delay shoppers' requests
- * without speeding up the import.
- */
-export const importBatchesInFlightMax = 2
-/** The most products for which a dry run reports a field-by-field diff. */
-export const importDiffMax = 1_000
 /** The nesting limit of request JSON. No valid body is deeper. */
 export const jsonDepthMax = 16
 /** The largest page size of a list. */
@@ -48,41 +12,13 @@ export const listLimitMax = 200
 export const listLimitDefault = 24
 /** The length limit of an idempotency key, in characters. */
 export const idempotencyKeyLengthMax = 200
-/** How many orders an export reads at a time. */
-export const orderExportPageMax = listLimitMax
-/** The most events per page of the event feed. A page has fewer if its events are large. */
-export const eventsPageMax = 1_000
-/** The default page size of the event feed. */
-export const eventsPageDefault = 100
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 export const cursorLengthMax = 2_000
 /** The length limit of a search query, in characters. */
 export const queryTextLengthMax = 200
-/** The most rejected lines that an import reports individually. */
-export const rejectedLinesMax = 10_000
-/** The most ignored columns that an import reports by name. */
-export const ignoredColumnsMax = 500
-/** The most different warnings of an import. */
-export const importWarningsMax = 100
-/** The most products that one warning of an import names. */
-export const importWarningProductsMax = 1_000
-/** The size limit of the products that all warnings of an import name. */
-export const importWarningsSizeBytesMax = 256 * 1024
-/** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
-export const importDetailsSizeBytesMax = 2 * 1024 * 1024
 
 /** How long a session token is valid. A guest's session also ends when the guest expires (--guest-cart-days). */
 export const sessionLifetimeMs = 30 * 86_400_000
-/**
- * How long a payment link is valid. After a rotation of the cluster secret, the old signing key must be retained this long,
- * or existing links stop working (docs/operating.md).
- */
-export const paymentLinkLifetimeMs = sessionLifetimeMs
-/** How long the link in an email opens its order: 90 days, which covers delivery and returns. */
-export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
-
-/** How long a password reset link is valid. It is short, because someone else may read the mailbox later. */
-export const passwordLinkLifetimeMs = 3_600_000
 
 /** The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients. */
 export const heartbeatMs = 15_000
@@ -120,11 +56,6 @@ export const adminGuessWindowMs = 60_000
 export const keysMax = 500
 /** How long after an API key's creation a retry of that request still returns the key's secret. */
 export const keyShownAgainMs = 86_400_000
-
-/** How long an import retries a failed batch of products. This outlasts a Raft election of a second or two. */
-export const importRetryMs = 10_000
-/** The delay between retries of an import batch. */
-export const importRetryPauseMs = 250
 
 /** The timeouts and minimum transfer rates for slow clients. */
 export const defaultTimeouts = {

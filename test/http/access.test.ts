@@ -3,8 +3,8 @@
 import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { describe, expect, test, vi } from 'vitest'
-import { importSizeBytesMax } from '../../http/core/limits.ts'
 import { problemKinds } from '../../http/core/routes/problems.ts'
+import { importSizeBytesMax } from '../../http/shop/imports/limits.ts'
 import { errorCodes, SoukError } from '../../node/util/errors.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop } from '../fixtures/shop.ts'
 

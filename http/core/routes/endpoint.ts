@@ -177,14 +177,3 @@ export function shopperOrAdministrator(permission: Permission) {
     return { user: null }
   })
 }
-
-/** The problems of a conditional write to a product or its stock. */
-export const catalogWriteProblems = [
-  'not-found',
-  'precondition-failed',
-  'conflict',
-  'no-primary',
-  'outcome-unknown',
-  'overloaded',
-  'disk-full',
-] as const

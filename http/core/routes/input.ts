@@ -6,15 +6,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError } from '../../../node/util/errors.ts'
 import { fieldErrorsMax, type FieldError } from '../../../node/util/field-errors.ts'
-import {
-  isCleanText,
-  parseCommandId,
-  parseHandle,
-  parseOrderId,
-  type CommandId,
-  type Handle,
-  type OrderId,
-} from '../../../node/util/ids.ts'
+import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
 import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from '../limits.ts'
 
 /** Returns an `invalid-request` error. `errors` lists the invalid fields. */
@@ -307,16 +299,6 @@ export function pathId<T>(context: Context, name: string, parse: (raw: unknown) 
   } catch (error) {
     throw new SoukError('not-found', `there is no such ${what}`, {}, { cause: error })
   }
-}
-
-/** Returns the product handle in the path. @throws `not-found` if it is malformed. */
-export function pathHandle(context: Context): Handle {
-  return pathId(context, 'handle', parseHandle, 'product')
-}
-
-/** Returns the order id in the path. @throws `not-found` if it is malformed. */
-export function pathOrder(context: Context): OrderId {
-  return pathId(context, 'id', parseOrderId, 'order')
 }
 
 /**

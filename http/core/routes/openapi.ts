@@ -2,12 +2,15 @@
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
+import { cartResponse } from '../../shop/carts/schemas.ts'
+import { variantFields } from '../../shop/catalog/response-schemas.ts'
+import { orderResponse } from '../../shop/orders/schemas.ts'
 import { refusalFields } from '../../shop/quotes/schemas.ts'
 import { sessionCookie } from '../auth/auth.ts'
 import type { AppContext } from '../context.ts'
 import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
+import { moneyResponse } from './money.ts'
 import { problemKinds } from './problems.ts'
-import { moneyResponse, cartResponse, orderResponse, variantFields } from './response-schemas.ts'
 
 const problemResponse = z
   .looseObject({

@@ -3,6 +3,9 @@ import type { NodeApi } from '../../../node/api.ts'
 import { isWorthCompressing, markCompressible } from '../server/compression.ts'
 import type { Problem } from './problems.ts'
 
+/** Headers that let clients cache a catalog response but require revalidation. */
+export const revalidate = { 'Cache-Control': 'no-cache' }
+
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
 /** Response headers by name. */
 export type HeaderList = Record<string, string>

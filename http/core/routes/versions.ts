@@ -2,7 +2,6 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
@@ -28,7 +27,7 @@ export const revisionField = z
   .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
 
 /** A revision that no resource has. */
-const unmatchedRevision = Number.MAX_SAFE_INTEGER
+export const unmatchedRevision = Number.MAX_SAFE_INTEGER
 
 /** Returns the ETag header for a revision. */
 export function toEtagHeader(revision: number | string): { ETag: string } {
@@ -72,21 +71,6 @@ export async function replaceSetting<Value>(
   const { node, responses } = request.shop
   const revision = await writeIfMatch(request, setting, (seen) => node.settings.write(setting, value, seen))
   return responses.json({ ...request.body, revision }, 200, toEtagHeader(revision))
-}
-
-/**
- * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
- * or recovery. An ETag from before a restore therefore never matches a different change after it.
- */
-export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
-  return String(node.timelineOffset() + history.length)
-}
-
-/** Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has. */
-export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
-  if (shown === null || shown === undefined) return undefined
-  const revision = shown - node.timelineOffset()
-  return revision < 0 ? unmatchedRevision : revision
 }
 
 /** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */

@@ -1,11 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { parseHandle } from '../../../node/util/ids.ts'
-import { formatProductEtag, serializeProductList, revalidate } from '../../shop/catalog/api/store.ts'
+import { productsQuery } from '../../shop/catalog/schemas.ts'
+import {
+  formatProductEtag,
+  serializeProductList,
+  getSoldOutTest,
+  serializeProduct,
+} from '../../shop/catalog/serializers.ts'
 import type { AppContext } from '../context.ts'
 import { checkQuery } from '../routes/input.ts'
-import { productsQuery } from '../routes/request-schemas.ts'
-import { getSoldOutTest, serializeProduct } from '../routes/serializers.ts'
+import { revalidate } from '../routes/responses.ts'
 import { negotiateEncoding, isWorthCompressing, compressFast, type Encoding } from './compression.ts'
 import type { Route } from './metrics.ts'
 import { logResponse } from './requests.ts'

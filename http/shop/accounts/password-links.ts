@@ -3,7 +3,9 @@ import type { ShopEvent } from '../../../node/api.ts'
 import { userIdSchema } from '../../../node/util/id-schemas.ts'
 import type { LogIndex, UserId } from '../../../node/util/ids.ts'
 import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
-import { passwordLinkLifetimeMs } from '../../core/limits.ts'
+
+/** How long a password reset link is valid. It is short, because someone else may read the mailbox later. */
+const passwordLinkLifetimeMs = 3_600_000
 
 /**
  * The claims of a password reset token. `since` is the log index at which the account's sessions were last revoked. Setting

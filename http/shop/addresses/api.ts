@@ -4,9 +4,8 @@ import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
 import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
-import { addressBody } from '../../core/routes/request-schemas.ts'
-import { addressResponse } from '../../core/routes/response-schemas.ts'
 import { invalidAddress, readAddress } from './api-input.ts'
+import { addressBody, addressResponse } from './schemas.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 

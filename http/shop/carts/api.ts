@@ -1,16 +1,15 @@
-import { createHash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { quantityMax, type CartChange, type CartChangeResult } from '../../../node/shop/carts/cart.ts'
-import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { parseSku, type Sku, type UserId, type VariantId } from '../../../node/util/ids.ts'
+import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
+import { parseSku, type UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { shopper, type JsonResult } from '../../core/routes/endpoint.ts'
-import { idempotencyKey, invalidField } from '../../core/routes/input.ts'
-import { keyHeader, skuField, variantField } from '../../core/routes/request-schemas.ts'
-import { cartResponse } from '../../core/routes/response-schemas.ts'
-import { serializeCart, serializePriceChanges } from '../../core/routes/serializers.ts'
+import { idempotencyKey } from '../../core/routes/input.ts'
+import { keyHeader } from '../../core/routes/request-schemas.ts'
+import { skuField, variantField } from '../catalog/schemas.ts'
+import { changeCart, toSelector, quantityChange } from './actions.ts'
+import { cartResponse } from './schemas.ts'
+import { serializeCart } from './serializers.ts'
 
 const addItemBody = z
   .strictObject({
@@ -22,60 +21,9 @@ const addItemBody = z
 
 const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
 
-/** Names a variant by its id or its SKU. */
-export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
-
-/** Returns the selector for a request's fields. `variant` takes precedence. @throws `invalid-request` if it has neither */
-export function toSelector({
-  variant,
-  sku,
-}: {
-  variant?: VariantId | undefined
-  sku?: Sku | undefined
-}): VariantSelector {
-  if (variant !== undefined) return { variant }
-  if (sku !== undefined) return { sku }
-  throw invalidField('variant', 'missing; send `variant` or `sku`')
-}
-
 /** Returns the item in the path, which is a variant's id or its SKU. */
 function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
-}
-
-/** Returns the change that sets an item's quantity. Zero removes the item. */
-export function quantityChange(
-  selector: { variant: VariantId } | { item: string },
-  quantity: number,
-): CartChange {
-  return quantity === 0 ? { kind: 'remove', ...selector } : { kind: 'set', ...selector, quantity }
-}
-
-/** Derives a stable idempotency key for one of several changes that share a form's key. */
-export function deriveIdempotencyKey(key: string, part: string): string {
-  return createHash('sha256').update(`${key} ${part}`).digest('hex')
-}
-
-/**
- * Applies a change to the user's cart. `key` is the idempotency key.
- * @throws `not-for-sale`, with the old and new price in `changes`
- */
-export async function changeCart(
-  shop: AppContext,
-  user: UserId,
-  change: CartChange,
-  key: string | undefined,
-): Promise<CartChangeResult> {
-  try {
-    return await shop.node.carts.change(user, change, key)
-  } catch (error) {
-    if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
-    const changes = serializePriceChanges(
-      shop,
-      orderRecordSchema.shape.changes.safeParse(error.data['changes']).data,
-    )
-    throw new SoukError(error.code, error.message, { ...error.data, changes }, { cause: error })
-  }
 }
 
 type CartRequest = { readonly shop: AppContext; readonly context: Context; readonly user: UserId }

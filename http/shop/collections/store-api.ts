@@ -1,10 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
-import { productsQuery } from '../../core/routes/request-schemas.ts'
-import { productList, revalidate, serializeProductList, toProductQuery } from '../catalog/api/store.ts'
+import { revalidate } from '../../core/routes/responses.ts'
+import { productListResponse } from '../catalog/response-schemas.ts'
+import { productsQuery } from '../catalog/schemas.ts'
+import { serializeProductList } from '../catalog/serializers.ts'
+import { toScopedQuery } from './actions.ts'
 import { bodySchemas, collectionSchema, type Collection } from './collection.ts'
-import { toCollectionQuery } from './collections.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })
@@ -16,17 +17,6 @@ export const homeResponse = bodySchemas.home.required().openapi('HomePage')
 
 function serializeCollection({ handle, title, description, image, sort, inMenu }: Collection): object {
   return { handle, title, description, image, sort, inMenu }
-}
-
-/** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
-export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
-  const wanted = toProductQuery(query, 'active')
-  const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
-  return {
-    ...toCollectionQuery(collection, query.limit),
-    ...wanted,
-    ...(hasOrder ? {} : { sort: collection.sort }),
-  }
 }
 
 /** The public endpoints for collections and the home page. */
@@ -52,7 +42,7 @@ export const collectionRoutes = [
     summary:
       'List, search and filter the active products of a collection. The default order is the collection’s',
     query: productsQuery,
-    responses: { 200: productList },
+    responses: { 200: productListResponse },
     problems: ['not-found'],
     handler: ({ shop, context, query }) => {
       const wanted = toScopedQuery(shop.collections.requirePublished(context.req.param('handle')), query)

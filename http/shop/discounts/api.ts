@@ -11,6 +11,8 @@ import {
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { requireSameAsPath } from '../../core/routes/input.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -18,14 +20,15 @@ import {
   serializeOptionalMoney,
   toAmount,
   toOptionalAmount,
-} from '../../core/routes/amounts.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { requireSameAsPath } from '../../core/routes/input.ts'
-import { pageQuery, priceBody } from '../../core/routes/request-schemas.ts'
-import { createListSchema, moneyResponse, timeField } from '../../core/routes/response-schemas.ts'
+  priceBody,
+  moneyResponse,
+  serializeMoney,
+} from '../../core/routes/money.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema, timeField } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
-import { serializeMoney } from '../../core/routes/serializers.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { requireDiscount, pathCode } from './actions.ts'
 
 const codeField = z
   .string()
@@ -126,18 +129,6 @@ function toFields({ node }: AppContext, code: string, body: z.output<typeof disc
     usesMax,
     isOncePerCustomer: body.oncePerCustomer,
   }
-}
-
-/** Returns the discount code in the path. */
-export function pathCode(context: Context): string {
-  return normalizeCode((context.req.param('code') ?? '').slice(0, 4 * discountCodeLengthMax))
-}
-
-/** Returns the discount that the path names. @throws `not-found` */
-export async function requireDiscount({ node }: AppContext, context: Context): Promise<Discount> {
-  const discount = await node.discounts.get(pathCode(context))
-  if (discount === null) throw new SoukError('not-found', 'there is no such discount code')
-  return discount
 }
 
 /** Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code. */

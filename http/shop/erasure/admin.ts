@@ -8,7 +8,7 @@ import { notice } from '../../core/ui/admin-components.ts'
 import { descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
-import { erasePerson, erasureBody } from './api.ts'
+import { erasePerson, erasureBody } from './actions.ts'
 
 const path = '/admin/erasures'
 

@@ -1,15 +1,9 @@
 /** Erasure of personal data by email. The email is sent in the body because proxies log URLs. */
 
 import { z } from '@hono/zod-openapi'
-import { openOrdersListedMax, type ErasureReport } from '../../../node/shop/erasure/erasure.ts'
-import type { Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
+import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-
-/** The body of an erasure request. The email's format is not validated, because orders accept any text as email. */
-export const erasureBody = z
-  .strictObject({ email: z.string().trim().min(3).max(254) })
-  .openapi('ErasureRequest')
+import { erasureBody, erasePerson } from './actions.ts'
 
 const erasureReportSchema = z
   .object({
@@ -30,14 +24,6 @@ const erasureReportSchema = z
       .describe('The last day on which one of them keeps the name and address. Null if none does'),
   })
   .openapi('Erasure')
-
-/** Erases a person's data, and logs who did it but not the email. Throws what `ErasureService.erase` throws. */
-export async function erasePerson(shop: AppContext, staff: Staff, email: string): Promise<ErasureReport> {
-  const report = await shop.node.erasures.erase(email)
-  const { account, closedOrders, openOrders } = report
-  shop.logger.info({ by: staff.name, account, closedOrders, openOrders }, 'erased a person')
-  return report
-}
 
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes = [

@@ -3,7 +3,6 @@ import type { ShopEvent } from '../../../node/api.ts'
 import type { FeedPage, FeedQuery } from '../../../node/shop/events/event.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { eventsPageDefault, eventsPageMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import type { EventStream } from '../../core/routes/event-streams.ts'
 import { check } from '../../core/routes/input.ts'
@@ -16,6 +15,11 @@ import {
   feedCursorSchema,
   eventTypeFilter,
 } from './event-serializer.ts'
+
+/** The most events per page of the event feed. A page has fewer if its events are large. */
+const eventsPageMax = 1_000
+/** The default page size of the event feed. */
+const eventsPageDefault = 100
 
 const feedQuery = z.object({
   after: feedCursorSchema

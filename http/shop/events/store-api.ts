@@ -2,8 +2,9 @@ import { cartEvent } from '../../../node/shop/carts/cart.ts'
 import { orderEvent } from '../../../node/shop/orders/order.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
-import { serializeCart, serializeOrderForShopper } from '../../core/routes/serializers.ts'
 import { streamEndpoint, eventStreamResponse } from '../../core/routes/streams.ts'
+import { serializeCart } from '../carts/serializers.ts'
+import { serializeOrderForShopper } from '../orders/serializers.ts'
 
 /** The endpoint that streams a shopper's cart and order events. */
 export const eventRoutes = [

@@ -1,8 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import { imageUploadSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { readBytes, requireBody, requireType } from '../../core/routes/input.ts'
-import { imageTypes } from './types.ts'
+import { imageUploadSizeBytesMax, imageTypes } from './types.ts'
 
 const uploadedImageSchema = z
   .object({

@@ -2,7 +2,9 @@ import type { OutputInfo } from 'sharp'
 import { imageWidths, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { Semaphore } from '../../../node/util/semaphore.ts'
-import { imagePixelsMax } from '../../core/limits.ts'
+
+/** The pixel limit of an image: enough for 8,064 × 6,048. Decoding takes up to four bytes of memory per pixel. */
+const imagePixelsMax = 50_000_000
 
 const sideMax = Math.max(...imageWidths)
 /** WebP quality. Nearly indistinguishable from the original, at about a fifth of the size of a typical JPEG. */

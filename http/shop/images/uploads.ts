@@ -1,8 +1,11 @@
 import type { NodeApi } from '../../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { imageUploadSizeBytesMax, uploadsMax } from '../../core/limits.ts'
 import { resizeImage } from './resize.ts'
+import { imageUploadSizeBytesMax } from './types.ts'
+
+/** The limit of concurrent image uploads. Each is held in memory. */
+const uploadsMax = 8
 
 /** A stored image. `src` is its URL. `acks` counts the replicas that stored it, and `wanted` is the target count. */
 export type UploadedImage = {

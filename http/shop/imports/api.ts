@@ -1,13 +1,14 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { importSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../core/routes/input.ts'
-import { changeHeaders, exportQuery, importQuery } from '../../core/routes/request-schemas.ts'
-import { importResponse, importJobResponse, createListSchema } from '../../core/routes/response-schemas.ts'
+import { changeHeaders, exportQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { eventStreamResponse, streamEndpoint } from '../../core/routes/streams.ts'
 import { exportCatalog } from './catalog-export.ts'
 import { receiveImport } from './import.ts'
+import { importSizeBytesMax } from './limits.ts'
+import { importQuery, importResponse, importJobResponse } from './schemas.ts'
 
 const importTypes = ['text/csv', 'application/jsonl'] as const
 

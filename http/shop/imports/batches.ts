@@ -8,19 +8,33 @@ import type { ImportedProduct } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { parseCommandId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import {
-  importBatchProductsMax,
-  importBatchesInFlightMax,
-  importBatchSizeBytesMax,
-  importDetailsSizeBytesMax,
-  importDiffMax,
-  importRetryMs,
-  importRetryPauseMs,
-  rejectedLinesMax,
-} from '../../core/limits.ts'
-import type { ImportResponse } from '../../core/routes/response-schemas.ts'
+import type { ImportResponse } from './schemas.ts'
 import { previewBatch, type BatchResult as Result } from './stock.ts'
 import { Warnings } from './warnings.ts'
+
+/**
+ * The most imported products per log entry. Applying a batch of this size blocks each node for about 10 ms. Smaller batches
+ * slow the import down: at half the size, each product takes 20% longer.
+ */
+export const importBatchProductsMax = 100
+/** The size limit of one batch of imported products, which is committed as one log entry. */
+const importBatchSizeBytesMax = 128 * 1024
+/**
+ * How many batches of an import are in flight: one commits while another is applied. More would delay shoppers' requests
+ * without speeding up the import.
+ */
+export const importBatchesInFlightMax = 2
+/** The most products for which a dry run reports a field-by-field diff. */
+const importDiffMax = 1_000
+/** The most rejected lines that an import reports individually. */
+const rejectedLinesMax = 10_000
+/** The size limit of the rejected lines and the diff in an import's report. The report must fit one RPC frame. */
+const importDetailsSizeBytesMax = 2 * 1024 * 1024
+
+/** How long an import retries a failed batch of products. This outlasts a Raft election of a second or two. */
+const importRetryMs = 10_000
+/** The delay between retries of an import batch. */
+const importRetryPauseMs = 250
 
 /** An input line that was skipped, and why. */
 type RejectedLine = { readonly line: number; readonly reason: string }

@@ -2,10 +2,10 @@
 
 import { createHash, randomUUID } from 'node:crypto'
 import type { AppContext } from '../../core/context.ts'
-import type { ImportResponse, ImportJob } from '../../core/routes/response-schemas.ts'
 import { ImportTally, sendAll } from './batches.ts'
 import type { ImportTask } from './jobs.ts'
 import { spoolChanges } from './read.ts'
+import type { ImportResponse, ImportJob } from './schemas.ts'
 import { Spool } from './spool.ts'
 
 type ImportOptions = Pick<ImportJob, 'type' | 'dryRun' | 'by'> & {

@@ -2,10 +2,14 @@ import { randomUUID } from 'node:crypto'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
-import { retainedImportJobsMax, concurrentImportsMax } from '../../core/limits.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
-import type { ImportResponse, ImportJob } from '../../core/routes/response-schemas.ts'
 import { PreviewFiles } from './preview-files.ts'
+import type { ImportResponse, ImportJob } from './schemas.ts'
+
+/** The most concurrent imports per node. All imports write to the same Raft log, so more would not be faster. */
+const concurrentImportsMax = 2
+/** How many import jobs a node retains, with their results. */
+const retainedImportJobsMax = 20
 
 /** The progress counters of an import. `products` is 0 until the whole file has been read. */
 type Progress = Pick<

@@ -1,4 +1,7 @@
-import { previewFileRetentionMs, previewFilesMax } from '../../core/limits.ts'
+/** How many uploaded files a node retains on disk after their import preview (dry run). */
+export const previewFilesMax = 4
+/** How long a node retains an uploaded file after its import preview (dry run). */
+const previewFileRetentionMs = 30 * 60_000
 
 type Droppable = { readonly drop: () => Promise<void> }
 

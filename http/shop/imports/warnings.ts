@@ -1,5 +1,11 @@
-import { importWarningProductsMax, importWarningsMax, importWarningsSizeBytesMax } from '../../core/limits.ts'
-import type { ImportWarning } from '../../core/routes/response-schemas.ts'
+import type { ImportWarning } from './schemas.ts'
+
+/** The most different warnings of an import. */
+const importWarningsMax = 100
+/** The most products that one warning of an import names. */
+const importWarningProductsMax = 1_000
+/** The size limit of the products that all warnings of an import name. */
+const importWarningsSizeBytesMax = 256 * 1024
 
 /** Reports that something in a file arrived with less, or was read on an assumption. Equal messages are counted together. */
 export type Warn = (code: ImportWarning['code'], message: string) => void

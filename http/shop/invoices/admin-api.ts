@@ -1,13 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { pathOrder } from '../../core/routes/input.ts'
+import { pathOrder } from '../orders/schemas.ts'
+import { requireInvoice } from './actions.ts'
 import { exportInvoices } from './export.ts'
 import {
   invoiceExportQuery,
   invoiceListResponse,
   invoiceResponse,
   invoicesQuery,
-  requireInvoice,
   serializeInvoiceForStaff,
   toInvoiceQuery,
 } from './schemas.ts'

@@ -3,7 +3,7 @@ import type { Context } from 'hono'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../core/context.ts'
-import { orderExportPageMax } from '../../core/limits.ts'
+import { listLimitMax } from '../../core/limits.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
@@ -62,7 +62,7 @@ export async function exportInvoices(
   { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,
 ): Promise<Response> {
   const { invoices, catalog } = shop.node
-  const filter = toInvoiceQuery({ ...query, limit: orderExportPageMax }, shop.i18n.timeZone)
+  const filter = toInvoiceQuery({ ...query, limit: listLimitMax }, shop.i18n.timeZone)
   const first = await invoices.list(filter)
   const toText = (invoice: Invoice): string =>
     format === 'csv'

@@ -10,21 +10,16 @@ import {
 import { getRetainedUntil } from '../../../node/shop/invoices/retention.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
-import { SoukError } from '../../../node/util/errors.ts'
 import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import { addressSchema } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
-import { orderFilterQuery, pageQuery } from '../../core/routes/request-schemas.ts'
-import {
-  createListSchema,
-  moneyResponse,
-  timeField,
-  totalsFields,
-} from '../../core/routes/response-schemas.ts'
-import { serializeMoney } from '../../core/routes/serializers.ts'
+import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema, timeField } from '../../core/routes/response-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
-import { reportQuery } from '../orders/report-queries.ts'
+import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
+import { totalsFields } from '../quotes/schemas.ts'
 
 const numberPattern = new RegExp(`^[A-Z0-9-]{1,${invoiceNumberLengthMax}}$`)
 const numberField = z.string().regex(numberPattern, 'the number of an invoice or credit note')
@@ -55,18 +50,6 @@ export function toInvoiceQuery(
 /** Returns whether a text has the form of a document's number. */
 export function isInvoiceNumber(text: string): boolean {
   return numberPattern.test(text)
-}
-
-/** Returns the error for a document that does not exist, or that the caller may not see. */
-export function noSuchInvoice(): SoukError {
-  return new SoukError('not-found', 'there is no such invoice or credit note')
-}
-
-/** Returns the document with this number. @throws `not-found`, `no-primary` */
-export async function requireInvoice({ node }: AppContext, number = ''): Promise<Invoice> {
-  const invoice = isInvoiceNumber(number) ? await node.invoices.get(number) : null
-  if (invoice === null) throw noSuchInvoice()
-  return invoice
 }
 
 /** The response schema of an invoice or credit note. */

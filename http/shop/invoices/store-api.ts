@@ -1,32 +1,10 @@
-import { omitRetainedBuyer, type Invoice } from '../../../node/shop/invoices/invoice.ts'
+import { omitRetainedBuyer } from '../../../node/shop/invoices/invoice.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { OrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
-import { pathOrder } from '../../core/routes/input.ts'
-import { requireOrder } from '../orders/api/store.ts'
-import {
-  invoiceListResponse,
-  invoicePageQuery,
-  invoiceResponse,
-  noSuchInvoice,
-  requireInvoice,
-  serializeInvoice,
-} from './schemas.ts'
-
-/**
- * Returns a document as the shopper of `order` sees it. The caller checks that the order is the shopper's.
- * @throws `not-found`, also for a document of another order, because numbers can be guessed
- */
-export async function requireOwnInvoice(
-  shop: AppContext,
-  order: OrderId,
-  number: string | undefined,
-): Promise<Invoice> {
-  const invoice = await requireInvoice(shop, number)
-  if (invoice.order !== order) throw noSuchInvoice()
-  return omitRetainedBuyer(invoice)
-}
+import { requireOrder } from '../orders/actions.ts'
+import { pathOrder } from '../orders/schemas.ts'
+import { requireOwnInvoice } from './actions.ts'
+import { invoiceListResponse, invoicePageQuery, invoiceResponse, serializeInvoice } from './schemas.ts'
 
 /** The endpoints with which a shopper reads the invoice and the credit notes of an order. */
 export const invoiceRoutes = [

@@ -5,12 +5,12 @@ import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.t
 import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { pathOrder } from '../../core/routes/input.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer } from '../orders/storefront/access.ts'
+import { requireOwnInvoice } from './actions.ts'
 import { formatInvoiceTitle, invoiceAssets, invoiceHtml } from './document.ts'
-import { requireOwnInvoice } from './store-api.ts'
 
 /** Returns an order's documents, or null if no voter responds, so that the order is still shown. */
 export async function loadInvoiceHeads(

@@ -1,31 +1,21 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
-import type { ShopEvent } from '../../../node/api.ts'
-import {
-  audiences,
-  defaultMailLimits,
-  mailLimitMax,
-  mailSetting,
-  type Audience,
-  type Mail,
-} from '../../../node/shop/mail/mail.ts'
+import { defaultMailLimits, mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
 import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { pathId } from '../../core/routes/input.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
 import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
-import { redactOrderLinks } from '../orders/order-links.ts'
+import {
+  audienceField,
+  type Preview,
+  eventIdField,
+  requireMail,
+  inlineAttachments,
+  pathMail,
+} from './actions.ts'
 
 const timestamp = z.iso.datetime()
-const audienceField = z.enum(audiences)
 const limitField = z.int().min(1).max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
-
-/** An event id in a path or a query. */
-export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an event')
 
 const settingsBody = z
   .strictObject({
@@ -84,8 +74,6 @@ const summaryResponse = z
   })
   .openapi('MailSummary')
 
-type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
-
 function serializeSummary({ event, audience, mail }: Preview): z.input<typeof summaryResponse> {
   const { number, type, at } = event
   return { event: String(number), audience, type, at, to: mail.to, subject: mail.subject }
@@ -93,41 +81,6 @@ function serializeSummary({ event, audience, mail }: Preview): z.input<typeof su
 
 function serializeDelivery(delivery: MailDelivery): z.input<typeof deliveryResponse> {
   return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
-}
-
-/** Returns the event and the audience in the request path. @throws `not-found` if either is malformed */
-export function pathMail(context: Context): [event: number, audience: Audience] {
-  return [
-    pathId(context, 'event', (raw) => Number(eventIdField.parse(raw)), 'email'),
-    pathId(context, 'audience', (raw) => audienceField.parse(raw), 'email'),
-  ]
-}
-
-/** Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to it. */
-export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): boolean {
-  return !type.startsWith('account.') || hasPermission(staff, 'system')
-}
-
-/** Renders the e-mail that the request path names. @throws `not-found`, `forbidden` or `no-primary` */
-export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
-  const preview = await shop.node.mail.previews.get(...pathMail(context))
-  if (!mayReadMail(staff, preview.event))
-    throw new SoukError('forbidden', 'only the role operator may read an email about an account')
-  // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
-  if (hasPermission(staff, 'orders:write')) return preview
-  const { mail } = preview
-  return {
-    ...preview,
-    mail: { ...mail, text: redactOrderLinks(mail.text), html: redactOrderLinks(mail.html) },
-  }
-}
-
-/** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */
-export function inlineAttachments({ html, attachments }: Mail): string {
-  return attachments.reduce((text, { cid, contentType, content }) => {
-    const url = `data:${contentType};base64,${Buffer.from(content).toString('base64')}`
-    return text.replaceAll(`"cid:${cid}"`, `"${url}"`)
-  }, html)
 }
 
 const writeProblems = ['no-primary', 'outcome-unknown'] as const

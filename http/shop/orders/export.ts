@@ -7,13 +7,14 @@ import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { orderExportPageMax } from '../../core/limits.ts'
-import { serializeOrder, staleHeaders } from '../../core/routes/serializers.ts'
+import { listLimitMax } from '../../core/limits.ts'
+import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
 import { toOrderQuery } from './order-query.ts'
-import type { orderExportQuery } from './report-queries.ts'
+import type { orderExportQuery } from './schemas.ts'
+import { serializeOrder } from './serializers.ts'
 
 /** One CSV row of the order export. `line` is undefined for an order without lines. */
 type Row = {
@@ -134,7 +135,7 @@ export async function exportOrders(
   context: Context,
   { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
 ): Promise<Response> {
-  const filter = toOrderQuery(shop, { ...query, limit: orderExportPageMax })
+  const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()
   const toText = (order: OrderRecord): string =>

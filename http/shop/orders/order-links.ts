@@ -2,7 +2,15 @@ import { z } from 'zod'
 import { isClosed, type OrderRecord } from '../../../node/shop/orders/order.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
 import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
-import { orderLinkLifetimeMs, paymentLinkLifetimeMs } from '../../core/limits.ts'
+import { sessionLifetimeMs } from '../../core/limits.ts'
+
+/**
+ * How long a payment link is valid. After a rotation of the cluster secret, the old signing key must be retained this long,
+ * or existing links stop working (docs/operating.md).
+ */
+export const paymentLinkLifetimeMs = sessionLifetimeMs
+/** How long the link in an email opens its order: 90 days, which covers delivery and returns. */
+export const orderLinkLifetimeMs = 90 * 24 * 3_600_000
 
 /**
  * What a link shows. Both scopes show one order and let the holder pay. Only `order` shows the recipient and the invoices:

@@ -2,8 +2,8 @@ import type { z } from 'zod'
 import type { OrderPageQuery } from '../../../node/shop/orders/order.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
-import type { orderFilterQuery } from '../../core/routes/request-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
+import type { orderFilterQuery } from './schemas.ts'
 
 type OrderListParams = z.output<typeof orderFilterQuery> &
   Pick<OrderPageQuery, 'limit'> & { cursor?: string | undefined }

@@ -11,6 +11,7 @@ import type { SettingValue } from '../../../node/shop/settings/setting.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -18,11 +19,10 @@ import {
   serializeOptionalMoney,
   toAmount,
   toOptionalAmount,
-} from '../../core/routes/amounts.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { priceBody } from '../../core/routes/request-schemas.ts'
-import { moneyResponse } from '../../core/routes/response-schemas.ts'
-import { serializeMoney } from '../../core/routes/serializers.ts'
+  priceBody,
+  moneyResponse,
+  serializeMoney,
+} from '../../core/routes/money.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
 

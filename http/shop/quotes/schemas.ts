@@ -9,12 +9,40 @@ import {
 import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
-import {
-  moneyResponse,
-  shippingOptionResponse,
-  timeField,
-  variantFields,
-} from '../../core/routes/response-schemas.ts'
+import { moneyResponse } from '../../core/routes/money.ts'
+import { timeField } from '../../core/routes/response-schemas.ts'
+import { variantFields } from '../catalog/response-schemas.ts'
+
+/** The response schema of the taxes of a quote, a credit or an invoice. */
+export const taxesResponse = z
+  .array(z.object({ rate: z.string().describe('A percentage'), net: moneyResponse, tax: moneyResponse }))
+  .describe('The net amount and the tax at each rate')
+/** The response schema of a shipping method with its price. */
+export const shippingOptionResponse = z
+  .object({
+    name: z.string(),
+    price: moneyResponse,
+    deliveryDays: z.object({ min: z.int(), max: z.int() }).nullable(),
+  })
+  .openapi('ShippingOption')
+/** The response fields of the totals of a cart or an order. */
+export const totalsFields = {
+  pricesIncludeTax: z.boolean().describe('Whether `subtotal`, `discount` and shipping include tax'),
+  subtotal: moneyResponse.describe('The sum of the lines'),
+  discount: moneyResponse,
+  discountCode: z.string().nullable(),
+  shipping: z.union([shippingOptionResponse, z.null()]),
+  taxes: taxesResponse,
+  tax: moneyResponse,
+  total: moneyResponse.describe('With discount, shipping and tax'),
+}
+
+/** The response field that says how far a cart is from free shipping. */
+export const missingForFreeShippingField = z
+  .union([moneyResponse, z.null()])
+  .describe(
+    'By how much the subtotal must grow for free shipping. Null if it is free already, or will not be',
+  )
 
 /** The request fields that a quote and an order share, besides the contact. */
 export const choiceFields = {

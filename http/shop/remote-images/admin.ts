@@ -10,7 +10,7 @@ import { renderWithError } from '../../core/ui/admin-components.ts'
 import { alert, table } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { failuresQuery } from './api.ts'
+import { failuresQuery } from './schemas.ts'
 
 const path = '/admin/images'
 const progressPath = `${path}/progress`

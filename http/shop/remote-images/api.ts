@@ -1,12 +1,10 @@
 import { z } from '@hono/zod-openapi'
 import { copyStatusSchema } from '../../../node/shop/remote-images/status.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
+import { failuresQuery } from './schemas.ts'
 
 const path = '/api/admin/remote-images'
 const statusResponse = z.object(copyStatusSchema.shape).openapi('RemoteImages')
-
-/** The query that selects a page of failures. */
-export const failuresQuery = z.object({ cursor: z.string().max(500).optional() })
 
 function startRoute(action: string, scope: 'catalog' | 'failures', summary: string) {
   return administrator('catalog:write').post(`${path}/${action}`, {

@@ -3,14 +3,14 @@ import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { readQuery } from '../../core/routes/input.ts'
 import type { Visit } from '../../core/routes/page.ts'
-import { suggestionsQuery } from '../../core/routes/request-schemas.ts'
 import { productPath, toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { ProductPrice } from '../../core/ui/i18n/price.ts'
 import { productImage } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
+import type { ProductPrice } from '../catalog/prices.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
-import { suggest, type Suggestions } from './store-api.ts'
+import { suggest, type Suggestions } from './actions.ts'
+import { suggestionsQuery } from './schemas.ts'
 
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60

@@ -13,7 +13,7 @@ import { breadcrumb, renderWithError, relativeTime } from '../../core/ui/admin-c
 import { alert, hidden, table } from '../../core/ui/components.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { parseNewKeyName } from './api.ts'
+import { parseNewKeyName } from './actions.ts'
 
 const path = '/admin/keys'
 const dayMs = 86_400_000

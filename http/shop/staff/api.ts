@@ -4,9 +4,10 @@ import { SoukError } from '../../../node/util/errors.ts'
 import type { ApiKey, ApiKeys } from '../../core/auth/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { idempotencyKey, invalidField, requireSameAsPath } from '../../core/routes/input.ts'
+import { idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
 import { keyHeader, pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { parseNewKeyName } from './actions.ts'
 
 const role = z
   .enum(roles)
@@ -50,18 +51,6 @@ const keyBody = z
 function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
   const { name, role: given, ends: end, createdAt, by } = key
   return { name, role: given, ends: end, createdAt, by, lastUsedOn: apiKeys.lastUsed(key) }
-}
-
-/** Names that an API key may not have, because order and catalog histories use them for other actors. */
-const reservedNames = ['admin', 'system', 'user']
-
-/** Validates the name of a new API key. @throws `invalid-request` */
-export function parseNewKeyName(raw: string | undefined): string {
-  const name = parseStaffName(raw)
-  if (name === null)
-    throw invalidField('name', "1 to 60 letters, digits, spaces and .,'_@-, the first a letter or digit")
-  if (reservedNames.includes(name.toLowerCase())) throw invalidField('name', 'this name is reserved')
-  return name
 }
 
 function keyName(context: Context): string {

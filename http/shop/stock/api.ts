@@ -17,11 +17,13 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
-import { administrator, catalogWriteProblems } from '../../core/routes/endpoint.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, invalidField, pathId } from '../../core/routes/input.ts'
-import { keyHeader, skuField, variantField } from '../../core/routes/request-schemas.ts'
-import { createListSchema, variantFields } from '../../core/routes/response-schemas.ts'
-import { listStock, readLevels, stockQuery } from './list.ts'
+import { keyHeader } from '../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { variantFields } from '../catalog/response-schemas.ts'
+import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas.ts'
+import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
 /** The response schema of a variant's stock. */
 export const stockResponse = z
@@ -178,12 +180,6 @@ function toChange({ info, fields }: Requested): StockChange {
     // Otherwise a delta of -1 would make a variant that nobody counts sold out.
     mustBeTracked: (tracked === undefined && quantity === undefined) || undefined,
   })
-}
-
-/** Returns the conflicts of a stock update that failed its preconditions. Rethrows any other error. */
-export function readConflicts(error: unknown): StockConflict[] {
-  if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
-  return error.data['conflicts'] as StockConflict[]
 }
 
 function toConflictError(requested: readonly Requested[], found: readonly StockConflict[]): SoukError {

@@ -14,7 +14,7 @@ import { alert, hidden, table } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
 import { parseFeedCursor, feedCursorSchema } from '../events/event-serializer.ts'
-import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './api.ts'
+import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
 
 const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const
 

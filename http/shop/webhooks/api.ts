@@ -1,47 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { Delivery } from '../../../node/shop/events/delivery/delivery.ts'
-import {
-  validateUrl,
-  webhookEventsMax,
-  webhookNamePattern,
-  webhookUrlLengthMax,
-  type WebhookView,
-} from '../../../node/shop/webhooks/webhook.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
-import { pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
-import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from '../events/event-serializer.ts'
-
-/** The request body that creates or updates a webhook. */
-export const webhookBody = z
-  .strictObject({
-    url: z
-      .string()
-      .max(webhookUrlLengthMax)
-      .superRefine((url, context) => {
-        const message = validateUrl(url)
-        if (message !== null) context.addIssue({ code: 'custom', message })
-      })
-      .openapi({ example: 'https://example.com/souk' }),
-    events: z
-      .array(eventTypeFilter)
-      .max(webhookEventsMax)
-      .default([])
-      .openapi({
-        description:
-          'Event types (`order.placed`) or subjects (`product`). Empty means all, including future types',
-        example: ['order'],
-      }),
-    enabled: z.boolean().default(true).describe('When re-enabled, delivery resumes where it stopped'),
-    name: pathField,
-    disabled: readOnlyField,
-    state: readOnlyField,
-    deliveries: readOnlyField,
-  })
-  .openapi('NewWebhook')
+import { requireSameAsPath } from '../../core/routes/input.ts'
+import { parseFeedCursor, feedCursorSchema } from '../events/event-serializer.ts'
+import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
 
@@ -104,23 +67,6 @@ function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSche
 
 function serializeDelivery(delivery: Delivery): z.input<typeof deliveryResponseSchema> {
   return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
-}
-
-/** Returns the webhook name in the request path. @throws `not-found` if it is not a valid name */
-export function webhookName(context: Context): string {
-  return pathId(context, 'name', (raw) => z.string().regex(webhookNamePattern).parse(raw), 'webhook')
-}
-
-/** Returns the `not-found` error for a webhook. */
-export function unknownWebhook(): SoukError {
-  return new SoukError('not-found', 'there is no such webhook')
-}
-
-/** Returns a webhook with its recent deliveries. @throws `not-found` */
-export async function requireWebhook(shop: AppContext, name: string) {
-  const found = await shop.node.webhooks.find(name)
-  if (found === null) throw unknownWebhook()
-  return found
 }
 
 const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const

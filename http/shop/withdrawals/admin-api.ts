@@ -1,104 +1,24 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
-import {
-  withdrawalIdSchema,
-  withdrawalsPerPageMax,
-  type Withdrawal,
-} from '../../../node/shop/withdrawals/withdrawal.ts'
-import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import { parseOrderId, type OrderId } from '../../../node/util/ids.ts'
+import { parseOrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { listLimitDefault } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { invalidField, pathId } from '../../core/routes/input.ts'
-import { createLimitSchema } from '../../core/routes/request-schemas.ts'
 import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
+import { saveLegal } from '../content/actions.ts'
 import {
   legalPageKinds,
   legalSchema,
   legalSetting,
   listMissingLegalPages,
   offersWithdrawal,
-  type Legal,
 } from '../content/legal.ts'
-import { serializeWithdrawal, withdrawalResponse } from './schemas.ts'
-import { findOrderNumber } from './store-api.ts'
-
-const statusSchema = z.enum(['open', 'resolved'])
-const idPattern = /^o[0-9a-f]{32}$/
-
-/** The query of a list of withdrawals. */
-export const withdrawalsQuery = z.object({
-  status: statusSchema.optional(),
-  order: z.string().regex(idPattern, 'not an order id').optional().describe('The id of an order'),
-  limit: createLimitSchema(withdrawalsPerPageMax, listLimitDefault),
-  cursor: z.string().regex(idPattern, 'not a cursor').optional(),
-})
-
-/** A change of a withdrawal. */
-export const withdrawalPatchBody = z
-  .strictObject({
-    status: statusSchema.optional(),
-    orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
-  })
-  .openapi('WithdrawalPatch')
-
-/** Returns the withdrawal id in the path. @throws `not-found` if it is malformed */
-export function pathWithdrawal(context: Context): string {
-  return pathId(context, 'id', (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
-}
-
-async function requireOrderId({ node }: AppContext, typed: string): Promise<OrderId> {
-  const number = findOrderNumber(typed)
-  const [order] = number === null ? [] : (await node.orders.list({ number, limit: 1 })).items
-  if (order === undefined) throw invalidField('orderNumber', 'there is no order with this number')
-  return order.id
-}
-
-/** Changes a withdrawal. @throws `invalid-request` for an unknown order, and what `WithdrawalService.update` throws */
-export async function changeWithdrawal(
-  shop: AppContext,
-  id: string,
-  { status, orderNumber }: z.output<typeof withdrawalPatchBody>,
-): Promise<void> {
-  const order = typeof orderNumber === 'string' ? await requireOrderId(shop, orderNumber) : orderNumber
-  await shop.node.withdrawals.update(id, {
-    ...omitUndefined({ order, isResolved: status && status === 'resolved' }),
-    periodDays: shop.node.settings.read(legalSetting).value.withdrawalDays,
-  })
-}
-
-/** Streams all withdrawals as JSON Lines, newest first. */
-export async function exportWithdrawals(
-  { node, responses }: AppContext,
-  context: Context,
-): Promise<Response> {
-  const limit = withdrawalsPerPageMax
-  const toLines = (items: readonly Withdrawal[]): string =>
-    items.map((item) => `${JSON.stringify(serializeWithdrawal(item))}\n`).join('')
-  // Read the first page before streaming starts, so that a failure can still be sent as an error response.
-  let page = await node.withdrawals.list({ limit })
-  const texts = async function* (): AsyncGenerator<string> {
-    yield toLines(page.items)
-    while (page.next !== null) {
-      page = await node.withdrawals.list({ limit, cursor: page.next })
-      yield toLines(page.items)
-    }
-  }
-  return responses.file(context, 'withdrawals', 'jsonl', texts())
-}
-
-/** Replaces the legal settings. @throws `invalid-request` for an unknown page, and what `SettingsService.write` throws */
-export async function saveLegal(
-  { node, branding }: AppContext,
-  legal: Legal,
-  revision: number,
-): Promise<void> {
-  for (const [kind, chosen] of Object.entries(legal.pages))
-    if (!branding.pages.some(({ name }) => name === chosen))
-      throw invalidField(`pages.${kind}`, 'there is no such page')
-  await node.settings.write(legalSetting, legal, revision)
-}
+import { exportWithdrawals, changeWithdrawal } from './actions.ts'
+import {
+  serializeWithdrawal,
+  withdrawalResponse,
+  withdrawalsQuery,
+  pathWithdrawal,
+  withdrawalPatchBody,
+} from './schemas.ts'
 
 const legalBody = z
   .strictObject({

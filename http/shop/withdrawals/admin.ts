@@ -27,14 +27,8 @@ import { field } from '../../core/ui/forms/fields.ts'
 import { createForm, FormReader, submit, type SettingsForm } from '../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
-import {
-  changeWithdrawal,
-  exportWithdrawals,
-  pathWithdrawal,
-  withdrawalPatchBody,
-  withdrawalsQuery,
-} from './admin-api.ts'
-import { findOrderNumber } from './store-api.ts'
+import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
+import { pathWithdrawal, withdrawalPatchBody, withdrawalsQuery } from './schemas.ts'
 import { formatReceipt } from './storefront.ts'
 
 const path = '/admin/withdrawals'

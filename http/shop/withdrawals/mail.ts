@@ -2,7 +2,7 @@
 
 import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { paragraph, table, type Block, type Content, type MailContext } from '../../core/ui/mail/content.ts'
-import { findOrderNumber } from './store-api.ts'
+import { findOrderNumber } from './actions.ts'
 import { listReceiptFacts } from './storefront.ts'
 
 function receiptPanel(shop: MailContext, { id, receivedAt }: Withdrawal, statement: Statement): Block {

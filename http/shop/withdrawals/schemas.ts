@@ -1,8 +1,16 @@
 /** The schemas and the serializer of withdrawals. */
 
 import { z } from '@hono/zod-openapi'
-import { statementLengthsMax, type Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
-import { emailField } from '../../core/routes/request-schemas.ts'
+import type { Context } from 'hono'
+import {
+  statementLengthsMax,
+  type Withdrawal,
+  withdrawalIdSchema,
+  withdrawalsPerPageMax,
+} from '../../../node/shop/withdrawals/withdrawal.ts'
+import { listLimitDefault } from '../../core/limits.ts'
+import { pathId } from '../../core/routes/input.ts'
+import { emailField, createLimitSchema } from '../../core/routes/request-schemas.ts'
 
 const typed = (lengthMax: number) => z.string().trim().max(lengthMax)
 
@@ -56,4 +64,28 @@ export function serializeWithdrawal(withdrawal: Withdrawal): z.input<typeof with
   const { id, receivedAt, resolvedAt, statement = null, order, isLate, receipt } = withdrawal
   const status = resolvedAt === null ? 'open' : 'resolved'
   return { id, receivedAt, status, resolvedAt, statement, order, late: isLate, receipt }
+}
+
+const statusSchema = z.enum(['open', 'resolved'])
+const idPattern = /^o[0-9a-f]{32}$/
+
+/** The query of a list of withdrawals. */
+export const withdrawalsQuery = z.object({
+  status: statusSchema.optional(),
+  order: z.string().regex(idPattern, 'not an order id').optional().describe('The id of an order'),
+  limit: createLimitSchema(withdrawalsPerPageMax, listLimitDefault),
+  cursor: z.string().regex(idPattern, 'not a cursor').optional(),
+})
+
+/** A change of a withdrawal. */
+export const withdrawalPatchBody = z
+  .strictObject({
+    status: statusSchema.optional(),
+    orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
+  })
+  .openapi('WithdrawalPatch')
+
+/** Returns the withdrawal id in the path. @throws `not-found` if it is malformed */
+export function pathWithdrawal(context: Context): string {
+  return pathId(context, 'id', (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
 }

@@ -19,8 +19,8 @@ import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { emailInput } from '../accounts/storefront/components.ts'
 import { contentPageHref } from '../content/content-page.ts'
 import { findLegalPage, offersWithdrawal, withdrawPath } from '../content/legal.ts'
+import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
-import { findOrderNumber, submitWithdrawal, type Receipt } from './store-api.ts'
 
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 

@@ -1,7 +1,3 @@
-import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import type { Money } from '../../../../node/util/money.ts'
-
 /** Parses a decimal price to minor units without floating-point arithmetic. Returns an error message if it is invalid. */
 export function parsePrice(text: string, digits: number): number | string {
   const match = /^(\d{1,12})(?:\.(\d{0,12}))?$/.exec(text.trim())
@@ -18,22 +14,6 @@ export function formatPrice(amount: number, digits: number): string {
   const text = String(amount).padStart(digits + 1, '0')
   return `${text.slice(0, -digits)}.${text.slice(-digits)}`
 }
-
-/** Returns the price of the cheapest variant, and whether other variants cost more. */
-export function findLowestPrice({ variants }: Pick<Product, 'variants'>): ProductPrice {
-  const amounts = variants.map(({ price }) => price.amount)
-  const amount = Math.min(...amounts)
-  const currency = variants[0]?.price.currency ?? 'USD'
-  return { price: { amount, currency }, hasOtherPrices: amounts.some((other) => other !== amount) }
-}
-
-/** Returns the first of the cheapest variants. Lists show its unit price and its terms. */
-export function findCheapestVariant({ variants }: Pick<Product, 'variants'>): Variant {
-  return variants.reduce((cheapest, one) => (one.price.amount < cheapest.price.amount ? one : cheapest))
-}
-
-/** The lowest price of a product's variants. */
-export type ProductPrice = { readonly price: Money; readonly hasOtherPrices: boolean }
 
 type Separators = { readonly decimal: '.' | ','; readonly group: string }
 const separators = new Map<string, Separators>()

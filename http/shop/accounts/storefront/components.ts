@@ -2,12 +2,12 @@
 
 import type { AuthenticatedUser } from '../../../../node/shop/accounts/account.ts'
 import { bestEffort, type Visit } from '../../../core/routes/page.ts'
-import { accountBody } from '../../../core/routes/request-schemas.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
+import { accountBody } from '../schemas.ts'
 
 const passwordLengthMin = 8
 const passwordLengthMax = 200

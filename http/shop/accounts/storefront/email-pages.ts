@@ -18,7 +18,8 @@ import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors, withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { changeEmail, emailBody } from '../store-api.ts'
+import { changeEmail } from '../actions.ts'
+import { emailBody } from '../schemas.ts'
 import { collectErrors, emailError, emailInput, passwordField } from './components.ts'
 
 const path = '/account/email'

@@ -16,12 +16,6 @@ import {
   type Page,
   type Visit,
 } from '../../../core/routes/page.ts'
-import {
-  accountBody,
-  deleteAccountBody,
-  loginBody,
-  passwordBody,
-} from '../../../core/routes/request-schemas.ts'
 import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -31,7 +25,8 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors, type ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { addressList, addressPages } from '../../addresses/storefront.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
-import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../store-api.ts'
+import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
+import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
 import {
   loginCookies,
   emailError,

@@ -6,14 +6,14 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkForm } from '../../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
-import { resetRequestBody, resetBody } from '../../../core/routes/request-schemas.ts'
 import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors } from '../../../core/ui/problem-view.ts'
+import { requestPasswordReset, resetPassword } from '../actions.ts'
 import type { PasswordClaims } from '../password-links.ts'
-import { requestPasswordReset, resetPassword } from '../store-api.ts'
+import { resetRequestBody, resetBody } from '../schemas.ts'
 import {
   loginCookies,
   emailError,

@@ -6,7 +6,7 @@ import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import type { VariantSelector } from '../api.ts'
+import type { VariantSelector } from '../actions.ts'
 import { findItem, itemTitle } from './items.ts'
 
 async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {

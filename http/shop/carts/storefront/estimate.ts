@@ -2,10 +2,10 @@ import { html } from 'hono/html'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
 import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../../core/context.ts'
-import type { CartQuote } from '../../../core/routes/serializers.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
+import type { CartQuote } from '../../quotes/serializers.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 
 /** Renders how much is missing for free shipping, if that can be reached. */

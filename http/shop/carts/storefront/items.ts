@@ -1,11 +1,11 @@
 import { html } from 'hono/html'
 import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { isAvailable } from '../../../core/routes/serializers.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
-import type { VariantSelector } from '../api.ts'
+import type { VariantSelector } from '../actions.ts'
+import { isAvailable } from '../serializers.ts'
 
 /** Returns the cart item that a form has named. */
 export function findItem({ items }: CartView, selector: VariantSelector): CartItemView | undefined {

@@ -10,10 +10,10 @@ import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { nonEmptyQuery, adminPage } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
-import { historyQuery } from '../../../core/routes/request-schemas.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { historyQuery } from '../schemas.ts'
 import { changeHtml } from './changes.ts'
 
 /** The number of history entries below the product form. */

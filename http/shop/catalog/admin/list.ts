@@ -3,7 +3,6 @@ import { productStatusSchema, type Product } from '../../../../node/shop/catalog
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
-import { adminProductsQuery } from '../../../core/routes/request-schemas.ts'
 import {
   capitalize,
   relativeTime,
@@ -16,7 +15,8 @@ import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { toProductQuery } from '../api/store.ts'
+import { toProductQuery } from '../actions.ts'
+import { adminProductsQuery } from '../schemas.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
 import { productHref } from './history.ts'

@@ -1,8 +1,9 @@
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { pathHandle } from '../../../core/routes/input.ts'
-import { historyQuery, pageQuery } from '../../../core/routes/request-schemas.ts'
-import { catalogHistoryResponse, createListSchema } from '../../../core/routes/response-schemas.ts'
+import { pageQuery } from '../../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../../core/routes/response-schemas.ts'
+import { catalogHistoryResponse } from '../response-schemas.ts'
+import { pathHandle, historyQuery } from '../schemas.ts'
 
 const responses = { 200: createListSchema(catalogHistoryResponse) }
 

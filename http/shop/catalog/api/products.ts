@@ -1,28 +1,30 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import type { ProductChange, ProductOutcome } from '../../../../node/shop/catalog/product.ts'
+import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import { parseHandle, type CommandId, type Handle } from '../../../../node/util/ids.ts'
+import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productSizeBytesMax } from '../../../core/limits.ts'
-import { administrator, catalogWriteProblems } from '../../../core/routes/endpoint.ts'
+import { administrator } from '../../../core/routes/endpoint.ts'
 import {
   computeCommandId,
   idempotencyKey,
   invalidField,
-  pathHandle,
   requireSameAsPath,
 } from '../../../core/routes/input.ts'
+import { changeHeaders } from '../../../core/routes/request-schemas.ts'
+import { type AppliedChange, commitProductChange } from '../actions.ts'
+import { toProductFields, toProductPatch } from '../product-input.ts'
+import { productResponse, productListResponse } from '../response-schemas.ts'
 import {
+  catalogWriteProblems,
+  pathHandle,
   adminProductsQuery,
-  changeHeaders,
   productBody,
   productPatchBody,
-} from '../../../core/routes/request-schemas.ts'
-import { productResponse } from '../../../core/routes/response-schemas.ts'
-import { toProductFields, toProductPatch } from '../product-input.ts'
-import { serializeProductList, toProductResponse, productList } from './store.ts'
+} from '../schemas.ts'
+import { serializeProductList, toProductResponse } from '../serializers.ts'
 
 type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
@@ -48,26 +50,6 @@ function parsePrecondition({ shop, context }: AdminRequest, handle: Handle): Pic
   const versions = tags.map(parseEtag)
   const local = shop.node.catalog.product(handle)?.catalogVersion
   return { ifMatch: versions.find((version) => version !== null && version === local) ?? versions[0] ?? 0 }
-}
-
-/** The outcome of a product change, with the catalog version after it. */
-type AppliedChange = ProductOutcome & { readonly version: number }
-
-/**
- * Commits one product change. A retry with the same command `id` returns the first attempt's result.
- * @throws the code of the rejection, such as `precondition-failed` or `conflict`
- */
-export async function commitProductChange(
-  shop: AppContext,
-  change: ProductChange,
-  by: string,
-  id?: CommandId,
-): Promise<AppliedChange> {
-  const { outcomes, version } = await shop.node.catalog.change([change], by, id)
-  const outcome = outcomes[0]
-  if (outcome === undefined) throw new Error('a change has no outcome')
-  if (outcome.outcome !== 'rejected') return { ...outcome, version }
-  throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
 }
 
 async function commit({ shop, context, staff }: AdminRequest, change: ProductChange): Promise<AppliedChange> {
@@ -107,7 +89,7 @@ export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products', {
     summary: 'List products of any status',
     query: adminProductsQuery,
-    responses: { 200: productList },
+    responses: { 200: productListResponse },
     handler: ({ shop, query }) =>
       shop.responses.jsonText(serializeProductList(shop.node, query, query.status)),
   }),

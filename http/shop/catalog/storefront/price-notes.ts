@@ -8,10 +8,10 @@ import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/ch
 import type { Money } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { findCheapestVariant } from '../../../core/ui/i18n/price.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { contentPageHref } from '../../content/content-page.ts'
 import { findLegalPage, sellsInEea } from '../../content/legal.ts'
+import { findCheapestVariant } from '../prices.ts'
 import { formatUnit } from '../unit-price.ts'
 
 type Terms = {

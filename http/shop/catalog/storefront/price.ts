@@ -3,9 +3,9 @@ import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { findLowestPrice } from '../../../core/ui/i18n/price.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { formatListPrice } from '../../search/storefront.ts'
+import { findLowestPrice } from '../prices.ts'
 
 /** Returns a variant's compare-at price if its price is lower, or null. */
 export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {

@@ -15,7 +15,7 @@ import { productPath, toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { activeProduct } from '../api/store.ts'
+import { activeProduct } from '../actions.ts'
 import { gallery, listPhotos, zoomDialog } from './gallery.ts'
 import {
   selectVariant,

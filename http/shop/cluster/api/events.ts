@@ -3,9 +3,15 @@ import type { ClusterEvent } from '../../../../node/shop/monitoring/event.ts'
 import { isRestricted } from '../../../core/routes/audience.ts'
 import { anybody, type Endpoint } from '../../../core/routes/endpoint.ts'
 import type { ServerSentEvent } from '../../../core/routes/event-streams.ts'
-import { timestampSchema, pageQuery } from '../../../core/routes/request-schemas.ts'
+import { pageQuery } from '../../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../../core/routes/streams.ts'
-import { clusterEventsResponse } from './response-schemas.ts'
+import { clusterEventsResponse } from './schemas.ts'
+
+/** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */
+const timestampSchema = z
+  .union([z.iso.date(), z.iso.datetime({ offset: true })])
+  .transform((text) => new Date(text).toISOString())
+  .openapi({ type: 'string', description: 'An RFC 3339 date (UTC) or timestamp' })
 
 const clusterEventsQuery = z.object({
   after: timestampSchema.optional().describe('Only events after this `at`'),

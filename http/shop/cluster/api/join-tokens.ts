@@ -2,19 +2,9 @@ import { z } from '@hono/zod-openapi'
 import type { NodeApi } from '../../../../node/api.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { createListSchema } from '../../../core/routes/response-schemas.ts'
+import { joinTokenResponse } from './schemas.ts'
 
 const ttlSecondsMax = 30 * 86_400
-
-const joinTokenResponse = z
-  .object({
-    id: z.string(),
-    cluster: z.string().describe('The id of the cluster'),
-    expiresAt: z.iso.datetime(),
-    usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
-  })
-  .openapi('JoinToken')
-/** A join token in the API. */
-export type JoinTokenResponse = z.infer<typeof joinTokenResponse>
 
 function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
   return { ...token, expiresAt: new Date(expiresAtMs).toISOString() }

@@ -3,14 +3,14 @@ import { omitUndefined, idSchema } from '../../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../../node/util/ids.ts'
 import { administrator, anybody } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
-import { logLevelBody } from '../../../core/routes/request-schemas.ts'
 import { clusterEvents } from './events.ts'
 import {
+  logLevelBody,
   clusterResponse,
   clusterHistoryResponse,
   primaryTransferResponse,
   memberResponse,
-} from './response-schemas.ts'
+} from './schemas.ts'
 
 const primaryTransferBody = z
   .strictObject({

@@ -4,7 +4,7 @@ import type { Collector } from '../../../../node/util/metrics.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { isRestricted } from '../../../core/routes/audience.ts'
 import { administrator, anybody } from '../../../core/routes/endpoint.ts'
-import { logLevelBody } from '../../../core/routes/request-schemas.ts'
+import { logLevelBody } from './schemas.ts'
 
 const readyQuery = z.object({
   orders: z.string().optional().describe('If present, also require that orders can be committed'),

@@ -3,7 +3,7 @@
 import { html } from 'hono/html'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
-import { imageFormSizeBytesMax, productFormSizeBytesMax } from '../../../core/limits.ts'
+import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType, invalidRequest } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
@@ -12,7 +12,7 @@ import { field, type FormState, type FormValues } from '../../../core/ui/forms/f
 import { FormReader, checkbox } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { imageTypes } from '../../images/types.ts'
+import { imageFormSizeBytesMax, imageTypes } from '../../images/types.ts'
 import { lengthsMax, type Cover } from '../collection.ts'
 
 /** Reads the form. An attached image is stored at once and becomes `imageSrc`, so that it survives an error in the form. */

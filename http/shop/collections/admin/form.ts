@@ -7,7 +7,6 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, checkQuery, invalidField } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { productsQuery } from '../../../core/routes/request-schemas.ts'
 import { breadcrumb, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -28,6 +27,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
 import { slugify } from '../../catalog/admin/editor/draft.ts'
+import { productsQuery } from '../../catalog/schemas.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
 import {
   collectionHandleSchema,

@@ -19,7 +19,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { doneNotice, settingsView } from '../../quotes/admin/editing.ts'
-import { saveLegal } from '../../withdrawals/admin-api.ts'
+import { saveLegal } from '../actions.ts'
 import {
   findLegalPage,
   legalPageKinds,

@@ -32,7 +32,7 @@ import {
 import { toDay } from '../../../core/ui/i18n/days.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsView } from '../../quotes/admin/editing.ts'
-import { pathCode, requireDiscount } from '../api.ts'
+import { pathCode, requireDiscount } from '../actions.ts'
 import { toLastDay, toStartOfDay } from './days.ts'
 import { discountHref, discountsPath as path, listView, statusBadge } from './list.ts'
 

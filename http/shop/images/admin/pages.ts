@@ -4,11 +4,7 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
-import {
-  imageFormSizeBytesMax,
-  imageUploadSizeBytesMax,
-  productFormSizeBytesMax,
-} from '../../../core/limits.ts'
+import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import {
   contentType,
@@ -19,7 +15,7 @@ import {
 } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { imageTypes } from '../types.ts'
+import { imageFormSizeBytesMax, imageUploadSizeBytesMax, imageTypes } from '../types.ts'
 import type { Image } from './fields.ts'
 import { imageRow } from './section.ts'
 

@@ -1,10 +1,10 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
-import type { ImportResponse } from '../../../core/routes/response-schemas.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { changeHtml } from '../../catalog/admin/changes.ts'
 import { productHref } from '../../catalog/admin/history.ts'
+import type { ImportResponse } from '../schemas.ts'
 
 /** The most rows that a preview table shows. The API returns more. */
 export const previewRowsMax = 500

@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
 import { formatCount } from '../../../../node/util/format-count.ts'
-import type { ImportResponse, ImportWarning } from '../../../core/routes/response-schemas.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/admin/history.ts'
+import type { ImportResponse, ImportWarning } from '../schemas.ts'
 
 /** The most products that the page names for a warning. The API returns more. */
 const productsShownMax = 20

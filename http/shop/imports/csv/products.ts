@@ -6,10 +6,10 @@ import type { Currency } from '../../../../node/util/currencies.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { isCleanText, type Handle } from '../../../../node/util/ids.ts'
-import { ignoredColumnsMax, importProductsMax } from '../../../core/limits.ts'
 import type { ImportTally, LineChange } from '../batches.ts'
 import { checkFileType, openFormat } from '../formats/detect.ts'
 import type { FormatContext, FormatReader, ParentReference, RowOwner } from '../formats/format.ts'
+import { importProductsMax } from '../limits.ts'
 import type { Spool } from '../spool.ts'
 import { quote, type Warn } from '../warnings.ts'
 import { readHead, type ByteSource } from './encoding.ts'
@@ -18,6 +18,9 @@ import { keepVariantOrder, toPatch } from './patch.ts'
 import { readCsv, type CsvFile } from './records.ts'
 import { LineError, Row, type Column } from './table.ts'
 import { ValueReader } from './values.ts'
+
+/** The most ignored columns that an import reports by name. */
+const ignoredColumnsMax = 500
 
 /** A temporary file for CSV rows. The import writes and counts the rows, then rereads and groups them by product. */
 export type RowSpool = Pick<Spool, 'appendLine' | 'lines'>

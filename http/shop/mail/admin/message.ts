@@ -14,7 +14,7 @@ import {
 import { alert, descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
-import { inlineAttachments, pathMail, requireMail } from '../api.ts'
+import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
 
 /** The URL of an e-mail's page. */
 export function mailHref(event: number, audience: Audience): string {

@@ -27,7 +27,7 @@ import {
 } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
-import { eventIdField, mayReadMail } from '../api.ts'
+import { eventIdField, mayReadMail } from '../actions.ts'
 import { mailHref, mailMessagePages } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 

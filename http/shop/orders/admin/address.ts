@@ -6,9 +6,7 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { toStoredEmail } from '../../../../node/util/email.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { pathOrder } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { formatRevision } from '../../../core/routes/versions.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -21,6 +19,8 @@ import {
   validateAddress,
   type AddressFormOptions,
 } from '../../addresses/address.ts'
+import { pathOrder } from '../schemas.ts'
+import { formatRevision } from '../serializers.ts'
 import { describeFailure, formatOrderNumber, orderHref, readRevision, type Failure } from './components.ts'
 
 const addressHref = ({ id }: OrderRecord): string => `${orderHref(id)}/address`

@@ -11,11 +11,11 @@ import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { formatRevision } from '../../../core/routes/versions.ts'
 import { rowCheckbox, selectAllCheckbox, selectedIds } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { formatRevision } from '../serializers.ts'
 import {
   describeOrderError,
   formatCustomer,

@@ -17,12 +17,12 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
 import { check, invalidRequest } from '../../../core/routes/input.ts'
-import { parseRevision } from '../../../core/routes/versions.ts'
 import { describeError } from '../../../core/ui/admin-components.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { trackingUrl } from '../carriers.ts'
+import { parseRevision } from '../serializers.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {

@@ -6,9 +6,9 @@ import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import { canReopen } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { formatRevision } from '../../../core/routes/versions.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { formatRevision } from '../serializers.ts'
 import { orderHref } from './components.ts'
 
 /** The path of the review after a restore or recovery. */

@@ -10,8 +10,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { adminOrdersQuery } from '../../../core/routes/request-schemas.ts'
-import { staleHeaders } from '../../../core/routes/serializers.ts'
+import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import {
   notice,
   relativeTime,
@@ -26,7 +25,7 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { exportOrders } from '../export.ts'
 import { toOrderQuery } from '../order-query.ts'
-import { orderExportQuery } from '../report-queries.ts'
+import { adminOrdersQuery, orderExportQuery } from '../schemas.ts'
 import {
   statusBadge,
   formatCustomer,

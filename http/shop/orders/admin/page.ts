@@ -12,11 +12,10 @@ import {
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check, computeCommandId, pathOrder } from '../../../core/routes/input.ts'
+import { check, computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
-import { staleHeaders } from '../../../core/routes/serializers.ts'
-import { formatRevision, parseRevision } from '../../../core/routes/versions.ts'
+import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
@@ -35,6 +34,8 @@ import {
 } from '../../payments/admin/order-stripe.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
+import { pathOrder } from '../schemas.ts'
+import { formatRevision, parseRevision } from '../serializers.ts'
 import { addressLink } from './address.ts'
 import {
   addressHtml,

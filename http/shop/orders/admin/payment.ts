@@ -12,12 +12,12 @@ import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orde
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { formatRevision } from '../../../core/routes/versions.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { field, type FormState } from '../../../core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { amountRow } from '../../quotes/totals.ts'
+import { formatRevision } from '../serializers.ts'
 import { orderHref } from './components.ts'
 
 const paymentMessages = {

@@ -5,12 +5,13 @@ import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
-import { check, pathOrder } from '../../../core/routes/input.ts'
+import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-components.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
+import { pathOrder } from '../schemas.ts'
 import {
   addressHtml,
   explainNotPacked,

@@ -9,9 +9,8 @@ import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { computeCommandId, pathOrder } from '../../../core/routes/input.ts'
+import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { formatRevision } from '../../../core/routes/versions.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import {
@@ -29,6 +28,8 @@ import {
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
 import { amountRow } from '../../quotes/totals.ts'
+import { pathOrder } from '../schemas.ts'
+import { formatRevision } from '../serializers.ts'
 import {
   describeFailure,
   formatOrderNumber,

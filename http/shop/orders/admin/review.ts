@@ -8,9 +8,8 @@ import { formatCount } from '../../../../node/util/format-count.ts'
 import { orderIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check, checkQuery, pathOrder } from '../../../core/routes/input.ts'
+import { check, checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { adminOrdersQuery } from '../../../core/routes/request-schemas.ts'
 import {
   breadcrumb,
   relativeTime,
@@ -21,7 +20,8 @@ import {
 import { nextPageLink, table } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { pathPayment } from '../../payments/api/stripe.ts'
+import { pathPayment } from '../../payments/actions.ts'
+import { pathOrder, adminOrdersQuery } from '../schemas.ts'
 import {
   formatCustomer,
   formatOrderNumber,

@@ -13,26 +13,30 @@ import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { invalidRequest, pathId, pathOrder } from '../../../core/routes/input.ts'
-import { adminOrdersQuery, shipmentFields, changeHeaders } from '../../../core/routes/request-schemas.ts'
+import { invalidRequest, pathId } from '../../../core/routes/input.ts'
+import { changeHeaders } from '../../../core/routes/request-schemas.ts'
+import { staleHeader } from '../../../core/routes/response-schemas.ts'
+import { readIfMatch } from '../../../core/routes/versions.ts'
+import { cartResponse } from '../../carts/schemas.ts'
+import { serializeCart } from '../../carts/serializers.ts'
+import { exportOrders } from '../export.ts'
+import { toOrderQuery } from '../order-query.ts'
 import {
-  cartResponse,
+  pathOrder,
+  adminOrdersQuery,
+  shipmentFields,
   orderResponse,
   orderReadResponse,
   orderListResponse,
-  staleHeader,
-} from '../../../core/routes/response-schemas.ts'
+  orderExportQuery,
+} from '../schemas.ts'
 import {
-  serializeCart,
   serializeOrder,
   toOrderResponse,
   orderHeaders,
   toOrderPageResponse,
-} from '../../../core/routes/serializers.ts'
-import { readIfMatch, parseRevision } from '../../../core/routes/versions.ts'
-import { exportOrders } from '../export.ts'
-import { toOrderQuery } from '../order-query.ts'
-import { orderExportQuery } from '../report-queries.ts'
+  parseRevision,
+} from '../serializers.ts'
 
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {

@@ -2,8 +2,7 @@
 
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { pathOrder } from '../../../core/routes/input.ts'
-import { orderResponse } from '../../../core/routes/response-schemas.ts'
+import { pathOrder, orderResponse } from '../schemas.ts'
 import { respondWithOrder } from './admin.ts'
 
 const releaseBody = z

@@ -19,18 +19,19 @@ import {
   visitors,
   type Visit,
 } from '../../../core/routes/page.ts'
-import { keyField, orderBody } from '../../../core/routes/request-schemas.ts'
+import { keyField } from '../../../core/routes/request-schemas.ts'
 import { hasErrors } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { lastContact, savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressToFormValues } from '../../addresses/address.ts'
-import { changeCart, quantityChange } from '../../carts/api.ts'
+import { changeCart, quantityChange } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { wantsFragment } from '../../carts/storefront/pages.ts'
-import { isMethodRefusal } from '../../payments/api/store.ts'
-import { placeOrder, readShortages } from '../api/store.ts'
+import { isMethodRefusal } from '../../payments/actions.ts'
+import { placeOrder, readShortages } from '../actions.ts'
 import { findOrderByKey } from '../order-contact.ts'
+import { orderBody } from '../schemas.ts'
 import { unpaidLimitText } from '../storefront/explanations.ts'
 import {
   listOfferedCountries,

@@ -1,7 +1,7 @@
 import { html, raw } from 'hono/html'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { describeMethod } from '../../payments/api/store.ts'
+import { describeMethod } from '../../payments/actions.ts'
 import type { Checkout, Pricing } from './state.ts'
 
 function listMethods({ shop, cart }: Checkout): PaymentMethod[] {

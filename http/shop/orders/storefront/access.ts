@@ -2,12 +2,12 @@
 
 import type { OrderReadResult } from '../../../../node/shop/orders/order.ts'
 import { ignoreNotFound } from '../../../../node/util/errors.ts'
-import { pathOrder } from '../../../core/routes/input.ts'
 import type { Visit } from '../../../core/routes/page.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
-import { requireOrder } from '../api/store.ts'
+import { requireOrder } from '../actions.ts'
 import { isCurrentLink, isLinkable, type LinkScope } from '../order-links.ts'
+import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
 type Link = { readonly scope: LinkScope; readonly token: string }

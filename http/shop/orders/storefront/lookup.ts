@@ -13,7 +13,7 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors, type ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { emailInput } from '../../accounts/storefront/components.ts'
-import { requireOwnInvoice } from '../../invoices/store-api.ts'
+import { requireOwnInvoice } from '../../invoices/actions.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
 import {

@@ -1,11 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
-import { connectionSchema, stripeIdSchema } from '../../../../node/shop/payments/payment.ts'
+import { connectionSchema } from '../../../../node/shop/payments/payment.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { pathId, pathOrder } from '../../../core/routes/input.ts'
-import { moneyResponse } from '../../../core/routes/response-schemas.ts'
-import { serializeMoney } from '../../../core/routes/serializers.ts'
+import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
 import { orderChangeSpec, respondWithOrder } from '../../orders/api/admin.ts'
+import { pathOrder } from '../../orders/schemas.ts'
+import { pathPayment } from '../actions.ts'
 
 const ordersField = z.array(z.object({ order: z.string(), number: z.string(), amount: moneyResponse }))
 
@@ -68,11 +67,6 @@ const recordResponse = z
     ),
   })
   .openapi('StripeOrder')
-
-/** Returns the id of the payment in the path. @throws `not-found` if it is malformed. */
-export function pathPayment(context: Context): string {
-  return pathId(context, 'payment', (raw) => stripeIdSchema.parse(raw), 'payment')
-}
 
 /** The endpoints about Stripe. None makes a request to it. */
 export const stripeRoutes = [

@@ -1,7 +1,7 @@
 /** Imports in the admin UI: preview first, then confirm without a second upload. */
 
 import { expect, test, vi } from 'vitest'
-import { previewFilesMax } from '../../../../http/core/limits.ts'
+import { previewFilesMax } from '../../../../http/shop/imports/preview-files.ts'
 import { asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 

@@ -2,8 +2,11 @@
 
 import fc from 'fast-check'
 import { describe, expect, test, vi } from 'vitest'
-import { importBatchProductsMax, importBatchesInFlightMax } from '../../../../http/core/limits.ts'
-import { ImportTally } from '../../../../http/shop/imports/batches.ts'
+import {
+  importBatchProductsMax,
+  importBatchesInFlightMax,
+  ImportTally,
+} from '../../../../http/shop/imports/batches.ts'
 import { readCsv } from '../../../../http/shop/imports/csv/records.ts'
 import { Spool, readLines } from '../../../../http/shop/imports/spool.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

@@ -1,4 +1,4 @@
-import type { ImportResponse } from '../../../../http/core/routes/response-schemas.ts'
+import type { ImportResponse } from '../../../../http/shop/imports/schemas.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'

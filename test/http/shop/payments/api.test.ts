@@ -1,8 +1,7 @@
 /** The round trip to the external payment page, and the API for payment integrations. */
 
 import { describe, expect, test, vi } from 'vitest'
-import { paymentLinkLifetimeMs } from '../../../../http/core/limits.ts'
-import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
+import { paymentLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { Keyring } from '../../../../node/process/keyring.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import {

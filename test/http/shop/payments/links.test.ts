@@ -1,8 +1,7 @@
 /** Signed links that open an order without its session. */
 
 import { expect, test } from 'vitest'
-import { orderLinkLifetimeMs } from '../../../../http/core/limits.ts'
-import { OrderLinks } from '../../../../http/shop/orders/order-links.ts'
+import { orderLinkLifetimeMs, OrderLinks } from '../../../../http/shop/orders/order-links.ts'
 import { buyLamps, buyerContact, configure } from '../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, signer, stockedShop } from '../../../fixtures/shop.ts'
 import { Shopper } from '../../../fixtures/shopper.ts'

@@ -1,7 +1,7 @@
 /** The withdrawal function and the legal pages, as shoppers, staff and integrations use them. */
 
 import { expect, test, vi } from 'vitest'
-import { findOrderNumber } from '../../../../http/shop/withdrawals/store-api.ts'
+import { findOrderNumber } from '../../../../http/shop/withdrawals/actions.ts'
 import { mailSetting } from '../../../../node/shop/mail/mail.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { buyerContact, buyLamps, configure, invoicingSettings, setBrand } from '../../../fixtures/invoices.ts'

@@ -13,7 +13,6 @@ import {
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { invalidRequest } from '../../../../core/routes/input.ts'
-import { productPatchBody } from '../../../../core/routes/request-schemas.ts'
 import type { Errors } from '../../../../core/ui/forms/fields.ts'
 import {
   formatAmount,
@@ -22,6 +21,7 @@ import {
   type AmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
 import { plainTextToHtml } from '../../../../core/ui/markdown.ts'
+import { productPatchBody } from '../../schemas.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { optionLengthMax, tooManyVariants } from './option-edits.ts'

@@ -7,7 +7,7 @@ import type { AppContext } from '../../../../core/context.ts'
 import type { AdminVisit } from '../../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../../core/routes/input.ts'
 import type { FormValues } from '../../../../core/ui/forms/fields.ts'
-import { commitProductChange } from '../../api/products.ts'
+import { commitProductChange } from '../../actions.ts'
 
 /** Image copies change a product only every few seconds, so one retry is nearly always enough. */
 const retriesMax = 3

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { importBatchProductsMax } from '../../../../../http/core/limits.ts'
-import { applyPriceChange } from '../../../../../http/shop/catalog/api/bulk.ts'
+import { applyPriceChange } from '../../../../../http/shop/catalog/bulk.ts'
+import { importBatchProductsMax } from '../../../../../http/shop/imports/batches.ts'
 import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../../fixtures/shop.ts'
 
 async function shop(nodes = 1) {

@@ -1,8 +1,8 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { ProductPage } from '../../../node/shop/catalog/queries.ts'
-import { serializeMoney } from '../../core/routes/serializers.ts'
-import { findCheapestVariant, findLowestPrice } from '../../core/ui/i18n/price.ts'
+import { serializeMoney } from '../../core/routes/money.ts'
+import { findCheapestVariant, findLowestPrice } from '../catalog/prices.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
 
 const productsMax = 6

@@ -1,4 +1,5 @@
 import { z } from '@hono/zod-openapi'
+import { logLevels } from '../../../../node/util/log-level.ts'
 import { nodeResponse, timeField } from '../../../core/routes/response-schemas.ts'
 
 const healthProblemSchema = z.object({
@@ -145,3 +146,18 @@ export const clusterResponse = z
 
 /** The response schema of a primary transfer. */
 export const primaryTransferResponse = z.object({ node: z.string(), term: z.int() }).openapi('Primary')
+
+/** The body that sets a log level. */
+export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
+
+/** The response schema of a join token. */
+export const joinTokenResponse = z
+  .object({
+    id: z.string(),
+    cluster: z.string().describe('The id of the cluster'),
+    expiresAt: z.iso.datetime(),
+    usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
+  })
+  .openapi('JoinToken')
+/** A join token in the API. */
+export type JoinTokenResponse = z.infer<typeof joinTokenResponse>

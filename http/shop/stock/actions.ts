@@ -12,11 +12,14 @@ import {
   type StockItem,
   type StockLevel,
   type TrackedFilter,
+  type StockConflict,
 } from '../../../node/shop/stock/stock.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
 import { invalidField } from '../../core/routes/input.ts'
-import { filterText, handleField, pageQuery, skuField } from '../../core/routes/request-schemas.ts'
+import { pageQuery } from '../../core/routes/request-schemas.ts'
+import { filterText, handleField, skuField } from '../catalog/schemas.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({
@@ -144,4 +147,10 @@ export async function listStock(shop: AppContext, query: StockQuery): Promise<St
   if (isNamed) return await listNamed(shop, query)
   if (isSearch || state === undefined || state === 'untracked') return await listByProduct(shop, query)
   return await listTracked(shop, state, query)
+}
+
+/** Returns the conflicts of a stock update that failed its preconditions. Rethrows any other error. */
+export function readConflicts(error: unknown): StockConflict[] {
+  if (!isSoukError(error) || error.code !== 'precondition-failed') throw error
+  return error.data['conflicts'] as StockConflict[]
 }

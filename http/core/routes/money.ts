@@ -2,11 +2,30 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '../../../node/util/currencies.ts'
-import { normalizePercent } from '../../../node/util/money.ts'
+import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
 import { invalidField } from './input.ts'
-import { priceBody } from './request-schemas.ts'
-import { moneyResponse } from './response-schemas.ts'
-import { serializeMoney } from './serializers.ts'
+
+/** The response schema of an amount of money. */
+export const moneyResponse = z
+  .object({
+    amount: z.int().describe('Minor units'),
+    currency: z.string().describe('ISO 4217 code'),
+    digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
+  })
+  .openapi('Money')
+
+/** An amount of money in a request body. */
+export const priceBody = z.strictObject({
+  amount: z.int().min(0).max(priceAmountMax),
+  currency: currencySchema,
+  digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
+})
+
+type Money = z.output<typeof moneyResponse>
+/** Returns an amount in minor units as the API shows it. */
+export function serializeMoney(amount: number, { code, digits }: Currency): Money {
+  return { amount, currency: code, digits }
+}
 
 type MoneyBody = z.output<typeof priceBody>
 

@@ -1,0 +1,50 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import type { CommandId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { pathHandle, productsQuery } from './schemas.ts'
+
+/** The outcome of a product change, with the catalog version after it. */
+export type AppliedChange = ProductOutcome & { readonly version: number }
+
+/**
+ * Commits one product change. A retry with the same command `id` returns the first attempt's result.
+ * @throws the code of the rejection, such as `precondition-failed` or `conflict`
+ */
+export async function commitProductChange(
+  shop: AppContext,
+  change: ProductChange,
+  by: string,
+  id?: CommandId,
+): Promise<AppliedChange> {
+  const { outcomes, version } = await shop.node.catalog.change([change], by, id)
+  const outcome = outcomes[0]
+  if (outcome === undefined) throw new Error('a change has no outcome')
+  if (outcome.outcome !== 'rejected') return { ...outcome, version }
+  throw new SoukError(outcome.code ?? 'invalid-request', outcome.reason ?? 'the change was rejected')
+}
+
+/** Converts the parameters of a product list request to a catalog query. */
+export function toProductQuery(
+  { facets: _facets, q, sort = 'relevance', ...filters }: z.output<typeof productsQuery>,
+  status: ProductQuery['status'],
+): ProductQuery {
+  const words = q?.trim() ?? ''
+  return {
+    ...omitUndefined({ ...filters, status }),
+    ...(words === '' ? {} : { q: words }),
+    // Without search terms there is no relevance to sort by, so sort by title.
+    sort: sort === 'relevance' && words === '' ? 'title' : sort,
+  }
+}
+
+/** Returns the active product named in the path. @throws `not-found` */
+export function activeProduct(shop: AppContext, context: Context): Product {
+  const product = shop.node.catalog.product(pathHandle(context))
+  if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  return product
+}

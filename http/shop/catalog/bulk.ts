@@ -1,0 +1,201 @@
+/** Bulk product changes. They skip products newer than the request's `catalogVersion`, so retries are safe. */
+
+import { createHash, randomUUID } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { z } from '@hono/zod-openapi'
+import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import { describeVariant, type Variant } from '../../../node/shop/catalog/variant.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { Handle } from '../../../node/util/ids.ts'
+import { priceAmountMax } from '../../../node/util/money.ts'
+import type { AppContext } from '../../core/context.ts'
+import { listLimitMax } from '../../core/limits.ts'
+import { invalidRequest } from '../../core/routes/input.ts'
+import { requireVersion } from '../../core/routes/versions.ts'
+import { ImportTally, sendAll } from '../imports/batches.ts'
+import { importProductsMax } from '../imports/limits.ts'
+import { importResponse } from '../imports/schemas.ts'
+import { toProductQuery } from './actions.ts'
+import { handleField, filterText, filterName, taxClassField } from './schemas.ts'
+
+/** The response schema of a bulk edit. */
+export const bulkResponse = importResponse
+  .omit({
+    rejected: true,
+    variantsKept: true,
+    variantsDeleted: true,
+    stockUpdated: true,
+    ignoredColumns: true,
+    ignoredValues: true,
+    warnings: true,
+  })
+  .extend({
+    matched: z.int().describe('Products that match the filter or the handles'),
+    rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),
+  })
+  .openapi('BulkAnswer')
+/** The result of a bulk edit. */
+export type BulkResponse = z.output<typeof bulkResponse>
+
+/** A price change in percent. It has at most two decimals, because prices are computed in basis points. */
+const percent = z
+  .number()
+  .min(-100)
+  .max(1_000)
+  .refine((value) => Math.abs(value * 100 - Math.round(value * 100)) < 1e-6, 'at most two decimal places')
+const signedAmount = z.int().min(-priceAmountMax).max(priceAmountMax)
+
+/** The request body of a bulk change: which products (handles or a filter), and what to change. */
+export const bulkBody = z
+  .strictObject({
+    handles: z.array(handleField).min(1).max(10_000).optional(),
+    filter: z
+      .strictObject({
+        q: filterText,
+        category: filterName,
+        tag: filterName,
+        vendor: filterName,
+        minPrice: z.int().min(0).max(priceAmountMax).optional(),
+        maxPrice: z.int().min(0).max(priceAmountMax).optional(),
+        status: productStatusSchema.optional(),
+      })
+      .optional()
+      .describe('The filters of the product list; `{}` matches all products'),
+    change: z.discriminatedUnion('kind', [
+      z.strictObject({ kind: z.literal('status'), status: productStatusSchema }),
+      z.strictObject({ kind: z.literal('tax-class'), taxClass: taxClassField }),
+      z.strictObject({
+        kind: z.literal('price-percent'),
+        percent: percent.describe('Applied to every variant’s price, rounded half up to a minor unit'),
+      }),
+      z.strictObject({ kind: z.literal('price-add'), amount: signedAmount.describe('Minor units') }),
+      z.strictObject({ kind: z.literal('price-set'), amount: z.int().min(0).max(priceAmountMax) }),
+      z.strictObject({
+        kind: z.literal('sale-start'),
+        percent: percent
+          .refine((value) => value > 0 && value <= 100, 'above 0 and at most 100')
+          .describe('The discount on the regular price, which becomes the compare-at price'),
+      }),
+      z
+        .strictObject({ kind: z.literal('sale-end') })
+        .describe('Restores the regular price, and clears the compare-at price'),
+    ]),
+    catalogVersion: z
+      .int()
+      .min(0)
+      .optional()
+      .describe(
+        'The catalog version that you reviewed. Products changed since then are skipped. Required for price changes, except in a dry run',
+      ),
+  })
+  .refine(
+    ({ handles, filter }) => (handles === undefined) !== (filter === undefined),
+    'either handles or filter',
+  )
+  .openapi('BulkChange')
+type BulkBody = z.output<typeof bulkBody>
+type VariantChange = Exclude<BulkBody['change'], { kind: 'status' | 'tax-class' }>
+type PriceChange = Exclude<VariantChange, { kind: `sale-${string}` }>
+
+/** How many products a bulk change processes before it yields to the event loop. */
+const productsPerTick = 50
+
+/** Returns the changed price in minor units, rounding percentages half up, or null if it is out of range. */
+export function applyPriceChange(amount: number, change: PriceChange): number | null {
+  const wanted = computeAmount(amount, change)
+  return wanted >= 0 && wanted <= priceAmountMax ? wanted : null
+}
+
+function computeAmount(amount: number, change: PriceChange): number {
+  if (change.kind === 'price-set') return change.amount
+  if (change.kind === 'price-add') return amount + change.amount
+  // A price (at most 10^9) times a factor in basis points (below 10^6) is still a safe integer.
+  const scaled = amount * (10_000 + Math.round(change.percent * 100))
+  return Math.floor((scaled + 5_000) / 10_000)
+}
+
+/** Returns a variant's new prices, or null if they are out of range. A second sale replaces the first one's discount. */
+function changePrices({ price, compareAtPrice }: Variant, change: VariantChange) {
+  const regular = compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : price
+  if (change.kind === 'sale-end') return { price: regular, compareAtPrice: null }
+  if (change.kind === 'sale-start') {
+    const amount = computeAmount(regular.amount, { kind: 'price-percent', percent: -change.percent })
+    return { price: { ...price, amount }, compareAtPrice: regular }
+  }
+  const amount = applyPriceChange(price.amount, change)
+  return amount === null ? null : { price: { ...price, amount } }
+}
+
+/** Returns the change for one product, or the reason for skipping it. */
+function toProductChange(
+  product: Product | null,
+  seen: number,
+  change: BulkBody['change'],
+): ProductChange | string {
+  if (product === null) return 'there is no such product'
+  const { handle, catalogVersion: ifMatch } = product
+  if (ifMatch > seen) return `it was changed in catalog version ${ifMatch}`
+  if (change.kind === 'status') return { op: 'merge', handle, fields: { status: change.status }, ifMatch }
+  const variants = []
+  for (const variant of product.variants) {
+    const changed =
+      change.kind === 'tax-class' ? { taxClass: change.taxClass } : changePrices(variant, change)
+    if (changed === null) return `the new price of ${describeVariant(variant)} is below zero or too high`
+    variants.push({ id: variant.id, sku: variant.sku, ...changed })
+  }
+  return { op: 'merge', handle, fields: { variants }, ifMatch }
+}
+
+/** Returns the handles of all products to change. Changing products while paging through them would shift pages. */
+async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }: BulkBody) {
+  if (listed !== undefined) return [...new Set(listed)]
+  const handles = new Set<Handle>()
+  let page: { items: string[]; next: string | null } = { items: [], next: null }
+  do {
+    const query = { ...filter, sort: 'title' as const, limit: listLimitMax, cursor: page.next ?? undefined }
+    await shop.node.catalog.preparingLists(filter.q)
+    page = shop.node.catalog.products(toProductQuery(query, filter.status))
+    for (const text of page.items) handles.add((JSON.parse(text) as Product).handle)
+    if (handles.size > importProductsMax)
+      throw new SoukError('too-large', `one request changes at most ${importProductsMax} products`)
+    await setImmediate()
+  } while (page.next !== null)
+  return [...handles]
+}
+
+/**
+ * Applies or previews a bulk change.
+ * @throws `invalid-request` for a price change without `catalogVersion`, `behind`, `too-large`, or what a catalog change
+ * throws
+ */
+export async function applyBulkChange(
+  shop: AppContext,
+  body: BulkBody,
+  options: { dryRun: boolean; key: string | undefined; by: string },
+): Promise<BulkResponse> {
+  const { change, catalogVersion: seen = shop.node.catalog.version() } = body
+  const changesPrices = change.kind !== 'status' && change.kind !== 'tax-class'
+  if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
+    throw invalidRequest('catalogVersion: required; send the version that a dry run returned', [
+      { path: 'catalogVersion', message: 'missing' },
+    ])
+  await requireVersion(shop, seen)
+  const handles = await matchedHandles(shop, body)
+  const tally = new ImportTally(seen)
+  const lines = async function* (): AsyncGenerator<string> {
+    for (const [line, handle] of handles.entries()) {
+      if (line % productsPerTick === 0) await setImmediate()
+      const changed = toProductChange(shop.node.catalog.product(handle), seen, change)
+      if (typeof changed === 'string') tally.reject({ line, reason: changed })
+      else yield JSON.stringify([line, changed])
+    }
+  }
+  const name = JSON.stringify([options.key ?? randomUUID(), body])
+  const keyHash = createHash('sha256').update(name).digest('hex')
+  await sendAll(shop, lines(), { ...options, keyHash }, tally)
+  const report = tally.toReport(options.dryRun)
+  const rejected = report.rejected.map(({ line, reason }) => ({ handle: handles[line] ?? '', reason }))
+  // A preview returns the catalog version that it read. To apply the change, the client sends that version back.
+  const catalogVersion = options.dryRun ? seen : report.catalogVersion
+  return { ...report, catalogVersion, matched: handles.length, rejected }
+}

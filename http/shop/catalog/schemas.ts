@@ -1,0 +1,195 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import { productFieldsSchema, productStatusSchema } from '../../../node/shop/catalog/product.ts'
+import { taxClassSchema, variantSchema, variantsMax } from '../../../node/shop/catalog/variant.ts'
+import { idSchema } from '../../../node/util/id-schemas.ts'
+import {
+  parseHandle,
+  parseSku,
+  type Handle,
+  type Sku,
+  parseVariantId,
+  type VariantId,
+} from '../../../node/util/ids.ts'
+import { priceAmountMax } from '../../../node/util/money.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
+import { pathId } from '../../core/routes/input.ts'
+import { priceBody } from '../../core/routes/money.ts'
+import { pageQuery, flagSchema, readOnlyField } from '../../core/routes/request-schemas.ts'
+import { measurementField } from './unit-price.ts'
+
+/** The length limit of category, vendor, tag and option names. */
+const nameLengthMax = 255
+/** A SKU in a request. The SKU schema in node/ is not reused, because it lacks the `.openapi` method. */
+export const skuField = idSchema<Sku>(parseSku).openapi({ type: 'string', description: 'Stock keeping unit' })
+/** A variant's id in a request. */
+export const variantField = idSchema<VariantId>(parseVariantId).openapi({
+  type: 'string',
+  description: 'The `id` of a variant',
+})
+/** The handle of a product in a request body. */
+export const handleField = idSchema<Handle>(parseHandle).openapi({
+  type: 'string',
+  description: 'The product’s name in URLs',
+})
+
+/** A price in a query, in minor units. */
+function priceQuery(description: string) {
+  return z
+    .string()
+    .regex(/^\d{1,10}$/, `minor units, a whole number up to ${priceAmountMax}`)
+    .transform(Number)
+    .pipe(z.int().min(0).max(priceAmountMax))
+    .optional()
+    .openapi({ type: 'integer', minimum: 0, maximum: priceAmountMax, description })
+}
+
+/** The text of a search. */
+export const filterText = z.string().max(queryTextLengthMax).optional()
+/** The category, tag or vendor to filter by. */
+export const filterName = z.string().max(nameLengthMax).optional()
+/** The query of the product list: search, filters, facets and sorting. */
+export const productsQuery = pageQuery.extend({
+  q: filterText.describe(
+    'Search terms, which must all match. Ignores accents, case and the word endings of the shop’s language, and matches prefixes ' +
+      'of three or more letters. Also matches option values, a handle, a barcode, and any part of a SKU',
+  ),
+  nearest: flagSchema
+    .optional()
+    .describe(
+      'If `q` has no results, search for the nearest match, such as another spelling, and add `nearest`',
+    ),
+  category: filterName,
+  tag: filterName,
+  vendor: filterName,
+  minPrice: priceQuery('The minimum price, in minor units. Any one variant must be in the range'),
+  maxPrice: priceQuery('The maximum price, in minor units'),
+  facets: flagSchema
+    .optional()
+    .describe(
+      'Adds `facets`: categories, vendors, tags and price bands to choose from, each with the `total` that this query ' +
+        'would have with that choice',
+    ),
+  sort: z
+    .enum(['relevance', 'title', 'price', '-price', 'newest'])
+    .optional()
+    .describe('Default: `relevance` with `q`, otherwise `title`. `price` uses the cheapest variant'),
+})
+/** The query of the admin's product list, which can also filter by status. */
+export const adminProductsQuery = productsQuery.extend({ status: productStatusSchema.optional() })
+/** The query of the catalog's history. */
+export const historyQuery = pageQuery.extend({
+  handle: idSchema(parseHandle)
+    .optional()
+    .openapi({ type: 'string', maxLength: 255, description: 'Only changes of this product' }),
+})
+/** A trimmed name. The CSV import also trims names, so a stored name survives an export and reimport unchanged. */
+const trimmed = z.string().trim().max(nameLengthMax)
+const name = trimmed.min(1)
+const fields = productFieldsSchema.shape
+const attributes = variantSchema.shape
+/** A variant's tax class. */
+export const taxClassField = taxClassSchema.trim().min(1).nullable().describe('Null for the standard rate')
+/** A variant in a product patch. */
+export const variantPatchBody = z.strictObject({
+  id: variantField
+    .optional()
+    .describe('Without it, the variant is recognized by its options or its SKU, or else gets a new id'),
+  sku: skuField.nullable().optional(),
+  title: z.string().max(500).optional().describe('Default: the option values'),
+  options: z.record(name, name).optional(),
+  price: priceBody.optional(),
+  compareAtPrice: priceBody.nullable().optional().describe('The former price'),
+  image: z.string().trim().min(1).max(2_000).nullable().optional().describe('The URL of its own image'),
+  barcode: name.nullable().optional(),
+  weightGrams: attributes.weightGrams.optional(),
+  taxable: attributes.taxable.optional(),
+  requiresShipping: attributes.requiresShipping.optional(),
+  available: readOnlyField,
+  taxClass: taxClassField.optional(),
+  unitPriceMeasurement: measurementField.optional(),
+  pricePerUnit: readOnlyField,
+})
+/** A validated variant of a product body or patch. */
+export type VariantBody = z.output<typeof variantPatchBody>
+const variantBody = variantPatchBody.extend({ options: z.record(name, name).default({}), price: priceBody })
+/** A product's tags. A tag cannot contain a comma, because the CSV format separates tags by commas. */
+const tagsField = z.array(name.regex(/^[^,]*$/, 'a tag has no comma')).max(250)
+const imagesField = z
+  .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
+  .max(250)
+
+const bodyFields = {
+  handle: handleField.optional(),
+  title: fields.title,
+  description: fields.description,
+  vendor: trimmed,
+  category: trimmed,
+  tags: tagsField,
+  images: imagesField,
+  status: fields.status,
+  options: z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10),
+  variants: z.array(variantBody).min(1).max(variantsMax),
+  seoTitle: fields.seoTitle.optional(),
+  seoDescription: fields.seoDescription.optional(),
+  catalogVersion: readOnlyField,
+  updatedAt: readOnlyField,
+}
+/** The body that replaces a product (PUT). An absent field gets its default. */
+export const productBody = z
+  .strictObject({
+    ...bodyFields,
+    description: bodyFields.description.default(''),
+    vendor: bodyFields.vendor.default(''),
+    category: bodyFields.category.default(''),
+    tags: tagsField.default([]),
+    images: imagesField.default([]),
+    status: bodyFields.status.default('active'),
+    options: bodyFields.options.optional(),
+  })
+  .openapi('ProductBody')
+/** A validated `productBody`. */
+export type ProductBody = z.output<typeof productBody>
+
+/** The body that patches a product (JSON Merge Patch, RFC 7396). `null` resets a field that has a default. */
+export const productPatchBody = z
+  .strictObject({
+    handle: bodyFields.handle,
+    title: bodyFields.title.optional(),
+    description: bodyFields.description.nullable().optional(),
+    vendor: bodyFields.vendor.nullable().optional(),
+    category: bodyFields.category.nullable().optional(),
+    tags: tagsField.nullable().optional(),
+    images: imagesField.nullable().optional(),
+    status: bodyFields.status.nullable().optional(),
+    options: bodyFields.options.nullable().optional(),
+    variants: z
+      .array(variantPatchBody)
+      .min(1)
+      .max(variantsMax)
+      .optional()
+      .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
+    seoTitle: fields.seoTitle.nullable().optional(),
+    seoDescription: fields.seoDescription.nullable().optional(),
+    catalogVersion: readOnlyField,
+    updatedAt: readOnlyField,
+  })
+  .openapi('ProductPatch')
+/** A validated `productPatchBody`. */
+export type ProductPatchBody = z.output<typeof productPatchBody>
+
+/** Returns the product handle in the path. @throws `not-found` if it is malformed. */
+export function pathHandle(context: Context): Handle {
+  return pathId(context, 'handle', parseHandle, 'product')
+}
+
+/** The problems of a conditional write to a product or its stock. */
+export const catalogWriteProblems = [
+  'not-found',
+  'precondition-failed',
+  'conflict',
+  'no-primary',
+  'outcome-unknown',
+  'overloaded',
+  'disk-full',
+] as const

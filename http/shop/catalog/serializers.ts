@@ -1,0 +1,99 @@
+import { hash } from 'node:crypto'
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { NodeApi } from '../../../node/api.ts'
+import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import type { Measurement } from '../../../node/shop/catalog/unit-price.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import type { VariantId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { revalidate } from '../../core/routes/responses.ts'
+import { isUnchanged } from '../../core/routes/versions.ts'
+import { toProductQuery } from './actions.ts'
+import { productsQuery } from './schemas.ts'
+import { serializePricePerUnit } from './unit-price.ts'
+
+/**
+ * Matches each price in a product's JSON. User input cannot match it: option values are strings, not objects, and
+ * quotes inside strings are escaped.
+ */
+const pricePattern = /"(?:price|compareAtPrice)":\{"amount":\d+,"currency":"[A-Z]{3}"/g
+
+/** Matches a variant up to its options, and captures its id. Only a variant has `options` that are an object. */
+const variantPattern =
+  /\{"id":("(?:[^"\\]|\\.)*"),"sku":(?:null|"(?:[^"\\]|\\.)*"),"title":"(?:[^"\\]|\\.)*"(?=,"options":\{)/g
+
+/** Matches a variant's own price and captures its amount, or else matches a measurement and captures it. */
+const measuredPattern = /"price":\{"amount":(\d+)|"unitPriceMeasurement":(\{[^}]*\})/g
+
+/** Adds `pricePerUnit` after each measurement. A variant's price precedes its measurement. */
+function addPricesPerUnit(json: string, currency: Currency): string {
+  if (!json.includes('"unitPriceMeasurement":{')) return json
+  let amount = 0
+  return json.replace(measuredPattern, (match, price?: string, measurement?: string) => {
+    if (measurement === undefined) {
+      amount = Number(price)
+      return match
+    }
+    const perUnit = serializePricePerUnit(amount, JSON.parse(measurement) as Measurement, currency)
+    return `${match},"pricePerUnit":${JSON.stringify(perUnit)}`
+  })
+}
+
+/** Returns whether a variant is sold out. Null stands for a shop in which none is. */
+export type SoldOutTest = ((variant: VariantId) => boolean) | null
+
+/** Returns this node's test for sold-out variants. */
+export function getSoldOutTest({ stock }: AppContext['node']): SoldOutTest {
+  return stock.availabilityIndex() === 0 ? null : (variant) => stock.isSoldOut(variant)
+}
+
+/**
+ * Adds `digits` (the currency's decimal places) to each price in product JSON, and `available` and `pricePerUnit` to each variant.
+ * Storing them would change the catalog's digest. A regex is used, because parsing the JSON would dominate the cost of a product list.
+ */
+export function serializeProduct(json: string, currency: Currency, isSoldOut: SoldOutTest): string {
+  const marked =
+    isSoldOut === null
+      ? json.replaceAll(',"options":{', ',"available":true,"options":{')
+      : json.replace(
+          variantPattern,
+          (start, id: string) => `${start},"available":${!isSoldOut(JSON.parse(id) as VariantId)}`,
+        )
+  return addPricesPerUnit(marked.replace(pricePattern, `$&,"digits":${currency.digits}`), currency)
+}
+
+/** Returns a page of products as JSON. Facets are opt-in, because they cost more than the page itself. */
+export function serializeProductList(
+  node: NodeApi,
+  query: z.output<typeof productsQuery>,
+  status: ProductQuery['status'],
+  wanted = toProductQuery(query, status),
+): string {
+  const { catalog } = node
+  const { items, next, total, nearest: found, matchedVariants } = catalog.products(wanted)
+  const facets = query.facets === true ? `,"facets":${JSON.stringify(catalog.facets(wanted))}` : ''
+  const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
+  const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
+  const products = serializeProduct(items.join(','), catalog.currency(), getSoldOutTest(node))
+  return `{"items":[${products}],"next":${JSON.stringify(next)},"total":${total},"catalogVersion":${catalog.version()}${facets}${nearest}${variants}}`
+}
+
+/** Returns a product's ETag: the catalog version that last changed it and, if variants are sold out, a hash of their ids. */
+export function formatProductEtag({ stock }: NodeApi, { catalogVersion, variants }: Product): string {
+  const soldOut = variants.map(({ id }) => id).filter((id) => stock.isSoldOut(id))
+  if (soldOut.length === 0) return `"${catalogVersion}"`
+  return `"${catalogVersion}-${hash('sha256', JSON.stringify(soldOut)).slice(0, 12)}"`
+}
+
+/** Responds with the product and its ETag, or with 304 if the client's copy is current. */
+export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
+  const headers = { ETag: formatProductEtag(shop.node, product), ...revalidate }
+  if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
+  return shop.responses.jsonText(
+    serializeProduct(JSON.stringify(product), shop.node.catalog.currency(), getSoldOutTest(shop.node)),
+    200,
+    headers,
+  )
+}

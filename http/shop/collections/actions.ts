@@ -1,0 +1,17 @@
+import { z } from '@hono/zod-openapi'
+import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { toProductQuery } from '../catalog/actions.ts'
+import { productsQuery } from '../catalog/schemas.ts'
+import type { Collection } from './collection.ts'
+import { toCollectionQuery } from './collections.ts'
+
+/** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
+export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {
+  const wanted = toProductQuery(query, 'active')
+  const hasOrder = wanted.q !== undefined || (query.sort ?? 'relevance') !== 'relevance'
+  return {
+    ...toCollectionQuery(collection, query.limit),
+    ...wanted,
+    ...(hasOrder ? {} : { sort: collection.sort }),
+  }
+}

@@ -1,0 +1,16 @@
+import type { Context } from 'hono'
+import { discountCodeLengthMax, normalizeCode, type Discount } from '../../../node/shop/discounts/discount.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+
+/** Returns the discount code in the path. */
+export function pathCode(context: Context): string {
+  return normalizeCode((context.req.param('code') ?? '').slice(0, 4 * discountCodeLengthMax))
+}
+
+/** Returns the discount that the path names. @throws `not-found` */
+export async function requireDiscount({ node }: AppContext, context: Context): Promise<Discount> {
+  const discount = await node.discounts.get(pathCode(context))
+  if (discount === null) throw new SoukError('not-found', 'there is no such discount code')
+  return discount
+}

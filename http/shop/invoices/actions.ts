@@ -1,0 +1,31 @@
+import { type Invoice, omitRetainedBuyer } from '../../../node/shop/invoices/invoice.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { OrderId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
+import { isInvoiceNumber } from './schemas.ts'
+
+/** Returns the error for a document that does not exist, or that the caller may not see. */
+function noSuchInvoice(): SoukError {
+  return new SoukError('not-found', 'there is no such invoice or credit note')
+}
+
+/** Returns the document with this number. @throws `not-found`, `no-primary` */
+export async function requireInvoice({ node }: AppContext, number = ''): Promise<Invoice> {
+  const invoice = isInvoiceNumber(number) ? await node.invoices.get(number) : null
+  if (invoice === null) throw noSuchInvoice()
+  return invoice
+}
+
+/**
+ * Returns a document as the shopper of `order` sees it. The caller checks that the order is the shopper's.
+ * @throws `not-found`, also for a document of another order, because numbers can be guessed
+ */
+export async function requireOwnInvoice(
+  shop: AppContext,
+  order: OrderId,
+  number: string | undefined,
+): Promise<Invoice> {
+  const invoice = await requireInvoice(shop, number)
+  if (invoice.order !== order) throw noSuchInvoice()
+  return omitRetainedBuyer(invoice)
+}

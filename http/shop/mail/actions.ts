@@ -1,0 +1,52 @@
+import { z } from '@hono/zod-openapi'
+import type { Context } from 'hono'
+import type { ShopEvent } from '../../../node/api.ts'
+import { audiences, type Audience, type Mail } from '../../../node/shop/mail/mail.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { hasPermission, type Staff } from '../../core/auth/roles.ts'
+import type { AppContext } from '../../core/context.ts'
+import { pathId } from '../../core/routes/input.ts'
+import { redactOrderLinks } from '../orders/order-links.ts'
+
+/** Whom an e-mail is for. */
+export const audienceField = z.enum(audiences)
+/** An event id in a path or a query. */
+export const eventIdField = z.string().regex(/^[1-9]\d{0,14}$/, 'the `id` of an event')
+
+/** An e-mail as it would be sent now. */
+export type Preview = { readonly event: ShopEvent; readonly audience: Audience; readonly mail: Mail }
+
+/** Returns the event and the audience in the request path. @throws `not-found` if either is malformed */
+export function pathMail(context: Context): [event: number, audience: Audience] {
+  return [
+    pathId(context, 'event', (raw) => Number(eventIdField.parse(raw)), 'email'),
+    pathId(context, 'audience', (raw) => audienceField.parse(raw), 'email'),
+  ]
+}
+
+/** Returns whether staff may read an e-mail's body. One about an account may have a link that gives access to it. */
+export function mayReadMail(staff: Staff, { type }: Pick<ShopEvent, 'type'>): boolean {
+  return !type.startsWith('account.') || hasPermission(staff, 'system')
+}
+
+/** Renders the e-mail that the request path names. @throws `not-found`, `forbidden` or `no-primary` */
+export async function requireMail(shop: AppContext, context: Context, staff: Staff): Promise<Preview> {
+  const preview = await shop.node.mail.previews.get(...pathMail(context))
+  if (!mayReadMail(staff, preview.event))
+    throw new SoukError('forbidden', 'only the role operator may read an email about an account')
+  // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
+  if (hasPermission(staff, 'orders:write')) return preview
+  const { mail } = preview
+  return {
+    ...preview,
+    mail: { ...mail, text: redactOrderLinks(mail.text), html: redactOrderLinks(mail.html) },
+  }
+}
+
+/** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */
+export function inlineAttachments({ html, attachments }: Mail): string {
+  return attachments.reduce((text, { cid, contentType, content }) => {
+    const url = `data:${contentType};base64,${Buffer.from(content).toString('base64')}`
+    return text.replaceAll(`"cid:${cid}"`, `"${url}"`)
+  }, html)
+}

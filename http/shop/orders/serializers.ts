@@ -1,0 +1,138 @@
+import type { z } from 'zod'
+import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
+import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
+import { allocateTaxes, type Credit } from '../../../node/shop/quotes/totals.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import type { AppContext } from '../../core/context.ts'
+import { serializeMoney } from '../../core/routes/money.ts'
+import { type Read, staleHeaders } from '../../core/routes/response-schemas.ts'
+import type { HeaderList } from '../../core/routes/responses.ts'
+import { unmatchedRevision } from '../../core/routes/versions.ts'
+import { serializeTaxes, serializeTotals } from '../quotes/serializers.ts'
+import { trackingUrl } from './carriers.ts'
+import { orderResponse } from './schemas.ts'
+
+/**
+ * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
+ * or recovery. An ETag from before a restore therefore never matches a different change after it.
+ */
+export function formatRevision({ node }: AppContext, { history }: Pick<OrderRecord, 'history'>): string {
+  return String(node.timelineOffset() + history.length)
+}
+
+/** Reverses `formatRevision`. A revision from before a restore or recovery maps to a number that no order has. */
+export function parseRevision({ node }: AppContext, shown: number | null | undefined): number | undefined {
+  if (shown === null || shown === undefined) return undefined
+  const revision = shown - node.timelineOffset()
+  return revision < 0 ? unmatchedRevision : revision
+}
+
+/** Copies only the fields that the schema declares, so that internal fields do not leak. */
+function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown }): object {
+  const body: { [name: string]: unknown } = {}
+  for (const name in shape) if (record[name] !== undefined) body[name] = record[name]
+  return body
+}
+
+/** Serializes a credit. */
+export function serializeCredit({ lines, shipping, fee, taxes, total }: Credit, currency: Currency): object {
+  return {
+    lines: lines.map((line) => ({ ...line, amount: serializeMoney(line.amount, currency) })),
+    shipping: shipping === null ? null : serializeMoney(shipping, currency),
+    ...(fee === undefined ? {} : { fee: serializeMoney(fee, currency) }),
+    taxes: serializeTaxes(taxes, currency),
+    total: serializeMoney(total, currency),
+  }
+}
+
+function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
+  return history.map(({ amount, credit, wasPending: _wasPending, ...entry }) => ({
+    ...entry,
+    ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
+    ...(credit === undefined ? {} : { credit: serializeCredit(credit, currency) }),
+  }))
+}
+
+/** Serializes an order for staff and integrations. */
+export function serializeOrder(order: OrderRecord, currency: Currency): object {
+  const quote = getQuote(order)
+  const [taxes, returned] = [allocateTaxes(quote).lines, countReturned(order)]
+  const lines = order.lines.map((line, index) => ({
+    variant: line.variant,
+    sku: line.sku,
+    title: line.title,
+    quantity: line.quantity,
+    unitPrice: serializeMoney(line.unitPrice, currency),
+    lineTotal: serializeMoney(line.unitPrice * line.quantity, currency),
+    discount: serializeMoney(quote.lines[index]!.discount, currency),
+    taxRate: quote.lines[index]!.rate,
+    tax: serializeMoney(taxes[index]!, currency),
+    returned: returned[index],
+  }))
+  const url = trackingUrl(order.shipment ?? {})
+  const shipment = url === null ? order.shipment : { ...order.shipment, url }
+  const { paid, refunded, refunding, credited, balance } = getLedger(order)
+  return pick(orderResponse, {
+    ...order,
+    lines,
+    shipment,
+    // A pending or refused order has no quote, and its total is the one that the shopper saw.
+    ...serializeTotals({ ...quote, total: order.total }, currency),
+    paid: serializeMoney(paid, currency),
+    refunded: serializeMoney(refunded, currency),
+    refunding: refunding === 0 ? undefined : serializeMoney(refunding, currency),
+    credited: serializeMoney(credited, currency),
+    balance: serializeMoney(balance, currency),
+    history: serializeHistory(order, currency),
+  })
+}
+
+/** Serializes an order for its shopper, without staff names, payment references, holds and the erasure flag. */
+export function serializeOrderForShopper(
+  { erasure: _erasure, holds: _holds, ...order }: OrderRecord,
+  currency: Currency,
+): object {
+  const history = order.history.map(
+    ({ name: _name, reference: _reference, restock: _restock, ...entry }) => entry,
+  )
+  return serializeOrder({ ...order, history }, currency)
+}
+
+/** Adds `paymentUrl` or `paymentInstructions` to a serialized order for which money is due. */
+export function withHowToPay({ node, payments }: AppContext, order: OrderRecord, body: object): object {
+  const way = payments.howToPay(order)
+  if (way === null) return body
+  if (way.url !== null) return { ...body, paymentUrl: way.url }
+  const amount = serializeMoney(way.amount, node.catalog.currency())
+  return { ...body, paymentInstructions: { amount, reference: way.reference, text: way.instructions } }
+}
+
+/** Returns the ETag header of an order, which is its revision. */
+export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
+  return { ETag: `"${formatRevision(shop, order)}"` }
+}
+
+function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {
+  const marked = found.stale ? { ...body, stale: true } : body
+  return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
+}
+
+type OrderSerializer = typeof serializeOrder
+
+/** Returns the response for one order, with its ETag, payment URL and stale marker. */
+export function toOrderResponse(
+  shop: AppContext,
+  found: OrderReadResult,
+  serialize: OrderSerializer,
+): Response {
+  const { order } = found
+  const body = serialize(order, shop.node.catalog.currency())
+  return markStale(shop, withHowToPay(shop, order, body), found, orderHeaders(shop, order))
+}
+
+/** Returns the response for a page of orders, with its stale marker. */
+export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize: OrderSerializer): Response {
+  const currency = shop.node.catalog.currency()
+  const items = page.items.map((order) => serialize(order, currency))
+  return markStale(shop, { items, next: page.next }, page)
+}

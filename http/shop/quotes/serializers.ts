@@ -1,0 +1,55 @@
+import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
+import type { Quote, ShippingOption } from '../../../node/shop/quotes/quote.ts'
+import { sum } from '../../../node/shop/quotes/rounding.ts'
+import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
+import type { Currency } from '../../../node/util/currencies.ts'
+import type { AppContext } from '../../core/context.ts'
+import { serializeMoney } from '../../core/routes/money.ts'
+
+/** A cart's quote with its `hash`, shipping options and problems. */
+export type CartQuote = ReturnType<AppContext['node']['quotes']['estimate']>
+
+/** Serializes the net amount and the tax at each rate. */
+export function serializeTaxes(taxes: readonly TaxLine[], currency: Currency) {
+  return taxes.map(({ rate, net, tax }) => ({
+    rate,
+    net: serializeMoney(net, currency),
+    tax: serializeMoney(tax, currency),
+  }))
+}
+
+/** Serializes a shipping method with its price. */
+export function serializeShippingOption({ name, price, deliveryDays }: ShippingOption, currency: Currency) {
+  return { name, price: serializeMoney(price, currency), deliveryDays }
+}
+
+/** Serializes a quote as `totalsFields`. */
+export function serializeTotals(quote: Quote, currency: Currency) {
+  const { pricesIncludeTax, shippingMethod, taxes } = quote
+  return {
+    pricesIncludeTax,
+    subtotal: serializeMoney(quote.subtotal, currency),
+    discount: serializeMoney(quote.discount, currency),
+    discountCode: quote.discountCode?.code ?? null,
+    shipping: shippingMethod && serializeShippingOption(shippingMethod, currency),
+    taxes: serializeTaxes(taxes, currency),
+    tax: serializeMoney(sum(taxes.map(({ tax }) => tax)), currency),
+    total: serializeMoney(quote.total, currency),
+  }
+}
+
+/** Serializes a cart's quote: the totals, and the `hash` that orders the cart at this total. */
+export function serializeCartQuote(
+  { quote, missingForFreeShipping: missing, hash }: CartQuote,
+  currency: Currency,
+) {
+  const missingForFreeShipping = missing === null ? null : serializeMoney(missing, currency)
+  return Object.assign(serializeTotals(quote, currency), { missingForFreeShipping, hash })
+}
+
+/** Serializes the reason why a code does not apply. */
+export function serializeDiscountRefusal({ subtotalMin, ...refusal }: DiscountRefusal, currency: Currency) {
+  return subtotalMin === undefined
+    ? refusal
+    : { ...refusal, subtotalMin: serializeMoney(subtotalMin, currency) }
+}

@@ -19,14 +19,26 @@ import {
   requireKnownParameters,
   requireKnownPreconditions,
   requireNoBody,
+  check,
 } from './input.ts'
+import { inCurrency } from './money.ts'
 import type { HeaderList } from './responses.ts'
 
 /**
- * The parts of a JSON response. A shopper's handler may return them instead of a Response, which is cheaper: adding
- * Souk-Home to a finished Response converts all its headers to a Headers object and back.
+ * A JSON body with headers, and optionally a status. For a shopper it is cheaper than a Response: adding Souk-Home to a
+ * finished Response converts all its headers to a Headers object and back.
  */
-export type JsonResult = { readonly value: object; readonly status: number; readonly headers: HeaderList }
+export class JsonResult {
+  readonly value: unknown
+  readonly headers: HeaderList
+  readonly status: number | undefined
+
+  constructor(value: unknown, headers: HeaderList, status?: number) {
+    this.value = value
+    this.headers = headers
+    this.status = status
+  }
+}
 
 type HandlerResult<Result = Response> = Result | Promise<Result>
 /** Response schemas by media type. */
@@ -45,6 +57,7 @@ export type EndpointSpec = {
   /** The successful responses by status. A string describes a response without a body. */
   readonly responses: { readonly [status: number]: z.ZodType | Media | string }
   readonly responseHeaders?: z.ZodObject
+  /** The problems besides those of every endpoint. By default `not-found` with a path parameter, and `writeProblems` unless it is a GET. */
   readonly problems?: readonly ErrorCode[]
 }
 
@@ -70,21 +83,57 @@ type Request<Identity, Query extends z.ZodType, Body extends z.ZodType> = Identi
   readonly body: z.output<Body>
 }
 
-function createBodyReader(endpoint: Omit<Endpoint, 'respond'>): (context: Context) => Promise<unknown> {
+function createBodyReader(
+  endpoint: Omit<Endpoint, 'respond'>,
+): (context: Context, shop: AppContext) => Promise<unknown> {
   const { body, isUpload = false, isBodyOptional = false } = endpoint
   if (isUpload) return () => Promise.resolve()
   if (body === undefined) return requireNoBody
   const { bodyTypes: types = ['application/json'], bodySizeBytesMax: sizeBytesMax = jsonSizeBytesMax } =
     endpoint
-  return (context) => readJson(context, compiled(body), { types, sizeBytesMax, isOptional: isBodyOptional })
+  const options = { types, sizeBytesMax, isOptional: isBodyOptional }
+  return (context, { node }) =>
+    readJson(context, options, (json) =>
+      inCurrency(node.catalog.currency(), () => check(compiled(body), json, 'body')),
+    )
 }
 
-type EndpointDefinition<Identity, Query extends z.ZodType, Body extends z.ZodType> = EndpointSpec & {
+type EndpointDefinition<
+  Identity,
+  Query extends z.ZodType,
+  Body extends z.ZodType,
+  Responses,
+> = EndpointSpec & {
   readonly query?: Query
   readonly body?: Body
+  readonly responses: Responses
+  /** Returns the JSON body for the lowest status in `responses`, nothing for 204, a `JsonResult`, or a whole Response. */
   readonly handler: (
     request: Request<Identity, Query, Body>,
-  ) => HandlerResult<Identity extends { user: UserId } ? Response | JsonResult : Response>
+  ) => HandlerResult<
+    Responses extends { 204: string }
+      ? Response | void | null
+      : (object & { then?: never }) | { [name: string]: unknown }
+  >
+}
+
+/** The problems of a command in the replicated log. */
+export const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
+
+function listDefaultProblems(method: Endpoint['method'], path: string): ErrorCode[] {
+  return [...(path.includes('{') ? (['not-found'] as const) : []), ...(method === 'get' ? [] : writeProblems)]
+}
+
+function toResponse(
+  { responses }: AppContext,
+  result: unknown,
+  status: number,
+  headers: HeaderList,
+): Response {
+  if (result instanceof JsonResult)
+    return responses.json(result.value, result.status ?? status, Object.assign(headers, result.headers))
+  if (result instanceof Response) return result
+  return status === 204 ? responses.empty(status, headers) : responses.json(result, status, headers)
 }
 
 function createEndpointBuilder<Identity extends Caller>(
@@ -94,11 +143,19 @@ function createEndpointBuilder<Identity extends Caller>(
 ) {
   const method =
     (name: Endpoint['method']) =>
-    <Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
+    <Responses, Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      { handler, ...spec }: EndpointDefinition<Identity, Query, Body>,
+      { handler, ...spec }: EndpointDefinition<Identity, Query, Body, Responses>,
     ): Endpoint => {
-      const endpoint = { ...spec, method: name, path, caller, roles }
+      const status = Number(Object.keys(spec.responses)[0])
+      const endpoint = {
+        problems: listDefaultProblems(name, path),
+        ...spec,
+        method: name,
+        path,
+        caller,
+        roles,
+      }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
@@ -106,20 +163,22 @@ function createEndpointBuilder<Identity extends Caller>(
       const readBody = createBodyReader(endpoint)
       const respond = (shop: AppContext, context: Context): HandlerResult => {
         const identity = authenticate(shop, context)
-        const run = (): HandlerResult<Response | JsonResult> => {
+        const run = (): unknown => {
           if (isQueryStrict) requireKnownParameters(context, parameters)
           if (name !== 'get') requireKnownPreconditions(context, headers)
           else if (Number(readHeader(context, 'content-length') ?? 0) > 0)
             throw invalidRequest('a GET request takes no body; put its parameters into the query')
           const query = (endpoint.query && readQuery(context, endpoint.query)) as z.output<Query>
-          const handle = (body: unknown): HandlerResult<Response | JsonResult> =>
+          const handle = (body: unknown): unknown =>
             handler({ ...identity, shop, context, query, body: body as z.output<Body> })
           // GET has no body to await, so its handler runs synchronously. That saves a promise on every catalog read.
-          return name === 'get' ? handle(undefined) : readBody(context).then(handle)
+          return name === 'get' ? handle(undefined) : readBody(context, shop).then(handle)
         }
-        return identity.user === null
-          ? (run() as HandlerResult)
-          : runForShopper(shop, context, identity.user, run)
+        if (identity.user !== null) return runForShopper(shop, context, identity.user, status, run)
+        const result = run()
+        return result instanceof Promise
+          ? result.then((value) => toResponse(shop, value, status, {}))
+          : toResponse(shop, result, status, {})
       }
       return { ...endpoint, respond }
     }
@@ -137,13 +196,13 @@ async function runForShopper(
   shop: AppContext,
   context: Context,
   user: UserId,
-  run: () => HandlerResult<Response | JsonResult>,
+  status: number,
+  run: () => unknown,
 ): Promise<Response> {
   try {
     const result = await run()
-    if (!('value' in result)) return withHomeHeader(shop, user, result)
-    const { value, status, headers } = result
-    return shop.responses.json(value, status, Object.assign(headers, homeHeader(shop, user)))
+    if (result instanceof Response) return withHomeHeader(shop, user, result)
+    return toResponse(shop, result, status, homeHeader(shop, user))
   } catch (error) {
     return withHomeHeader(shop, user, toErrorResponse(shop, context, error))
   }

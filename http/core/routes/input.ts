@@ -255,25 +255,25 @@ export async function requireNoBody(context: Context): Promise<void> {
 }
 
 type JsonOptions = {
-  readonly types?: readonly string[]
-  readonly sizeBytesMax?: number
+  readonly types: readonly string[]
+  readonly sizeBytesMax: number
   /** Whether the request may omit its body, which then counts as `{}`. */
-  readonly isOptional?: boolean
+  readonly isOptional: boolean
 }
 
-/** Reads and validates a JSON body. @throws `unsupported-type`, `too-large` or `invalid-request`. */
-export async function readJson<S extends z.ZodType>(
+/** Reads a JSON body, and passes it to `validate`. @throws `unsupported-type`, `too-large` or `invalid-request`. */
+export async function readJson<Body>(
   context: Context,
-  schema: S,
-  { types = ['application/json'], sizeBytesMax = jsonSizeBytesMax, isOptional = false }: JsonOptions = {},
-): Promise<z.output<S>> {
+  { types, sizeBytesMax, isOptional }: JsonOptions,
+  validate: (json: unknown) => Body,
+): Promise<Body> {
   if (!types.includes(contentType(context))) {
     if (!isOptional) await requireBody(context)
-    else if (await isBodyMissing(context)) return check(schema, {}, 'body')
+    else if (await isBodyMissing(context)) return validate({})
     requireType(context, types)
   }
   const bytes = await readBytes(context, sizeBytesMax)
-  return check(schema, parseJson(decodeText(bytes, 'the body'), 'the body'), 'body')
+  return validate(parseJson(decodeText(bytes, 'the body'), 'the body'))
 }
 
 /** Returns the command id `KIND:SHA-256(content)`. Every node computes the same id, so the log deduplicates a retry. */

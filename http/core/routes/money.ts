@@ -4,15 +4,14 @@ import { z } from '@hono/zod-openapi'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
 import { invalidField } from './input.ts'
+import { responseObject } from './response-schemas.ts'
 
 /** The response schema of an amount of money. */
-export const moneyResponse = z
-  .object({
-    amount: z.int().describe('Minor units'),
-    currency: z.string().describe('ISO 4217 code'),
-    digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
-  })
-  .openapi('Money')
+export const moneyResponse = responseObject('Money', {
+  amount: z.int().describe('Minor units'),
+  currency: z.string().describe('ISO 4217 code'),
+  digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
+})
 
 /** An amount of money in a request body. */
 export const priceBody = z.strictObject({
@@ -56,4 +55,20 @@ export function toOptionalAmount(money: MoneyBody | null, path: string, own: Cur
 /** Like `serializeMoney`, and passes null through. */
 export function serializeOptionalMoney(amount: number | null, currency: Currency) {
   return amount === null ? null : serializeMoney(amount, currency)
+}
+
+let activeCurrency: Currency | null = null
+
+/**
+ * Runs a synchronous parse or encoding, in which the money codecs use `currency`. Zod passes no context to a codec, and
+ * schemas are created before the shop's currency is known.
+ */
+export function inCurrency<Result>(currency: Currency, run: () => Result): Result {
+  const outer = activeCurrency
+  activeCurrency = currency
+  try {
+    return run()
+  } finally {
+    activeCurrency = outer
+  }
 }

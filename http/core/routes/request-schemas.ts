@@ -66,3 +66,8 @@ export const emailField = z
   .overwrite(toStoredEmail)
   .refine(isEmail, 'not a valid email address')
   .openapi({ format: 'idn-email' })
+
+/** Returns the schema of a request's object, under its name in the OpenAPI document. It rejects unknown fields. */
+export function requestObject<Shape extends z.ZodRawShape>(name: string, shape: Shape) {
+  return z.strictObject(shape).openapi(name)
+}

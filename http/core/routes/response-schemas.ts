@@ -4,7 +4,7 @@ import type { HeaderList } from './responses.ts'
 /** An RFC 3339 timestamp in a response. */
 export const timeField = z.string().openapi({ format: 'date-time' })
 /** The response schema of a node's name and URL. */
-export const nodeResponse = z.object({ node: z.string(), url: z.string() }).openapi('Node')
+export const nodeResponse = responseObject('Node', { node: z.string(), url: z.string() })
 
 /** Returns the response schema of a cursor-paginated list, with optional extra fields. */
 export function createListSchema(item: z.ZodType, more: z.ZodRawShape = {}): z.ZodObject {
@@ -22,4 +22,9 @@ export type Read = { readonly stale: boolean }
 /** Returns the Souk-Stale header if no quorum confirmed the read, otherwise no headers. */
 export function staleHeaders({ stale }: Read): HeaderList {
   return stale ? { 'Souk-Stale': 'true' } : {}
+}
+
+/** Returns the schema of a response's object, under its name in the OpenAPI document. */
+export function responseObject<Shape extends z.ZodRawShape>(name: string, shape: Shape) {
+  return z.object(shape).openapi(name)
 }

@@ -9,7 +9,7 @@ import { anybody, shopper } from '../../core/routes/endpoint.ts'
 import { withHomeHeader } from '../../core/routes/home-header.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, flagSchema } from '../../core/routes/request-schemas.ts'
-import { nodeResponse } from '../../core/routes/response-schemas.ts'
+import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
 import { addressRoutes } from '../addresses/api.ts'
 import {
   createGuest,
@@ -44,20 +44,18 @@ function serializeSession(
   return { ...(token === null ? {} : { token }), user: session.user, home, epoch, serverSet }
 }
 
-const sessionResponse = z
-  .object({
-    token: z.string(),
-    user: z.object({
-      id: z.string(),
-      kind: z.enum(['guest', 'account']),
-      email: z.string().optional(),
-      name: z.string().optional(),
-    }),
-    home: nodeResponse,
-    epoch: z.int(),
-    serverSet: z.array(nodeResponse),
-  })
-  .openapi('Session')
+const sessionResponse = responseObject('Session', {
+  token: z.string(),
+  user: z.object({
+    id: z.string(),
+    kind: z.enum(['guest', 'account']),
+    email: z.string().optional(),
+    name: z.string().optional(),
+  }),
+  home: nodeResponse,
+  epoch: z.int(),
+  serverSet: z.array(nodeResponse),
+})
 
 const currentSessionResponse = sessionResponse
   .extend({ token: z.string().optional().describe('Absent if the request used the cookie') })
@@ -132,10 +130,7 @@ export const accountRoutes = [
     body: resetRequestBody,
     responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
     problems: accountProblems,
-    handler: async ({ shop, context, body }) => {
-      await requestPasswordReset(shop, context, body, idempotencyKey(context))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context, body }) => requestPasswordReset(shop, context, body, idempotencyKey(context)),
   }),
   anybody.post('/api/password-resets/finish', {
     summary: 'Reset the password with the link’s `token`. Revokes all sessions and returns a new one',
@@ -151,7 +146,7 @@ export const accountRoutes = [
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
       const described = await shop.node.users.describe(claims.user)
-      return shop.responses.json(serializeSession(shop, byCookie ? null : token, described))
+      return serializeSession(shop, byCookie ? null : token, described)
     },
   }),
   shopper.delete('/api/session', {

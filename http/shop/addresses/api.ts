@@ -9,8 +9,6 @@ import { addressBody, addressResponse } from './schemas.ts'
 
 const addressListResponse = z.object({ items: z.array(addressResponse) })
 
-const writeProblems = ['no-primary', 'outcome-unknown'] as const
-
 function pathAddressId(context: Context): string {
   return pathId(context, 'id', (raw) => savedAddressSchema.shape.id.parse(raw), 'address')
 }
@@ -21,28 +19,24 @@ export const addressRoutes = [
     summary: 'List the account’s saved addresses; empty for a guest',
     responses: { 200: addressListResponse },
     problems: ['no-primary'],
-    handler: async ({ shop, user }) => shop.responses.json({ items: await shop.node.addresses.list(user) }),
+    handler: async ({ shop, user }) => ({ items: await shop.node.addresses.list(user) }),
   }),
   shopper.put('/api/account/addresses/{id}', {
     summary: 'Save an address under a client-chosen id, up to 20 per account',
     body: addressBody,
     responses: { 200: addressResponse },
-    problems: ['not-found', 'conflict', ...writeProblems],
     handler: async ({ shop, context, user, body }) => {
       const { address, errors } = readAddress(shop, { ...omitUndefined(body), id: pathAddressId(context) })
       if (errors.length > 0) throw invalidAddress(errors)
       requireSameAsPath('id', address.id, body.id)
       await shop.node.addresses.save(user, address)
-      return shop.responses.json(address)
+      return address
     },
   }),
   shopper.delete('/api/account/addresses/{id}', {
     summary: 'Delete a saved address. Idempotent',
     responses: { 204: 'Deleted' },
-    problems: writeProblems,
-    handler: async ({ shop, context, user }) => {
-      await shop.node.addresses.delete(user, pathAddressId(context))
-      return shop.responses.empty(204)
-    },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: ({ shop, context, user }) => shop.node.addresses.delete(user, pathAddressId(context)),
   }),
 ]

@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { addressSchema } from '../../../node/util/postal-address.ts'
-import { pathField } from '../../core/routes/request-schemas.ts'
+import { pathField, requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 
 /** The request fields of a postal address. */
 export const addressShape = {
@@ -16,7 +17,7 @@ export const addressShape = {
   ),
 }
 /** The body that saves a postal address. */
-export const addressBody = z.strictObject({ ...addressShape, id: pathField }).openapi('Address')
+export const addressBody = requestObject('Address', { ...addressShape, id: pathField })
 
 /** The response schema of a saved postal address. */
-export const addressResponse = z.object({ id: z.string(), ...addressSchema.shape }).openapi('SavedAddress')
+export const addressResponse = responseObject('SavedAddress', { id: z.string(), ...addressSchema.shape })

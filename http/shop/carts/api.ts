@@ -3,23 +3,21 @@ import type { Context } from 'hono'
 import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
 import { parseSku, type UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { shopper, type JsonResult } from '../../core/routes/endpoint.ts'
+import { shopper, JsonResult } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
-import { keyHeader } from '../../core/routes/request-schemas.ts'
+import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { changeCart, toSelector, quantityChange } from './actions.ts'
 import { cartResponse } from './schemas.ts'
 import { serializeCart } from './serializers.ts'
 
-const addItemBody = z
-  .strictObject({
-    variant: variantField.optional(),
-    sku: skuField.optional().describe('Instead of `variant`, if only one variant for sale has this SKU'),
-    quantity: z.int().min(1).max(quantityMax),
-  })
-  .openapi('AddItem')
+const addItemBody = requestObject('AddItem', {
+  variant: variantField.optional(),
+  sku: skuField.optional().describe('Instead of `variant`, if only one variant for sale has this SKU'),
+  quantity: z.int().min(1).max(quantityMax),
+})
 
-const setItemBody = z.strictObject({ quantity: z.int().min(0).max(quantityMax) }).openapi('SetItem')
+const setItemBody = requestObject('SetItem', { quantity: z.int().min(0).max(quantityMax) })
 
 /** Returns the item in the path, which is a variant's id or its SKU. */
 function pathSelector(context: Context): { item: string } {
@@ -33,8 +31,7 @@ async function respondToChange(
   change: CartChange,
 ): Promise<JsonResult> {
   const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))
-  const value = serializeCart(shop, cart)
-  return { value, status: 200, headers: { 'Souk-Cart-Acks': `${acks}/${wanted}` } }
+  return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
 }
 
 const changeEndpoint = {
@@ -53,10 +50,7 @@ export const cartRoutes = [
     summary: 'Get the shopping cart, with its estimated total',
     responses: { 200: cartResponse },
     problems: ['no-home'],
-    handler: async ({ shop, user }) => {
-      const value = serializeCart(shop, await shop.node.carts.view(user))
-      return { value, status: 200, headers: {} }
-    },
+    handler: async ({ shop, user }) => serializeCart(shop, await shop.node.carts.view(user)),
   }),
   shopper.post('/api/cart/items', {
     ...addEndpoint,

@@ -1,41 +1,37 @@
 import { z } from '@hono/zod-openapi'
 import { moneyResponse } from '../../core/routes/money.ts'
-import { nodeResponse } from '../../core/routes/response-schemas.ts'
+import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields, pricePerUnitField } from '../catalog/response-schemas.ts'
 import { totalsFields, missingForFreeShippingField } from '../quotes/schemas.ts'
 
 const quantities = z.array(z.object({ ...variantFields, title: z.string(), quantity: z.int() }))
 /** The response schema of a shopping cart. */
-export const cartResponse = z
-  .object({
-    user: z.string(),
-    items: z.array(
-      z.object({
-        ...variantFields,
-        handle: z.string(),
-        title: z.string(),
-        image: z.string().nullable(),
-        quantity: z.int(),
-        unitPrice: moneyResponse,
-        pricePerUnit: pricePerUnitField,
-        lineTotal: moneyResponse,
-        forSale: z.boolean(),
-        available: z.boolean().describe('For sale, and not sold out'),
-        previousPrice: moneyResponse
-          .optional()
-          .describe('The previous unit price, after an order was refused for a price change'),
-      }),
-    ),
-    ...totalsFields,
-    total: moneyResponse.describe(
-      'An estimate: with the cheapest shipping and the tax at the shop’s location',
-    ),
-    missingForFreeShipping: missingForFreeShippingField,
-    hash: z.string().describe('Identifies these items, prices and this total, for `POST /api/orders`'),
-    complete: z.boolean(),
-    ordering: z.array(z.object({ order: z.string(), items: quantities })),
-    merged: quantities,
-    home: nodeResponse,
-    catalogVersion: z.int(),
-  })
-  .openapi('Cart')
+export const cartResponse = responseObject('Cart', {
+  user: z.string(),
+  items: z.array(
+    z.object({
+      ...variantFields,
+      handle: z.string(),
+      title: z.string(),
+      image: z.string().nullable(),
+      quantity: z.int(),
+      unitPrice: moneyResponse,
+      pricePerUnit: pricePerUnitField,
+      lineTotal: moneyResponse,
+      forSale: z.boolean(),
+      available: z.boolean().describe('For sale, and not sold out'),
+      previousPrice: moneyResponse
+        .optional()
+        .describe('The previous unit price, after an order was refused for a price change'),
+    }),
+  ),
+  ...totalsFields,
+  total: moneyResponse.describe('An estimate: with the cheapest shipping and the tax at the shop’s location'),
+  missingForFreeShipping: missingForFreeShippingField,
+  hash: z.string().describe('Identifies these items, prices and this total, for `POST /api/orders`'),
+  complete: z.boolean(),
+  ordering: z.array(z.object({ order: z.string(), items: quantities })),
+  merged: quantities,
+  home: nodeResponse,
+  catalogVersion: z.int(),
+})

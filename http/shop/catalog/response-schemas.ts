@@ -2,13 +2,15 @@ import { z } from '@hono/zod-openapi'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
 import { unitNames } from '../../../node/shop/catalog/unit-price.ts'
 import { moneyResponse } from '../../core/routes/money.ts'
-import { createListSchema, timeField } from '../../core/routes/response-schemas.ts'
+import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The response field with the unit price of a variant. */
-export const pricePerUnitField = z
-  .object({ price: moneyResponse, referenceValue: z.int(), referenceUnit: z.enum(unitNames) })
-  .openapi('PricePerUnit')
+export const pricePerUnitField = responseObject('PricePerUnit', {
+  price: moneyResponse,
+  referenceValue: z.int(),
+  referenceUnit: z.enum(unitNames),
+})
   .optional()
   .describe('The price of a reference amount, such as 1 kg. Absent without a `unitPriceMeasurement`')
 const skuResponse = z
@@ -19,64 +21,58 @@ const skuResponse = z
 export const variantFields = { variant: z.string().describe('The `id` of the variant'), sku: skuResponse }
 
 /** The response schema of a product. */
-export const productResponse = z
-  .object({
-    handle: z.string(),
-    title: z.string(),
-    description: z.string(),
-    vendor: z.string(),
-    category: z.string(),
-    tags: z.array(z.string()),
-    images: z.array(z.object({ src: z.string(), alt: z.string() })),
-    status: z.enum(productStatusSchema.options),
-    options: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
-    variants: z.array(
-      z.object({
-        id: z.string().describe('Never changes. Carts and orders refer to it'),
-        sku: skuResponse,
-        title: z.string(),
-        available: z.boolean().describe('False if it is sold out. It follows the stock within a second'),
-        options: z.record(z.string(), z.string()),
-        price: moneyResponse,
-        compareAtPrice: z.union([moneyResponse, z.null()]).describe('The former price'),
-        image: z.string().nullable().describe('The URL of its own image'),
-        barcode: z.string().nullable(),
-        weightGrams: z.int().nullable(),
-        taxable: z.boolean(),
-        requiresShipping: z.boolean(),
-        taxClass: z.string().nullable().describe('Null for the standard rate'),
-        unitPriceMeasurement: measurementField,
-        pricePerUnit: pricePerUnitField,
-      }),
-    ),
-    seoTitle: z.string(),
-    seoDescription: z.string(),
-    catalogVersion: z.int(),
-    updatedAt: timeField,
-  })
-  .openapi('Product')
+export const productResponse = responseObject('Product', {
+  handle: z.string(),
+  title: z.string(),
+  description: z.string(),
+  vendor: z.string(),
+  category: z.string(),
+  tags: z.array(z.string()),
+  images: z.array(z.object({ src: z.string(), alt: z.string() })),
+  status: z.enum(productStatusSchema.options),
+  options: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
+  variants: z.array(
+    z.object({
+      id: z.string().describe('Never changes. Carts and orders refer to it'),
+      sku: skuResponse,
+      title: z.string(),
+      available: z.boolean().describe('False if it is sold out. It follows the stock within a second'),
+      options: z.record(z.string(), z.string()),
+      price: moneyResponse,
+      compareAtPrice: z.union([moneyResponse, z.null()]).describe('The former price'),
+      image: z.string().nullable().describe('The URL of its own image'),
+      barcode: z.string().nullable(),
+      weightGrams: z.int().nullable(),
+      taxable: z.boolean(),
+      requiresShipping: z.boolean(),
+      taxClass: z.string().nullable().describe('Null for the standard rate'),
+      unitPriceMeasurement: measurementField,
+      pricePerUnit: pricePerUnitField,
+    }),
+  ),
+  seoTitle: z.string(),
+  seoDescription: z.string(),
+  catalogVersion: z.int(),
+  updatedAt: timeField,
+})
 
 /** The response schema of one changed field of a product. */
-export const fieldChangeSchema = z
-  .object({
-    field: z.string().describe('Such as `title` or `variants.SKU.price`'),
-    before: z.string().nullable(),
-    after: z.string().nullable(),
-  })
-  .openapi('FieldChange')
+export const fieldChangeSchema = responseObject('FieldChange', {
+  field: z.string().describe('Such as `title` or `variants.SKU.price`'),
+  before: z.string().nullable(),
+  after: z.string().nullable(),
+})
 
 /** The response schema of one change in the catalog's history. */
-export const catalogHistoryResponse = z
-  .object({
-    version: z.int().describe('The catalog version that the change created'),
-    at: timeField,
-    by: z.string().describe('The name of the staff member or API key'),
-    node: z.string().nullable().describe('The node that received the request'),
-    handle: z.string(),
-    change: z.enum(['created', 'updated', 'deleted']),
-    fields: z.array(fieldChangeSchema).describe('Values are truncated to 200 characters'),
-  })
-  .openapi('CatalogHistoryEntry')
+export const catalogHistoryResponse = responseObject('CatalogHistoryEntry', {
+  version: z.int().describe('The catalog version that the change created'),
+  at: timeField,
+  by: z.string().describe('The name of the staff member or API key'),
+  node: z.string().nullable().describe('The node that received the request'),
+  handle: z.string(),
+  change: z.enum(['created', 'updated', 'deleted']),
+  fields: z.array(fieldChangeSchema).describe('Values are truncated to 200 characters'),
+})
 
 /** The values of a facet, each with its number of products. */
 export const facetSchema = z.array(z.object({ name: z.string(), count: z.int() }))

@@ -15,7 +15,7 @@ import { priceAmountMax } from '../../../node/util/money.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { priceBody } from '../../core/routes/money.ts'
-import { pageQuery, flagSchema, readOnlyField } from '../../core/routes/request-schemas.ts'
+import { pageQuery, flagSchema, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
 import { measurementField } from './unit-price.ts'
 
 /** The length limit of category, vendor, tag and option names. */
@@ -136,45 +136,41 @@ const bodyFields = {
   updatedAt: readOnlyField,
 }
 /** The body that replaces a product (PUT). An absent field gets its default. */
-export const productBody = z
-  .strictObject({
-    ...bodyFields,
-    description: bodyFields.description.default(''),
-    vendor: bodyFields.vendor.default(''),
-    category: bodyFields.category.default(''),
-    tags: tagsField.default([]),
-    images: imagesField.default([]),
-    status: bodyFields.status.default('active'),
-    options: bodyFields.options.optional(),
-  })
-  .openapi('ProductBody')
+export const productBody = requestObject('ProductBody', {
+  ...bodyFields,
+  description: bodyFields.description.default(''),
+  vendor: bodyFields.vendor.default(''),
+  category: bodyFields.category.default(''),
+  tags: tagsField.default([]),
+  images: imagesField.default([]),
+  status: bodyFields.status.default('active'),
+  options: bodyFields.options.optional(),
+})
 /** A validated `productBody`. */
 export type ProductBody = z.output<typeof productBody>
 
 /** The body that patches a product (JSON Merge Patch, RFC 7396). `null` resets a field that has a default. */
-export const productPatchBody = z
-  .strictObject({
-    handle: bodyFields.handle,
-    title: bodyFields.title.optional(),
-    description: bodyFields.description.nullable().optional(),
-    vendor: bodyFields.vendor.nullable().optional(),
-    category: bodyFields.category.nullable().optional(),
-    tags: tagsField.nullable().optional(),
-    images: imagesField.nullable().optional(),
-    status: bodyFields.status.nullable().optional(),
-    options: bodyFields.options.nullable().optional(),
-    variants: z
-      .array(variantPatchBody)
-      .min(1)
-      .max(variantsMax)
-      .optional()
-      .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
-    seoTitle: fields.seoTitle.nullable().optional(),
-    seoDescription: fields.seoDescription.nullable().optional(),
-    catalogVersion: readOnlyField,
-    updatedAt: readOnlyField,
-  })
-  .openapi('ProductPatch')
+export const productPatchBody = requestObject('ProductPatch', {
+  handle: bodyFields.handle,
+  title: bodyFields.title.optional(),
+  description: bodyFields.description.nullable().optional(),
+  vendor: bodyFields.vendor.nullable().optional(),
+  category: bodyFields.category.nullable().optional(),
+  tags: tagsField.nullable().optional(),
+  images: imagesField.nullable().optional(),
+  status: bodyFields.status.nullable().optional(),
+  options: bodyFields.options.nullable().optional(),
+  variants: z
+    .array(variantPatchBody)
+    .min(1)
+    .max(variantsMax)
+    .optional()
+    .describe('All variants: the others are deleted. Each keeps the fields that it omits'),
+  seoTitle: fields.seoTitle.nullable().optional(),
+  seoDescription: fields.seoDescription.nullable().optional(),
+  catalogVersion: readOnlyField,
+  updatedAt: readOnlyField,
+})
 /** A validated `productPatchBody`. */
 export type ProductPatchBody = z.output<typeof productPatchBody>
 

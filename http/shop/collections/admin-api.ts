@@ -76,13 +76,11 @@ export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
-    handler: ({ shop }) =>
-      shop.responses.json({ items: shop.collections.all.map((one) => serializeCollection(shop, one)) }),
+    handler: ({ shop }) => ({ items: shop.collections.all.map((one) => serializeCollection(shop, one)) }),
   }),
   administrator('catalog:read').get(`${listPath}/{handle}`, {
     summary: 'Get a collection',
     responses: { 200: collectionResponse },
-    problems: ['not-found'],
     handler: ({ shop, context }) => toResponse(shop, shop.collections.require(context.req.param('handle'))),
   }),
   administrator('catalog:write').put(`${listPath}/{handle}`, {
@@ -98,10 +96,8 @@ export const adminCollectionRoutes = [
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },
     problems: ['not-found', ...replaceSpec.problems],
-    handler: async ({ shop, context }) => {
-      await shop.collections.delete(context.req.param('handle') ?? '', readIfMatch(context))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context }) =>
+      shop.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
   }),
   administrator('catalog:read').get('/api/admin/home', {
     summary: 'Get the home page: its welcome and its collections',

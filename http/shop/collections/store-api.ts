@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { anybody } from '../../core/routes/endpoint.ts'
+import { anybody, JsonResult } from '../../core/routes/endpoint.ts'
 import { revalidate } from '../../core/routes/responses.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
@@ -25,17 +25,14 @@ export const collectionRoutes = [
     summary: 'List the published collections, in menu order',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
     handler: ({ shop }) =>
-      shop.responses.json({ items: shop.collections.published.map(serializeCollection) }, 200, {
-        ...revalidate,
-      }),
+      new JsonResult({ items: shop.collections.published.map(serializeCollection) }, revalidate),
   }),
   anybody.get('/api/collections/{handle}', {
     summary: 'Get a published collection',
     responses: { 200: collectionResponse },
-    problems: ['not-found'],
     handler: ({ shop, context }) => {
       const collection = shop.collections.requirePublished(context.req.param('handle'))
-      return shop.responses.json(serializeCollection(collection), 200, { ...revalidate })
+      return new JsonResult(serializeCollection(collection), revalidate)
     },
   }),
   anybody.get('/api/collections/{handle}/products', {
@@ -43,7 +40,6 @@ export const collectionRoutes = [
       'List, search and filter the active products of a collection. The default order is the collection’s',
     query: productsQuery,
     responses: { 200: productListResponse },
-    problems: ['not-found'],
     handler: ({ shop, context, query }) => {
       const wanted = toScopedQuery(shop.collections.requirePublished(context.req.param('handle')), query)
       return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted), 200, {
@@ -54,10 +50,10 @@ export const collectionRoutes = [
   anybody.get('/api/home', {
     summary: 'Get the home page: its welcome, and the handles of its published collections',
     responses: { 200: homeResponse },
-    handler: ({ shop: { collections, responses } }) => {
+    handler: ({ shop: { collections } }) => {
       const { home } = collections
       const handles = home.collections.filter((handle) => collections.find(handle)?.published === true)
-      return responses.json({ ...home, collections: handles }, 200, { ...revalidate })
+      return new JsonResult({ ...home, collections: handles }, revalidate)
     },
   }),
 ]

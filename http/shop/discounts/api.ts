@@ -11,7 +11,7 @@ import {
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
 import {
   optionalMoneyBody,
@@ -25,7 +25,7 @@ import {
   serializeMoney,
 } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { createListSchema, timeField } from '../../core/routes/response-schemas.ts'
+import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { requireDiscount, pathCode } from './actions.ts'
@@ -60,26 +60,24 @@ const discountBody = z.strictObject({
 })
 
 /** The response schema of a discount. */
-export const discountResponse = z
-  .object({
-    code: z.string(),
-    value: z.discriminatedUnion('type', [
-      z.object({ type: z.literal('percent'), percent: z.string() }),
-      z.object({ type: z.literal('amount'), amount: moneyResponse }),
-      z.object({ type: z.literal('free-shipping') }),
-    ]),
-    enabled: z.boolean(),
-    subtotalMin: optionalMoneyResponse,
-    startsAt: timeField.nullable(),
-    endsAt: timeField.nullable(),
-    usesMax: z.int().nullable(),
-    oncePerCustomer: z.boolean(),
-    uses: z
-      .int()
-      .describe('An order that is canceled, expires or is refunded before shipping gives its use back'),
-    status: z.enum(discountStatuses),
-  })
-  .openapi('Discount')
+export const discountResponse = responseObject('Discount', {
+  code: z.string(),
+  value: z.discriminatedUnion('type', [
+    z.object({ type: z.literal('percent'), percent: z.string() }),
+    z.object({ type: z.literal('amount'), amount: moneyResponse }),
+    z.object({ type: z.literal('free-shipping') }),
+  ]),
+  enabled: z.boolean(),
+  subtotalMin: optionalMoneyResponse,
+  startsAt: timeField.nullable(),
+  endsAt: timeField.nullable(),
+  usesMax: z.int().nullable(),
+  oncePerCustomer: z.boolean(),
+  uses: z
+    .int()
+    .describe('An order that is canceled, expires or is refunded before shipping gives its use back'),
+  status: z.enum(discountStatuses),
+})
 
 /** Serializes a discount for the API and the feed, with its status at the instant `at`. */
 export function serializeDiscount(
@@ -149,7 +147,6 @@ async function replace(shop: AppContext, context: Context, fields: DiscountField
 }
 
 const listPath = '/api/admin/discounts'
-const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
 
 /** The endpoints that list, read and change discount codes. */
 export const discountRoutes = [
@@ -160,14 +157,13 @@ export const discountRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor = '', limit } }) => {
       const { items, next } = await shop.node.discounts.list(cursor, limit)
-      return shop.responses.json({ items: items.map((discount) => serializeNow(shop, discount)), next })
+      return { items: items.map((discount) => serializeNow(shop, discount)), next }
     },
   }),
   administrator('catalog:write').post(listPath, {
     summary: 'Create a discount code. Fails if the code exists',
     body: discountBody.extend({ code: codeField }),
     responses: { 201: discountResponse },
-    problems: writeProblems,
     handler: async ({ shop, body }) => {
       const discount = await shop.node.discounts.put(toFields(shop, body.code, body), 0)
       return toResponse(shop, discount, 201, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
@@ -195,9 +191,6 @@ export const discountRoutes = [
     headers: ifMatchHeader,
     responses: { 204: 'Deleted' },
     problems: ['not-found', 'precondition-failed', ...writeProblems],
-    handler: async ({ shop, context }) => {
-      await shop.node.discounts.delete(pathCode(context), readRevision(context))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context }) => shop.node.discounts.delete(pathCode(context), readRevision(context)),
   }),
 ]

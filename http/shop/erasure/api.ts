@@ -3,27 +3,26 @@
 import { z } from '@hono/zod-openapi'
 import { openOrdersListedMax } from '../../../node/shop/erasure/erasure.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { erasureBody, erasePerson } from './actions.ts'
 
-const erasureReportSchema = z
-  .object({
-    account: z.string().nullable().describe('The id of the account with this email'),
-    formerAccounts: z
-      .array(z.string())
-      .describe('Accounts that had this email before. They lose only this previous address'),
-    closedOrders: z.int().describe('Orders whose personal data is erased immediately'),
-    openOrders: z.int().describe('Orders whose personal data is erased when they close'),
-    pending: z
-      .array(z.object({ id: z.string(), number: z.string().nullable() }))
-      .describe(`The oldest ${openOrdersListedMax} open orders`),
-    withdrawals: z.int().describe('The withdrawals whose statement has this email'),
-    invoices: z.int().describe('The invoices and credit notes of these orders'),
-    invoicesRetainedUntil: z
-      .string()
-      .nullable()
-      .describe('The last day on which one of them keeps the name and address. Null if none does'),
-  })
-  .openapi('Erasure')
+const erasureReportSchema = responseObject('Erasure', {
+  account: z.string().nullable().describe('The id of the account with this email'),
+  formerAccounts: z
+    .array(z.string())
+    .describe('Accounts that had this email before. They lose only this previous address'),
+  closedOrders: z.int().describe('Orders whose personal data is erased immediately'),
+  openOrders: z.int().describe('Orders whose personal data is erased when they close'),
+  pending: z
+    .array(z.object({ id: z.string(), number: z.string().nullable() }))
+    .describe(`The oldest ${openOrdersListedMax} open orders`),
+  withdrawals: z.int().describe('The withdrawals whose statement has this email'),
+  invoices: z.int().describe('The invoices and credit notes of these orders'),
+  invoicesRetainedUntil: z
+    .string()
+    .nullable()
+    .describe('The last day on which one of them keeps the name and address. Null if none does'),
+})
 
 /** The endpoints that preview and perform an erasure. Operators only. */
 export const erasureRoutes = [
@@ -32,13 +31,12 @@ export const erasureRoutes = [
     body: erasureBody,
     responses: { 200: erasureReportSchema },
     problems: ['conflict', 'no-primary'],
-    handler: async ({ shop, body }) => shop.responses.json(await shop.node.erasures.preview(body.email)),
+    handler: ({ shop, body }) => shop.node.erasures.preview(body.email),
   }),
   administrator('system').post('/api/admin/erasures', {
     summary: 'Erase the account and the personal data in all orders for an email. Idempotent',
     body: erasureBody,
     responses: { 200: erasureReportSchema },
-    problems: ['conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, staff, body }) => shop.responses.json(await erasePerson(shop, staff, body.email)),
+    handler: ({ shop, staff, body }) => erasePerson(shop, staff, body.email),
   }),
 ]

@@ -1,21 +1,20 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { readBytes, requireBody, requireType } from '../../core/routes/input.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { imageUploadSizeBytesMax, imageTypes } from './types.ts'
 
-const uploadedImageSchema = z
-  .object({
-    src: z
-      .string()
-      .describe(
-        'The URL for a product’s `images`, relative to the shop. Replace its last segment with `WIDTH.webp` for that width or the next larger one',
-      ),
-    width: z.int(),
-    height: z.int(),
-    acks: z.int().describe('Replicas that have stored the image'),
-    wanted: z.int().describe('Replicas that should store it before the response'),
-  })
-  .openapi('Picture')
+const uploadedImageSchema = responseObject('Picture', {
+  src: z
+    .string()
+    .describe(
+      'The URL for a product’s `images`, relative to the shop. Replace its last segment with `WIDTH.webp` for that width or the next larger one',
+    ),
+  width: z.int(),
+  height: z.int(),
+  acks: z.int().describe('Replicas that have stored the image'),
+  wanted: z.int().describe('Replicas that should store it before the response'),
+})
 
 const upload = administrator('catalog:write').post('/api/admin/images', {
   summary: 'Upload a product image. The same image always gets the same URL',

@@ -51,7 +51,7 @@ export const importRoutes = [
       const { id, ended } = await shop.imports.start(() =>
         receiveImport(shop, bodyChunks(context, importSizeBytesMax), options),
       )
-      if (!wantsAsync(context)) return shop.responses.json(await ended)
+      if (!wantsAsync(context)) return await ended
       const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
       return shop.responses.json(await shop.imports.get(id), 202, headers)
     },
@@ -59,14 +59,12 @@ export const importRoutes = [
   administrator('catalog:read').get('/api/admin/imports', {
     summary: 'List recent imports, newest first, without the lists in their results',
     responses: { 200: createListSchema(importJobResponse) },
-    handler: async ({ shop }) => shop.responses.json({ items: await shop.imports.newestFirst(), next: null }),
+    handler: async ({ shop }) => ({ items: await shop.imports.newestFirst(), next: null }),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
-    problems: ['not-found'],
-    handler: async ({ shop, context }) =>
-      shop.responses.json(await shop.imports.get(context.req.param('id') ?? '')),
+    handler: ({ shop, context }) => shop.imports.get(context.req.param('id') ?? ''),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { dryRunQuery, flagSchema } from '../../core/routes/request-schemas.ts'
-import { timeField } from '../../core/routes/response-schemas.ts'
+import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { fieldChangeSchema } from '../catalog/response-schemas.ts'
 
 /** The query of a catalog import. */
@@ -13,78 +13,72 @@ export const importQuery = dryRunQuery.extend({
     .describe('Delete the variants that the file does not name, of products for which it names some'),
 })
 
-const importWarningSchema = z
-  .object({
-    code: z.enum(['assumption', 'shortened', 'unreadable-value', 'unsupported', 'linked-options', 'markup']),
-    message: z.string(),
-    count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
-    products: z.array(z.object({ handle: z.string(), line: z.int() })).describe('The first of them'),
-  })
-  .openapi('ImportWarning')
+const importWarningSchema = responseObject('ImportWarning', {
+  code: z.enum(['assumption', 'shortened', 'unreadable-value', 'unsupported', 'linked-options', 'markup']),
+  message: z.string(),
+  count: z.int().describe('The products concerned; 0 if the warning is about the whole file'),
+  products: z.array(z.object({ handle: z.string(), line: z.int() })).describe('The first of them'),
+})
 /** Something in an import that arrived with less than the file has, or was read on an assumption. */
 export type ImportWarning = z.output<typeof importWarningSchema>
 
 /** The response schema of a finished import. */
-export const importResponse = z
-  .object({
-    created: z.int(),
-    updated: z.int(),
-    unchanged: z.int(),
-    rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
-    variantsKept: z
-      .int()
-      .optional()
-      .describe('Variants that the file does not name, and that stay. Absent if 0'),
-    variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
-    stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
-    ignoredColumns: z
-      .array(z.string())
-      .optional()
-      .describe('The first 500 CSV columns with values that were not kept, if any'),
-    ignoredValues: z
-      .record(z.string(), z.int())
-      .optional()
-      .describe('For each of `ignoredColumns`, the number of those values'),
-    warnings: z.array(importWarningSchema).optional(),
-    catalogVersion: z.int(),
-    diff: z
-      .array(
-        z.object({
-          handle: z.string(),
-          line: z.int(),
-          change: z.enum(['created', 'updated']),
-          fields: z.array(fieldChangeSchema),
-        }),
-      )
-      .optional()
-      .describe('For a dry run: the changes to the first 1,000 products'),
-  })
-  .openapi('ImportAnswer')
+export const importResponse = responseObject('ImportAnswer', {
+  created: z.int(),
+  updated: z.int(),
+  unchanged: z.int(),
+  rejected: z.array(z.object({ line: z.int(), reason: z.string() })),
+  variantsKept: z
+    .int()
+    .optional()
+    .describe('Variants that the file does not name, and that stay. Absent if 0'),
+  variantsDeleted: z.int().optional().describe('Variants that `deleteVariants` deletes. Absent if 0'),
+  stockUpdated: z.int().optional().describe('Variants whose stock the file changes. Absent if 0'),
+  ignoredColumns: z
+    .array(z.string())
+    .optional()
+    .describe('The first 500 CSV columns with values that were not kept, if any'),
+  ignoredValues: z
+    .record(z.string(), z.int())
+    .optional()
+    .describe('For each of `ignoredColumns`, the number of those values'),
+  warnings: z.array(importWarningSchema).optional(),
+  catalogVersion: z.int(),
+  diff: z
+    .array(
+      z.object({
+        handle: z.string(),
+        line: z.int(),
+        change: z.enum(['created', 'updated']),
+        fields: z.array(fieldChangeSchema),
+      }),
+    )
+    .optional()
+    .describe('For a dry run: the changes to the first 1,000 products'),
+})
 
 /** The result of a finished import. */
 export type ImportResponse = z.output<typeof importResponse>
 
 /** The response schema of an import job. */
-export const importJobResponse = z
-  .object({
-    id: z.string(),
-    state: z.enum(['reading', 'changing', 'done', 'failed']),
-    read: z.int().describe('Products read so far'),
-    products: z.int().describe('Products in the file; 0 until it is fully read'),
-    done: z.int(),
-    created: z.int(),
-    updated: z.int(),
-    unchanged: z.int(),
-    rejectedLines: z.int(),
-    dryRun: z.boolean(),
-    by: z.string(),
-    type: z.enum(['text/csv', 'application/jsonl']),
-    startedAt: timeField,
-    endedAt: timeField.nullable(),
-    answer: importResponse.nullable(),
-    problem: z.looseObject({}).nullable(),
-    importedAs: z.string().optional().describe('The import that applied this preview'),
-  })
-  .openapi('Import')
+export const importJobResponse = responseObject('Import', {
+  id: z.string(),
+  state: z.enum(['reading', 'changing', 'done', 'failed']),
+  read: z.int().describe('Products read so far'),
+  products: z.int().describe('Products in the file; 0 until it is fully read'),
+  done: z.int(),
+  created: z.int(),
+  updated: z.int(),
+  unchanged: z.int(),
+  rejectedLines: z.int(),
+  dryRun: z.boolean(),
+  by: z.string(),
+  type: z.enum(['text/csv', 'application/jsonl']),
+  startedAt: timeField,
+  endedAt: timeField.nullable(),
+  answer: importResponse.nullable(),
+  problem: z.looseObject({}).nullable(),
+  importedAs: z.string().optional().describe('The import that applied this preview'),
+})
 /** The progress and result of an import job. */
 export type ImportJob = z.output<typeof importJobResponse>

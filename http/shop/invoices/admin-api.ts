@@ -21,7 +21,7 @@ export const adminInvoiceRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
-      return shop.responses.json({ items: items.map((item) => serializeInvoiceForStaff(shop, item)), next })
+      return { items: items.map((item) => serializeInvoiceForStaff(shop, item)), next }
     },
   }),
   // This route must precede `/api/admin/invoices/{number}`, which would otherwise treat `export` as a number.
@@ -37,17 +37,14 @@ export const adminInvoiceRoutes = [
     responses: { 200: invoiceResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
-      shop.responses.json(
-        serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
-      ),
+      serializeInvoiceForStaff(shop, await requireInvoice(shop, context.req.param('number'))),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/invoice', {
     summary: 'Issue an order’s invoice unless it has one, and return it. Idempotent',
     responses: { 200: invoiceResponse },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context }) => {
       const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)
-      return shop.responses.json(serializeInvoiceForStaff(shop, await requireInvoice(shop, number)))
+      return serializeInvoiceForStaff(shop, await requireInvoice(shop, number))
     },
   }),
 ]

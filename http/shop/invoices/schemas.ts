@@ -16,7 +16,7 @@ import { addressSchema } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
 import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
-import { createListSchema, timeField } from '../../core/routes/response-schemas.ts'
+import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
 import { orderFilterQuery, reportQuery } from '../orders/schemas.ts'
 import { totalsFields } from '../quotes/schemas.ts'
@@ -53,56 +53,54 @@ export function isInvoiceNumber(text: string): boolean {
 }
 
 /** The response schema of an invoice or credit note. */
-export const invoiceResponse = z
-  .object({
-    number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
-    kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
-    corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
-    order: z.string().describe('The `id` of the order'),
-    orderNumber: z.string(),
-    orderedAt: timeField,
-    shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
-    paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
-    payment: z
-      .object({ method: z.string(), instructions: z.string() })
-      .optional()
-      .describe('The order’s payment method, with the instructions if money was due at `issuedAt`'),
-    issuedAt: timeField,
-    timeZone: z.string().describe('The time zone of the printed dates'),
-    locale: z.string(),
-    seller: z.object({ name: z.string(), address: z.string(), taxId: z.string(), note: z.string() }),
-    buyer: z
-      .object(addressSchema.omit({ phone: true }).shape)
-      .nullable()
-      .describe('Null if the order has no contact, or the customer was erased'),
-    buyerRetainedUntil: z
-      .string()
-      .optional()
-      .describe('The customer was erased, and `buyer` is deleted after this day. Staff only'),
-    lines: z.array(
-      z.object({
-        title: z.string(),
-        sku: z.string().nullable(),
-        quantity: z.int(),
-        unitPrice: moneyResponse,
-        amount: moneyResponse.describe('After the line’s share of the discount'),
-        rate: z.string().describe('The tax rate, a percentage'),
-      }),
-    ),
-    pricesIncludeTax: totalsFields.pricesIncludeTax,
-    subtotal: moneyResponse.describe('The sum of the lines before the discount'),
-    discount: moneyResponse,
-    discountCode: z.string().nullable(),
-    shipping: z.object({ name: z.string(), amount: moneyResponse }).nullable(),
-    fee: moneyResponse.optional().describe('The restocking fee that a credit note deducts'),
-    adjustment: moneyResponse.describe(
-      'What a credit note gives beyond its lines and shipping. May be negative',
-    ),
-    taxes: totalsFields.taxes,
-    tax: moneyResponse,
-    total: moneyResponse,
-  })
-  .openapi('Invoice')
+export const invoiceResponse = responseObject('Invoice', {
+  number: z.string().describe('A series, a hyphen, and a number without gaps, such as `INV-000123`'),
+  kind: z.enum(invoiceKindSchema.options).describe('Amounts are positive in a credit note too'),
+  corrects: z.string().nullable().describe('For a credit note: the number of its invoice'),
+  order: z.string().describe('The `id` of the order'),
+  orderNumber: z.string(),
+  orderedAt: timeField,
+  shippedAt: timeField.nullable().describe('Null if the order had not shipped at `issuedAt`'),
+  paidAt: timeField.nullable().describe('Null if the order was not fully paid at `issuedAt`'),
+  payment: z
+    .object({ method: z.string(), instructions: z.string() })
+    .optional()
+    .describe('The order’s payment method, with the instructions if money was due at `issuedAt`'),
+  issuedAt: timeField,
+  timeZone: z.string().describe('The time zone of the printed dates'),
+  locale: z.string(),
+  seller: z.object({ name: z.string(), address: z.string(), taxId: z.string(), note: z.string() }),
+  buyer: z
+    .object(addressSchema.omit({ phone: true }).shape)
+    .nullable()
+    .describe('Null if the order has no contact, or the customer was erased'),
+  buyerRetainedUntil: z
+    .string()
+    .optional()
+    .describe('The customer was erased, and `buyer` is deleted after this day. Staff only'),
+  lines: z.array(
+    z.object({
+      title: z.string(),
+      sku: z.string().nullable(),
+      quantity: z.int(),
+      unitPrice: moneyResponse,
+      amount: moneyResponse.describe('After the line’s share of the discount'),
+      rate: z.string().describe('The tax rate, a percentage'),
+    }),
+  ),
+  pricesIncludeTax: totalsFields.pricesIncludeTax,
+  subtotal: moneyResponse.describe('The sum of the lines before the discount'),
+  discount: moneyResponse,
+  discountCode: z.string().nullable(),
+  shipping: z.object({ name: z.string(), amount: moneyResponse }).nullable(),
+  fee: moneyResponse.optional().describe('The restocking fee that a credit note deducts'),
+  adjustment: moneyResponse.describe(
+    'What a credit note gives beyond its lines and shipping. May be negative',
+  ),
+  taxes: totalsFields.taxes,
+  tax: moneyResponse,
+  total: moneyResponse,
+})
 /** The response schema of a page of documents. */
 export const invoiceListResponse = createListSchema(invoiceResponse)
 

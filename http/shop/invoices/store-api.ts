@@ -20,7 +20,7 @@ export const invoiceRoutes = [
       if (query.cursor !== undefined) await requireOwnInvoice(shop, order.id, query.cursor)
       const page = await invoices.list({ ...omitUndefined(query), order: order.id, oldest: true })
       const items = page.items.map((item) => serializeInvoice(omitRetainedBuyer(item), catalog.currency()))
-      return shop.responses.json({ items, next: page.next })
+      return { items, next: page.next }
     },
   }),
   shopper.get('/api/orders/{id}/invoices/{number}', {
@@ -30,7 +30,7 @@ export const invoiceRoutes = [
     handler: async ({ shop, context, user }) => {
       const { order } = await requireOrder(shop, user, pathOrder(context))
       const invoice = await requireOwnInvoice(shop, order.id, context.req.param('number'))
-      return shop.responses.json(serializeInvoice(invoice, shop.node.catalog.currency()))
+      return serializeInvoice(invoice, shop.node.catalog.currency())
     },
   }),
 ]

@@ -1,8 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
 import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { emailField } from '../../core/routes/request-schemas.ts'
+import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
+import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
 import {
   audienceField,
@@ -17,33 +18,29 @@ const timestamp = z.iso.datetime()
 const limitField = z.int().min(1).max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
 
-const settingsBody = z
-  .strictObject({
-    senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
-    merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
-    unverifiedPerAddressMax: limitField.describe(
-      `The most emails to one address: per day about unpaid orders, and per hour about accounts. Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
-    ),
-    unverifiedPerHourMax: limitField.describe(
-      `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
-    ),
-    revision: revisionField,
-  })
-  .openapi('MailSettings')
+const settingsBody = requestObject('MailSettings', {
+  senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
+  merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
+  unverifiedPerAddressMax: limitField.describe(
+    `The most emails to one address: per day about unpaid orders, and per hour about accounts. Default: ${defaultMailLimits.unverifiedPerAddressMax}`,
+  ),
+  unverifiedPerHourMax: limitField.describe(
+    `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
+  ),
+  revision: revisionField,
+})
 
-const deliveryResponse = z
-  .object({
-    at: timestamp,
-    event: z.string().nullable().describe('The `id` of the event; null for a test'),
-    type: z.string(),
-    subject: z.string().describe('What the event is about, such as the order id'),
-    audience: audienceField,
-    problem: problemField.describe('Null if the SMTP server accepted the email'),
-    status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
-    durationMs: z.number(),
-    answer: z.string().describe('The start of the reply without email addresses, or the error'),
-  })
-  .openapi('MailDelivery')
+const deliveryResponse = responseObject('MailDelivery', {
+  at: timestamp,
+  event: z.string().nullable().describe('The `id` of the event; null for a test'),
+  type: z.string(),
+  subject: z.string().describe('What the event is about, such as the order id'),
+  audience: audienceField,
+  problem: problemField.describe('Null if the SMTP server accepted the email'),
+  status: z.int().nullable().describe('The SMTP reply code; null if there was no reply'),
+  durationMs: z.number(),
+  answer: z.string().describe('The start of the reply without email addresses, or the error'),
+})
 
 const queueResponse = z.object({
   audience: audienceField,
@@ -53,26 +50,22 @@ const queueResponse = z.object({
   failed: z.array(z.object({ event: z.string(), at: timestamp })).describe('The latest undeliverable emails'),
 })
 
-const statusResponse = z
-  .object({
-    enabled: z.boolean().describe('True from the first start of a node with an SMTP server'),
-    problem: problemField.describe('Why emails are waiting'),
-    nodes: z.array(z.object({ node: z.string(), hasSmtp: z.boolean() })),
-    queues: z.array(queueResponse).describe('Empty while email is off, or the primary is unreachable'),
-    deliveries: z.array(deliveryResponse),
-  })
-  .openapi('MailStatus')
+const statusResponse = responseObject('MailStatus', {
+  enabled: z.boolean().describe('True from the first start of a node with an SMTP server'),
+  problem: problemField.describe('Why emails are waiting'),
+  nodes: z.array(z.object({ node: z.string(), hasSmtp: z.boolean() })),
+  queues: z.array(queueResponse).describe('Empty while email is off, or the primary is unreachable'),
+  deliveries: z.array(deliveryResponse),
+})
 
-const summaryResponse = z
-  .object({
-    event: z.string(),
-    audience: audienceField,
-    type: z.string(),
-    at: timestamp.describe('The time of the event'),
-    to: z.string(),
-    subject: z.string(),
-  })
-  .openapi('MailSummary')
+const summaryResponse = responseObject('MailSummary', {
+  event: z.string(),
+  audience: audienceField,
+  type: z.string(),
+  at: timestamp.describe('The time of the event'),
+  to: z.string(),
+  subject: z.string(),
+})
 
 function serializeSummary({ event, audience, mail }: Preview): z.input<typeof summaryResponse> {
   const { number, type, at } = event
@@ -83,8 +76,6 @@ function serializeDelivery(delivery: MailDelivery): z.input<typeof deliveryRespo
   return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
 }
 
-const writeProblems = ['no-primary', 'outcome-unknown'] as const
-
 /** The endpoints that configure e-mail, and show and resend e-mails. */
 export const mailRoutes = [
   administrator('orders:read').get('/api/admin/mail', {
@@ -92,7 +83,7 @@ export const mailRoutes = [
     responses: { 200: statusResponse },
     handler: async ({ shop }) => {
       const { isOn, problem, nodes, queues, deliveries } = await shop.node.mail.status()
-      return shop.responses.json({
+      return {
         enabled: isOn,
         problem,
         nodes,
@@ -101,7 +92,7 @@ export const mailRoutes = [
           return { audience, waiting, oldestAt, failingSince, failed }
         }),
         deliveries: deliveries.map(serializeDelivery),
-      })
+      }
     },
   }),
   administrator('orders:read').get('/api/admin/mail/settings', {
@@ -109,7 +100,7 @@ export const mailRoutes = [
     responses: { 200: settingsBody },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(mailSetting)
-      return shop.responses.json({ ...value, revision }, 200, toEtagHeader(revision))
+      return new JsonResult({ ...value, revision }, toEtagHeader(revision))
     },
   }),
   administrator('system').put('/api/admin/mail/settings', {
@@ -117,24 +108,21 @@ export const mailRoutes = [
     headers: ifMatchHeader,
     body: settingsBody.partial({ revision: true }).openapi('MailSettingsInput'),
     responses: { 200: settingsBody },
-    problems: ['precondition-failed', ...writeProblems],
+    problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
     handler: (request) => replaceSetting(request, mailSetting, request.body),
   }),
   administrator('system').post('/api/admin/mail/test', {
     summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',
-    body: z.strictObject({ to: emailField }).openapi('TestMail'),
+    body: requestObject('TestMail', { to: emailField }),
     responses: { 200: deliveryResponse },
+    problems: [],
     handler: async ({ shop, body: { to } }) =>
-      shop.responses.json(serializeDelivery(await shop.node.mail.test(to, shop.branding.brand.name))),
+      serializeDelivery(await shop.node.mail.test(to, shop.branding.brand.name)),
   }),
   administrator('system').post('/api/admin/mail/discard', {
     summary: 'Discard the waiting and failed emails. Without an SMTP server, this turns email off',
     responses: { 204: 'Discarded' },
-    problems: ['conflict', ...writeProblems],
-    handler: async ({ shop }) => {
-      await shop.node.mail.discard()
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop }) => shop.node.mail.discard(),
   }),
   administrator('orders:read').get('/api/admin/mail/messages', {
     summary: 'List the emails of past events, newest first, whether or not they were sent',
@@ -145,7 +133,7 @@ export const mailRoutes = [
       const { items, next } = await shop.node.mail.previews.list(
         cursor === undefined ? undefined : Number(cursor),
       )
-      return shop.responses.json({ items: items.map(serializeSummary), next: next?.toString() ?? null })
+      return { items: items.map(serializeSummary), next: next?.toString() ?? null }
     },
   }),
   administrator('orders:read').get('/api/admin/mail/messages/{event}/{audience}', {
@@ -155,20 +143,16 @@ export const mailRoutes = [
     handler: async ({ shop, context, staff }) => {
       const preview = await requireMail(shop, context, staff)
       const { mail } = preview
-      return shop.responses.json({
+      return {
         ...serializeSummary(preview),
         text: mail.text,
         html: inlineAttachments(mail),
-      })
+      }
     },
   }),
   administrator('orders:write').post('/api/admin/mail/messages/{event}/{audience}/resend', {
     summary: 'Queue an email again, with the same Message-ID',
     responses: { 204: 'Queued' },
-    problems: ['not-found', 'conflict', ...writeProblems],
-    handler: async ({ shop, context }) => {
-      await shop.node.mail.resend(...pathMail(context))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context }) => shop.node.mail.resend(...pathMail(context)),
   }),
 ]

@@ -15,8 +15,8 @@ import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { moneyResponse } from '../../core/routes/money.ts'
-import { exportQuery, pageQuery, flagSchema } from '../../core/routes/request-schemas.ts'
-import { timeField, createListSchema } from '../../core/routes/response-schemas.ts'
+import { exportQuery, pageQuery, flagSchema, requestObject } from '../../core/routes/request-schemas.ts'
+import { timeField, createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { addressShape } from '../addresses/schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '../quotes/schemas.ts'
@@ -56,30 +56,29 @@ export const orderFilterQuery = z.object({
 })
 /** The query of the admin's order list. */
 export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, local: flagSchema.optional() })
-const contactBody = z.strictObject({ ...contactSchema.shape, ...addressShape }).openapi('Contact')
+const contactBody = requestObject('Contact', { ...contactSchema.shape, ...addressShape })
 
 /** The body that places an order. */
-export const orderBody = z
-  .strictObject({
-    hash: z
-      .string()
-      .min(1)
-      .max(shownCartLengthMax)
-      .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
-    ...orderDetailsSchema.shape,
-    contact: contactBody
-      .optional()
-      .describe('The recipient. The built-in checkout requires name, email and address'),
-    ...choiceFields,
-    paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('Default: the first one offered'),
-  })
-  .openapi('NewOrder')
+export const orderBody = requestObject('NewOrder', {
+  hash: z
+    .string()
+    .min(1)
+    .max(shownCartLengthMax)
+    .describe('The `hash` of the cart or quote that the shopper agreed to, or `*` for any'),
+  ...orderDetailsSchema.shape,
+  contact: contactBody
+    .optional()
+    .describe('The recipient. The built-in checkout requires name, email and address'),
+  ...choiceFields,
+  paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('Default: the first one offered'),
+})
 
 const shipmentText = z.string().trim().min(1).max(100)
 /** The carrier and tracking number of a shipment. */
-export const shipmentFields = z
-  .strictObject({ carrier: shipmentText.optional(), tracking: shipmentText.optional() })
-  .openapi('Shipment')
+export const shipmentFields = requestObject('Shipment', {
+  carrier: shipmentText.optional(),
+  tracking: shipmentText.optional(),
+})
 
 /** The format of an export of orders or invoices. */
 export const reportQuery = exportQuery.extend({
@@ -93,109 +92,103 @@ export const reportQuery = exportQuery.extend({
 export const orderExportQuery = orderFilterQuery.extend(reportQuery.shape)
 
 /** The response schema of a credit. */
-export const creditResponse = z
-  .object({
-    lines: z.array(
-      z.object({ line: z.int().describe('An index into `lines`'), quantity: z.int(), amount: moneyResponse }),
-    ),
-    shipping: z.union([moneyResponse, z.null()]),
-    fee: moneyResponse.optional().describe('The restocking fee that was deducted'),
-    taxes: taxesResponse,
-    total: moneyResponse,
-  })
-  .openapi('Credit')
+export const creditResponse = responseObject('Credit', {
+  lines: z.array(
+    z.object({ line: z.int().describe('An index into `lines`'), quantity: z.int(), amount: moneyResponse }),
+  ),
+  shipping: z.union([moneyResponse, z.null()]),
+  fee: moneyResponse.optional().describe('The restocking fee that was deducted'),
+  taxes: taxesResponse,
+  total: moneyResponse,
+})
 
 /** The response schema of an order. */
-export const orderResponse = z
-  .object({
-    id: z.string(),
-    number: z.string().nullable(),
-    user: z.string(),
-    status: z.enum(orderStatusSchema.options),
-    reason: z.enum(refusalReasonSchema.options).optional(),
-    ...orderDetailsSchema.shape,
-    erasure: z
-      .literal('pending')
-      .optional()
-      .describe('Personal data is erased when the order closes. Staff only'),
-    shipment: z
-      .object({
-        carrier: z.string().optional(),
-        tracking: z.string().optional(),
-        url: z.string().optional().describe('The tracking URL, for a known carrier'),
-      })
-      .optional(),
-    lines: z.array(
-      z.object({
-        ...variantFields,
-        title: z.string(),
-        quantity: z.int(),
-        unitPrice: moneyResponse,
-        lineTotal: moneyResponse.describe('Before the discount'),
-        discount: moneyResponse.describe('Its share of the order’s discount'),
-        taxRate: z.string().describe('A percentage'),
-        tax: moneyResponse.describe('Its share of the tax at that rate'),
-        returned: z.int().describe('Units that were returned or canceled'),
-      }),
+export const orderResponse = responseObject('Order', {
+  id: z.string(),
+  number: z.string().nullable(),
+  user: z.string(),
+  status: z.enum(orderStatusSchema.options),
+  reason: z.enum(refusalReasonSchema.options).optional(),
+  ...orderDetailsSchema.shape,
+  erasure: z
+    .literal('pending')
+    .optional()
+    .describe('Personal data is erased when the order closes. Staff only'),
+  shipment: z
+    .object({
+      carrier: z.string().optional(),
+      tracking: z.string().optional(),
+      url: z.string().optional().describe('The tracking URL, for a known carrier'),
+    })
+    .optional(),
+  lines: z.array(
+    z.object({
+      ...variantFields,
+      title: z.string(),
+      quantity: z.int(),
+      unitPrice: moneyResponse,
+      lineTotal: moneyResponse.describe('Before the discount'),
+      discount: moneyResponse.describe('Its share of the order’s discount'),
+      taxRate: z.string().describe('A percentage'),
+      tax: moneyResponse.describe('Its share of the tax at that rate'),
+      returned: z.int().describe('Units that were returned or canceled'),
+    }),
+  ),
+  ...totalsFields,
+  paid: moneyResponse,
+  refunded: moneyResponse,
+  refunding: moneyResponse
+    .optional()
+    .describe('Refunds that are pending at Stripe. They are still in `balance`; do not send them again'),
+  credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
+  balance: moneyResponse.describe('total − credited − paid + refunded. Below 0, a refund is due'),
+  paymentMethod: z
+    .enum(paymentMethodSchema.options)
+    .optional()
+    .describe('Absent if the order is free, or the shop offered none'),
+  payBy: timeField.optional().describe('The order is canceled if no payment has arrived by then'),
+  isPaymentProcessing: z
+    .literal(true)
+    .optional()
+    .describe('A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile'),
+  holds: z
+    .array(z.enum(holdSchema.options))
+    .optional()
+    .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
+  catalogVersion: z.int(),
+  createdAt: timeField,
+  placedAt: timeField.optional(),
+  payment: z
+    .enum(orderPaymentSchema.options)
+    .optional()
+    .describe(
+      'Absent while nothing is paid. On `refund-due`, refund the negative `balance`, and report that',
     ),
-    ...totalsFields,
-    paid: moneyResponse,
-    refunded: moneyResponse,
-    refunding: moneyResponse
-      .optional()
-      .describe('Refunds that are pending at Stripe. They are still in `balance`; do not send them again'),
-    credited: moneyResponse.describe('What cancellation, returns and goodwill have taken off the total'),
-    balance: moneyResponse.describe('total − credited − paid + refunded. Below 0, a refund is due'),
-    paymentMethod: z
-      .enum(paymentMethodSchema.options)
-      .optional()
-      .describe('Absent if the order is free, or the shop offered none'),
-    payBy: timeField.optional().describe('The order is canceled if no payment has arrived by then'),
-    isPaymentProcessing: z
-      .literal(true)
-      .optional()
-      .describe(
-        'A delayed payment, such as a direct debit, is under way. The order does not expire meanwhile',
-      ),
-    holds: z
-      .array(z.enum(holdSchema.options))
-      .optional()
-      .describe('Why the order must not ship. Absent if there is no reason. Staff only'),
-    catalogVersion: z.int(),
-    createdAt: timeField,
-    placedAt: timeField.optional(),
-    payment: z
-      .enum(orderPaymentSchema.options)
-      .optional()
-      .describe(
-        'Absent while nothing is paid. On `refund-due`, refund the negative `balance`, and report that',
-      ),
-    paymentUrl: z
-      .string()
-      .optional()
-      .describe('The payment link, valid for 30 days. Only on a single order that awaits an online payment'),
-    paymentInstructions: z
-      .object({ amount: moneyResponse, reference: z.string(), text: z.string() })
-      .optional()
-      .describe(
-        'Show these to the shopper. Only on a single order that is to be paid by transfer or on delivery',
-      ),
-    history: z.array(
-      z.object({
-        status: z.string(),
-        at: timeField,
-        by: z.enum(['system', 'user', 'admin']),
-        name: z.string().optional().describe('Who made the change. Staff only'),
-        reference: z.string().optional().describe('The payment or refund id. Staff only'),
-        amount: moneyResponse
-          .optional()
-          .describe('For `paid`, `refunded`, `refund-requested` and `refund-failed`'),
-        credit: creditResponse.optional(),
-        restock: z.boolean().optional().describe('If the change named it. Staff only'),
-      }),
+  paymentUrl: z
+    .string()
+    .optional()
+    .describe('The payment link, valid for 30 days. Only on a single order that awaits an online payment'),
+  paymentInstructions: z
+    .object({ amount: moneyResponse, reference: z.string(), text: z.string() })
+    .optional()
+    .describe(
+      'Show these to the shopper. Only on a single order that is to be paid by transfer or on delivery',
     ),
-  })
-  .openapi('Order')
+  history: z.array(
+    z.object({
+      status: z.string(),
+      at: timeField,
+      by: z.enum(['system', 'user', 'admin']),
+      name: z.string().optional().describe('Who made the change. Staff only'),
+      reference: z.string().optional().describe('The payment or refund id. Staff only'),
+      amount: moneyResponse
+        .optional()
+        .describe('For `paid`, `refunded`, `refund-requested` and `refund-failed`'),
+      credit: creditResponse.optional(),
+      restock: z.boolean().optional().describe('If the change named it. Staff only'),
+    }),
+  ),
+})
 
 const staleField = z.literal(true).optional().describe('No quorum confirmed this read, so it may be outdated')
 /** The response schema of an order read, which may be marked as stale. */

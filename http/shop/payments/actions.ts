@@ -7,16 +7,15 @@ import type { FieldError } from '../../../node/util/field-errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { invalidRequest, pathId } from '../../core/routes/input.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { findOrderByKey } from '../orders/order-contact.ts'
 
 /** The response schema of a payment method. */
-export const methodResponse = z
-  .object({
-    id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
-    name: z.string().describe('In the shop’s language'),
-    description: z.string().describe('Plain text with line breaks'),
-  })
-  .openapi('PaymentMethod')
+export const methodResponse = responseObject('PaymentMethod', {
+  id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
+  name: z.string().describe('In the shop’s language'),
+  description: z.string().describe('Plain text with line breaks'),
+})
 
 /** Describes a method to a shopper who has yet to order. Bank details come with the order, when there is a reference. */
 export function describeMethod(

@@ -3,20 +3,19 @@ import type { Context } from 'hono'
 import type { CartView } from '../../../node/shop/carts/cart.ts'
 import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../core/context.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
 import { isFailedGuess } from '../orders/order-limiter.ts'
 import { orderBody } from '../orders/schemas.ts'
 import { choiceFields, shippingRefusalResponse } from './schemas.ts'
 import { serializeShippingOption, type CartQuote } from './serializers.ts'
 
 /** The choices for which a cart is priced. */
-export const quoteBody = z
-  .strictObject({
-    contact: orderBody.shape.contact.describe(
-      'As in the order, or just its `country`, `region` and `postalCode`',
-    ),
-    ...choiceFields,
-  })
-  .openapi('QuoteRequest')
+export const quoteBody = requestObject('QuoteRequest', {
+  contact: orderBody.shape.contact.describe(
+    'As in the order, or just its `country`, `region` and `postalCode`',
+  ),
+  ...choiceFields,
+})
 type QuoteBody = z.output<typeof quoteBody>
 
 function toQuoteRequest({ contact, shippingMethod, discountCode }: QuoteBody) {

@@ -10,7 +10,7 @@ import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
 import { moneyResponse } from '../../core/routes/money.ts'
-import { timeField } from '../../core/routes/response-schemas.ts'
+import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
@@ -18,13 +18,11 @@ export const taxesResponse = z
   .array(z.object({ rate: z.string().describe('A percentage'), net: moneyResponse, tax: moneyResponse }))
   .describe('The net amount and the tax at each rate')
 /** The response schema of a shipping method with its price. */
-export const shippingOptionResponse = z
-  .object({
-    name: z.string(),
-    price: moneyResponse,
-    deliveryDays: z.object({ min: z.int(), max: z.int() }).nullable(),
-  })
-  .openapi('ShippingOption')
+export const shippingOptionResponse = responseObject('ShippingOption', {
+  name: z.string(),
+  price: moneyResponse,
+  deliveryDays: z.object({ min: z.int(), max: z.int() }).nullable(),
+})
 /** The response fields of the totals of a cart or an order. */
 export const totalsFields = {
   pricesIncludeTax: z.boolean().describe('Whether `subtotal`, `discount` and shipping include tax'),
@@ -62,22 +60,18 @@ export const choiceFields = {
 }
 
 /** The response schema of the reason why a discount code does not apply. */
-export const discountRefusalResponse = z
-  .object({
-    reason: z.enum(discountRefusalSchema.shape.reason.options),
-    subtotalMin: moneyResponse.optional().describe('below-minimum: the smallest subtotal for the code'),
-    startsAt: timeField.optional().describe('not-started: when the code becomes valid'),
-  })
-  .openapi('DiscountRefusal')
+export const discountRefusalResponse = responseObject('DiscountRefusal', {
+  reason: z.enum(discountRefusalSchema.shape.reason.options),
+  subtotalMin: moneyResponse.optional().describe('below-minimum: the smallest subtotal for the code'),
+  startsAt: timeField.optional().describe('not-started: when the code becomes valid'),
+})
 
 /** The response schema of the reason why a cart can't be shipped as requested. */
-export const shippingRefusalResponse = z
-  .object({
-    reason: z
-      .enum(['country-not-served', 'no-rate', 'method-unavailable'])
-      .describe('No rate has the country; none covers this weight and value; or the chosen method does not'),
-  })
-  .openapi('ShippingRefusal')
+export const shippingRefusalResponse = responseObject('ShippingRefusal', {
+  reason: z
+    .enum(['country-not-served', 'no-rate', 'method-unavailable'])
+    .describe('No rate has the country; none covers this weight and value; or the chosen method does not'),
+})
 
 /** The fields of the problems `out-of-stock`, `unpaid-limit`, `total-changed`, `discount-invalid` and `not-shippable`. */
 export const refusalFields = {

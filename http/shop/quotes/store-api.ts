@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
 import { anybody, shopper } from '../../core/routes/endpoint.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './actions.ts'
@@ -14,29 +15,25 @@ import {
 } from './schemas.ts'
 import { serializeCartQuote, serializeShippingOption, serializeDiscountRefusal } from './serializers.ts'
 
-const quoteResponse = z
-  .object({
-    ...totalsFields,
-    missingForFreeShipping: missingForFreeShippingField,
-    hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
-    shippingOptions: z
-      .array(shippingOptionResponse)
-      .describe('Cheapest first. Empty if no rate applies or is needed'),
-    shippingRefusal: z
-      .union([shippingRefusalResponse, z.null()])
-      .describe('Why this order would be refused. The totals have the cheapest option, if there is one'),
-    discountRefusal: z
-      .union([discountRefusalResponse, z.null()])
-      .describe('Why the code does not apply. The totals are without it'),
-  })
-  .openapi('Quote')
+const quoteResponse = responseObject('Quote', {
+  ...totalsFields,
+  missingForFreeShipping: missingForFreeShippingField,
+  hash: z.string().describe('Identifies the cart and this total, for `POST /api/orders`'),
+  shippingOptions: z
+    .array(shippingOptionResponse)
+    .describe('Cheapest first. Empty if no rate applies or is needed'),
+  shippingRefusal: z
+    .union([shippingRefusalResponse, z.null()])
+    .describe('Why this order would be refused. The totals have the cheapest option, if there is one'),
+  discountRefusal: z
+    .union([discountRefusalResponse, z.null()])
+    .describe('Why the code does not apply. The totals are without it'),
+})
 
-const countriesResponse = z
-  .object({
-    countries: z.array(z.string()).describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
-    shopCountry: z.string().nullable().describe('The destination of the cart’s estimate'),
-  })
-  .openapi('ShippingCountries')
+const countriesResponse = responseObject('ShippingCountries', {
+  countries: z.array(z.string()).describe('ISO 3166-1 codes. All of them if the shop ships everywhere'),
+  shopCountry: z.string().nullable().describe('The destination of the cart’s estimate'),
+})
 
 /** The endpoints that a storefront needs between the cart and the order. */
 export const quoteRoutes = [
@@ -52,13 +49,12 @@ export const quoteRoutes = [
       const quoted = await quoteCart(shop, context, await shop.node.carts.view(user), { ...body, contact })
       const currency = shop.node.catalog.currency()
       const { shippingOptions, discountRefusal } = quoted
-      const value: z.output<typeof quoteResponse> = {
+      return {
         ...serializeCartQuote(quoted, currency),
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
         shippingRefusal: findShippingRefusal(shop, quoted, contact.country),
         discountRefusal: discountRefusal && serializeDiscountRefusal(discountRefusal, currency),
-      }
-      return { value, status: 200, headers: {} }
+      } satisfies z.input<typeof quoteResponse>
     },
   }),
   anybody.get('/api/shipping-countries', {
@@ -67,7 +63,7 @@ export const quoteRoutes = [
     handler: ({ shop }) => {
       const settings = shop.node.quotes.settings().value
       const countries = (listShippingCountries(settings) ?? countryCodes).toSorted()
-      return shop.responses.json({ countries, shopCountry: settings.country })
+      return { countries, shopCountry: settings.country }
     },
   }),
 ]

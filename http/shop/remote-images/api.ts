@@ -1,16 +1,16 @@
-import { z } from '@hono/zod-openapi'
 import { copyStatusSchema } from '../../../node/shop/remote-images/status.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { failuresQuery } from './schemas.ts'
 
 const path = '/api/admin/remote-images'
-const statusResponse = z.object(copyStatusSchema.shape).openapi('RemoteImages')
+const statusResponse = responseObject('RemoteImages', copyStatusSchema.shape)
 
 function startRoute(action: string, scope: 'catalog' | 'failures', summary: string) {
   return administrator('catalog:write').post(`${path}/${action}`, {
     summary,
     responses: { 202: statusResponse },
-    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    problems: writeProblems,
     handler: async ({ shop }) => {
       await shop.node.remoteImages.copy(scope)
       return shop.responses.json(await shop.node.remoteImages.status(), 202, { Location: path })
@@ -25,8 +25,7 @@ export const remoteImageRoutes = [
     query: failuresQuery,
     responses: { 200: statusResponse },
     problems: ['no-primary'],
-    handler: async ({ shop, query }) =>
-      shop.responses.json(await shop.node.remoteImages.status(query.cursor)),
+    handler: ({ shop, query }) => shop.node.remoteImages.status(query.cursor),
   }),
   startRoute('copy', 'catalog', 'Start copying the images of all products from other hosts'),
   startRoute('retry', 'failures', 'Try again to copy the images that failed'),

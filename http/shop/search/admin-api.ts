@@ -6,18 +6,17 @@ import {
   synonyms,
 } from '../../../node/shop/catalog/synonyms.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
 import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
 
-const synonymsBodySchema = z
-  .strictObject({
-    groups: z
-      .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
-      .max(synonymGroupsMax)
-      .openapi({ description: 'Groups of equivalent search terms', example: [['sofa', 'couch', 'settee']] }),
-    revision: revisionField,
-  })
-  .openapi('Synonyms')
+const synonymsBodySchema = requestObject('Synonyms', {
+  groups: z
+    .array(z.array(z.string().trim().min(1).max(synonymLengthMax)).min(2).max(synonymsPerGroupMax))
+    .max(synonymGroupsMax)
+    .openapi({ description: 'Groups of equivalent search terms', example: [['sofa', 'couch', 'settee']] }),
+  revision: revisionField,
+})
 
 /** The endpoints that read and replace the search synonyms. */
 export const synonymRoutes = [
@@ -26,7 +25,7 @@ export const synonymRoutes = [
     responses: { 200: synonymsBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(synonyms)
-      return shop.responses.json({ groups: value, revision }, 200, toEtagHeader(revision))
+      return new JsonResult({ groups: value, revision }, toEtagHeader(revision))
     },
   }),
   administrator('catalog:write').put('/api/admin/synonyms', {

@@ -1,6 +1,8 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { readChecklist, setSkipped, stepIds } from './checklist.ts'
 import {
   keepSample,
@@ -11,38 +13,34 @@ import {
   settingParts,
 } from './sample.ts'
 
-const checklistResponse = z
-  .object({
-    ready: z.boolean().describe('True if no step is open'),
-    steps: z.array(
-      z.object({
-        id: z.enum(stepIds),
-        title: z.string(),
-        path: z.string().describe('The admin page for this step'),
-        status: z.enum(['open', 'done', 'skipped']),
-        todo: z.string().nullable().describe('What is missing'),
-      }),
-    ),
-    sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
-  })
-  .openapi('Checklist')
+const checklistResponse = responseObject('Checklist', {
+  ready: z.boolean().describe('True if no step is open'),
+  steps: z.array(
+    z.object({
+      id: z.enum(stepIds),
+      title: z.string(),
+      path: z.string().describe('The admin page for this step'),
+      status: z.enum(['open', 'done', 'skipped']),
+      todo: z.string().nullable().describe('What is missing'),
+    }),
+  ),
+  sample: z.record(z.enum(sampleParts), z.int()).describe('The unedited items of the sample shop'),
+})
 
-const skipBody = z.strictObject({ step: z.enum(stepIds), skipped: z.boolean() }).openapi('SkipStep')
+const skipBody = requestObject('SkipStep', { step: z.enum(stepIds), skipped: z.boolean() })
 
 const names = (countMax: number) => z.array(z.string().min(1).max(255)).max(countMax).optional()
-const selectionBody = z
-  .strictObject({
-    products: names(1_000).describe('Handles'),
-    discounts: names(10).describe('Codes'),
-    collections: names(50).describe('Handles'),
-    settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
-  })
-  .openapi('SampleSelection')
+const selectionBody = requestObject('SampleSelection', {
+  products: names(1_000).describe('Handles'),
+  discounts: names(10).describe('Codes'),
+  collections: names(50).describe('Handles'),
+  settings: z.array(z.enum(settingParts)).max(settingParts.length).optional(),
+})
 const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)
 
 const common = {
   responses: { 200: checklistResponse },
-  problems: ['conflict', 'no-primary', 'outcome-unknown'],
+  problems: writeProblems,
 } as const
 
 async function respondAfter(shop: AppContext, write: Promise<void>): Promise<Response> {
@@ -55,7 +53,7 @@ export const setupRoutes = [
   administrator('catalog:read').get('/api/admin/setup', {
     summary: 'Get the setup checklist',
     responses: common.responses,
-    handler: async ({ shop }) => shop.responses.json(await readChecklist(shop)),
+    handler: ({ shop }) => readChecklist(shop),
   }),
   administrator('system').post('/api/admin/setup/skip', {
     ...common,

@@ -3,10 +3,10 @@ import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { ApiKey, ApiKeys } from '../../core/auth/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
 import { idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
-import { keyHeader, pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
-import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { keyHeader, pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { parseNewKeyName } from './actions.ts'
 
 const role = z
@@ -23,29 +23,25 @@ const keyFields = {
   by: z.string().describe('Who created the key'),
   lastUsedOn: z.iso.date().nullable().describe('The UTC day of the last use; null if never used'),
 }
-const apiKeySchema = z.object(keyFields).openapi('Key')
-const createdApiKeySchema = z
-  .object({
-    ...keyFields,
-    key: z
-      .string()
-      .optional()
-      .describe(
-        'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry with the same Idempotency-Key. It is never stored',
-      ),
-  })
-  .openapi('KeyMade')
+const apiKeySchema = responseObject('Key', keyFields)
+const createdApiKeySchema = responseObject('KeyMade', {
+  ...keyFields,
+  key: z
+    .string()
+    .optional()
+    .describe(
+      'The secret, for the Authorization header. Returned only on creation, and for 24 hours to a retry with the same Idempotency-Key. It is never stored',
+    ),
+})
 /** The request body that creates or updates an API key. */
-const keyBody = z
-  .strictObject({
-    role,
-    ends: ends.default(null),
-    name: pathField,
-    createdAt: readOnlyField,
-    by: readOnlyField,
-    lastUsedOn: readOnlyField,
-  })
-  .openapi('KeyWish')
+const keyBody = requestObject('KeyWish', {
+  role,
+  ends: ends.default(null),
+  name: pathField,
+  createdAt: readOnlyField,
+  by: readOnlyField,
+  lastUsedOn: readOnlyField,
+})
 
 /** Returns the API representation of an API key, without its secret. */
 function serializeApiKey(apiKeys: ApiKeys, key: ApiKey): z.infer<typeof apiKeySchema> {
@@ -64,15 +60,17 @@ export const keyRoutes = [
   administrator('system').get('/api/admin/keys', {
     summary: 'List API keys, without their secrets',
     responses: { 200: createListSchema(apiKeySchema) },
-    handler: ({ shop: { responses, apiKeys } }) =>
-      responses.json({ items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)), next: null }),
+    handler: ({ shop: { apiKeys } }) => ({
+      items: apiKeys.list().map((key) => serializeApiKey(apiKeys, key)),
+      next: null,
+    }),
   }),
   administrator('system').put('/api/admin/keys/{name}', {
     summary: 'Create an API key, or update the role and expiry of an existing one',
     headers: keyHeader,
     body: keyBody,
     responses: { 200: createdApiKeySchema, 201: createdApiKeySchema },
-    problems: ['conflict', 'no-primary', 'outcome-unknown'],
+    problems: writeProblems,
     handler: async ({ shop: { responses, apiKeys }, context, staff, body }) => {
       const name = parseNewKeyName(context.req.param('name'))
       requireSameAsPath('name', name, body.name)
@@ -87,9 +85,6 @@ export const keyRoutes = [
     summary: 'Revoke an API key: at once on this node, and within a second on all connected nodes',
     responses: { 204: 'Revoked, or did not exist' },
     problems: ['no-primary', 'outcome-unknown'],
-    handler: async ({ shop: { responses, apiKeys }, context }) => {
-      await apiKeys.revoke(keyName(context))
-      return responses.empty(204)
-    },
+    handler: ({ shop: { apiKeys }, context }) => apiKeys.revoke(keyName(context)),
   }),
 ]

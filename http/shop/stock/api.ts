@@ -19,27 +19,25 @@ import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, invalidField, pathId } from '../../core/routes/input.ts'
-import { keyHeader } from '../../core/routes/request-schemas.ts'
-import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
+import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
 /** The response schema of a variant's stock. */
-export const stockResponse = z
-  .object({
-    ...variantFields,
-    handle: z.string(),
-    title: z.string().describe('The titles of the product and the variant'),
-    tracked: z.boolean().describe('A variant that is not tracked always sells'),
-    quantity: z
-      .int()
-      .nullable()
-      .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
-    allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
-    available: z.boolean().describe('False if it is sold out'),
-  })
-  .openapi('Stock')
+export const stockResponse = responseObject('Stock', {
+  ...variantFields,
+  handle: z.string(),
+  title: z.string().describe('The titles of the product and the variant'),
+  tracked: z.boolean().describe('A variant that is not tracked always sells'),
+  quantity: z
+    .int()
+    .nullable()
+    .describe('The units that can still be ordered. Negative if oversold, null if not tracked'),
+  allowsOversell: z.boolean().describe('Whether it still sells when nothing is left'),
+  available: z.boolean().describe('False if it is sold out'),
+})
 
 /** Serializes a variant's stock. */
 export function serializeStock({
@@ -100,22 +98,20 @@ function checkChange(change: ChangeFields, context: z.RefinementCtx): void {
 }
 
 const changeBody = changeFields.superRefine(checkChange).openapi('StockChange')
-const batchBody = z
-  .strictObject({
-    changes: z
-      .array(
-        changeFields
-          .extend({ variant: variantField.optional(), sku: skuField.optional() })
-          .refine(({ variant, sku }) => (variant === undefined) !== (sku === undefined), {
-            path: ['variant'],
-            message: 'give either variant or sku',
-          })
-          .superRefine(checkChange),
-      )
-      .min(1)
-      .max(stockChangesMax),
-  })
-  .openapi('StockChanges')
+const batchBody = requestObject('StockChanges', {
+  changes: z
+    .array(
+      changeFields
+        .extend({ variant: variantField.optional(), sku: skuField.optional() })
+        .refine(({ variant, sku }) => (variant === undefined) !== (sku === undefined), {
+          path: ['variant'],
+          message: 'give either variant or sku',
+        })
+        .superRefine(checkChange),
+    )
+    .min(1)
+    .max(stockChangesMax),
+})
 
 /** The most variants that the error for an ambiguous SKU names. */
 const candidatesMax = 20
@@ -232,7 +228,7 @@ export const stockRoutes = [
     problems: ['no-primary'],
     handler: async ({ shop, query }) => {
       const { items, next } = await listStock(shop, query)
-      return shop.responses.json({ items: items.map(serializeStock), next })
+      return { items: items.map(serializeStock), next }
     },
   }),
   administrator('catalog:write').post('/api/admin/stock', {
@@ -249,7 +245,7 @@ export const stockRoutes = [
           return { info: findInBatch(shop, fields, path), fields, path }
         }),
       )
-      return shop.responses.json({ items: await update(shop, context, requested) })
+      return { items: await update(shop, context, requested) }
     },
   }),
   administrator('catalog:read').get('/api/admin/stock/{variant}', {
@@ -258,7 +254,7 @@ export const stockRoutes = [
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context }) => {
       const [item] = await readLevels(shop, [toStockItem(await findInPath(shop, context), null)])
-      return shop.responses.json(serializeStock(item!))
+      return serializeStock(item!)
     },
   }),
   administrator('catalog:write').patch('/api/admin/stock/{variant}', {
@@ -271,7 +267,7 @@ export const stockRoutes = [
       const [item] = await update(shop, context, [
         { info: await findInPath(shop, context), fields: body, path: '' },
       ])
-      return shop.responses.json(item!)
+      return item!
     },
   }),
 ]

@@ -9,36 +9,34 @@ import {
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
-import { pathField, readOnlyField } from '../../core/routes/request-schemas.ts'
+import { pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
 import { eventTypeFilter } from '../events/event-serializer.ts'
 
 /** The request body that creates or updates a webhook. */
-export const webhookBody = z
-  .strictObject({
-    url: z
-      .string()
-      .max(webhookUrlLengthMax)
-      .superRefine((url, context) => {
-        const message = validateUrl(url)
-        if (message !== null) context.addIssue({ code: 'custom', message })
-      })
-      .openapi({ example: 'https://example.com/souk' }),
-    events: z
-      .array(eventTypeFilter)
-      .max(webhookEventsMax)
-      .default([])
-      .openapi({
-        description:
-          'Event types (`order.placed`) or subjects (`product`). Empty means all, including future types',
-        example: ['order'],
-      }),
-    enabled: z.boolean().default(true).describe('When re-enabled, delivery resumes where it stopped'),
-    name: pathField,
-    disabled: readOnlyField,
-    state: readOnlyField,
-    deliveries: readOnlyField,
-  })
-  .openapi('NewWebhook')
+export const webhookBody = requestObject('NewWebhook', {
+  url: z
+    .string()
+    .max(webhookUrlLengthMax)
+    .superRefine((url, context) => {
+      const message = validateUrl(url)
+      if (message !== null) context.addIssue({ code: 'custom', message })
+    })
+    .openapi({ example: 'https://example.com/souk' }),
+  events: z
+    .array(eventTypeFilter)
+    .max(webhookEventsMax)
+    .default([])
+    .openapi({
+      description:
+        'Event types (`order.placed`) or subjects (`product`). Empty means all, including future types',
+      example: ['order'],
+    }),
+  enabled: z.boolean().default(true).describe('When re-enabled, delivery resumes where it stopped'),
+  name: pathField,
+  disabled: readOnlyField,
+  state: readOnlyField,
+  deliveries: readOnlyField,
+})
 
 /** Returns the webhook name in the request path. @throws `not-found` if it is not a valid name */
 export function webhookName(context: Context): string {

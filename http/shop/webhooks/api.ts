@@ -1,60 +1,56 @@
 import { z } from '@hono/zod-openapi'
 import type { Delivery } from '../../../node/shop/events/delivery/delivery.ts'
 import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { parseFeedCursor, feedCursorSchema } from '../events/event-serializer.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
 
-const webhookResponseSchema = z
-  .object({
-    name: z.string(),
-    url: z.string(),
-    events: z.array(z.string()),
-    enabled: z.boolean(),
-    disabled: z
-      .object({
-        at: timestamp,
-        why: z.string().nullable().describe('Null if an operator disabled it'),
-      })
-      .nullable(),
-    state: z
-      .object({
-        waiting: z.int().describe('Events that were sent but not yet accepted'),
-        oldestAt: timestamp.nullable().describe('The time of the oldest waiting event'),
-        failingSince: timestamp.nullable().describe('When deliveries started to fail'),
-        givenUp: z
-          .array(z.object({ event: z.string(), at: timestamp }))
-          .describe('The latest events that were dropped after three days of retries'),
-      })
-      .nullable()
-      .describe('Null while the primary is unreachable'),
-  })
-  .openapi('Webhook')
+const webhookResponseSchema = responseObject('Webhook', {
+  name: z.string(),
+  url: z.string(),
+  events: z.array(z.string()),
+  enabled: z.boolean(),
+  disabled: z
+    .object({
+      at: timestamp,
+      why: z.string().nullable().describe('Null if an operator disabled it'),
+    })
+    .nullable(),
+  state: z
+    .object({
+      waiting: z.int().describe('Events that were sent but not yet accepted'),
+      oldestAt: timestamp.nullable().describe('The time of the oldest waiting event'),
+      failingSince: timestamp.nullable().describe('When deliveries started to fail'),
+      givenUp: z
+        .array(z.object({ event: z.string(), at: timestamp }))
+        .describe('The latest events that were dropped after three days of retries'),
+    })
+    .nullable()
+    .describe('Null while the primary is unreachable'),
+})
 
-const deliveryResponseSchema = z
-  .object({
-    at: timestamp,
-    event: z.string().nullable().describe('The `id` of the event; null for a test'),
-    type: z.string(),
-    subject: z.string().describe('The order, the account, or the handle of the product'),
-    status: z.int().nullable().describe('Null if there was no response'),
-    durationMs: z.number(),
-    answer: z.string().describe('The start of the response body, or the error'),
-  })
-  .openapi('WebhookDelivery')
+const deliveryResponseSchema = responseObject('WebhookDelivery', {
+  at: timestamp,
+  event: z.string().nullable().describe('The `id` of the event; null for a test'),
+  type: z.string(),
+  subject: z.string().describe('The order, the account, or the handle of the product'),
+  status: z.int().nullable().describe('Null if there was no response'),
+  durationMs: z.number(),
+  answer: z.string().describe('The start of the response body, or the error'),
+})
 
-const secretResponseSchema = z
-  .object({ secret: z.string().describe('The signing secret. It is returned only once') })
-  .openapi('WebhookSecret')
+const secretResponseSchema = responseObject('WebhookSecret', {
+  secret: z.string().describe('The signing secret. It is returned only once'),
+})
 
-const replayBody = z
-  .strictObject({
-    after: feedCursorSchema.describe('An event `id` or `oldest`. `latest` skips the backlog'),
-  })
-  .openapi('WebhookReplay')
+const replayBody = requestObject('WebhookReplay', {
+  after: feedCursorSchema.describe('An event `id` or `oldest`. `latest` skips the backlog'),
+})
 
 function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSchema> {
   const { name, url, events, disabled, state } = view
@@ -69,71 +65,61 @@ function serializeDelivery(delivery: Delivery): z.input<typeof deliveryResponseS
   return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
 }
 
-const writeProblems = ['conflict', 'no-primary', 'outcome-unknown'] as const
-
 /** The endpoints that manage, test and replay webhooks. */
 export const webhookRoutes = [
   administrator('system').get('/api/admin/webhooks', {
     summary: 'List webhooks with their delivery state',
     responses: { 200: z.object({ items: z.array(webhookResponseSchema) }) },
-    handler: async ({ shop }) =>
-      shop.responses.json({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
+    handler: async ({ shop }) => ({ items: (await shop.node.webhooks.list()).map(serializeWebhook) }),
   }),
   administrator('system').get('/api/admin/webhooks/{name}', {
     summary: 'Get a webhook with its recent deliveries',
     responses: { 200: webhookResponseSchema.extend({ deliveries: z.array(deliveryResponseSchema) }) },
-    problems: ['not-found'],
     handler: async ({ shop, context }) => {
       const found = await requireWebhook(shop, webhookName(context))
       const deliveries = found.deliveries.map(serializeDelivery)
-      return shop.responses.json({ ...serializeWebhook(found), deliveries })
+      return { ...serializeWebhook(found), deliveries }
     },
   }),
   administrator('system').put('/api/admin/webhooks/{name}', {
     summary: 'Create or update a webhook. Names use lowercase letters, digits and dashes',
     body: webhookBody,
     responses: { 200: webhookResponseSchema, 201: webhookResponseSchema.extend(secretResponseSchema.shape) },
-    problems: ['not-found', ...writeProblems],
     handler: async ({ shop, context, body }) => {
       const { url, events, enabled } = body
       const name = webhookName(context)
       requireSameAsPath('name', name, body.name)
       const secret = await shop.node.webhooks.save(name, { url, events, isOn: enabled })
       const saved = serializeWebhook(await requireWebhook(shop, name))
-      return secret === null ? shop.responses.json(saved) : shop.responses.json({ ...saved, secret }, 201)
+      return secret === null ? saved : shop.responses.json({ ...saved, secret }, 201)
     },
   }),
   administrator('system').delete('/api/admin/webhooks/{name}', {
     summary: 'Delete a webhook. Idempotent',
     responses: { 204: 'Deleted' },
     problems: writeProblems,
-    handler: async ({ shop, context }) => {
-      await shop.node.webhooks.delete(webhookName(context))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context }) => shop.node.webhooks.delete(webhookName(context)),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/secret', {
     summary: 'Rotate the signing secret. The old secret also signs for 24 hours',
     responses: { 200: secretResponseSchema },
-    problems: ['not-found', ...writeProblems],
-    handler: async ({ shop, context }) =>
-      shop.responses.json({ secret: await shop.node.webhooks.rotateSecret(webhookName(context)) }),
+    handler: async ({ shop, context }) => ({
+      secret: await shop.node.webhooks.rotateSecret(webhookName(context)),
+    }),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/replay', {
     summary: 'Redeliver all events after a cursor, with their original ids',
     body: replayBody,
     responses: { 204: 'The replay has started' },
     problems: ['not-found', 'too-old', 'other-timeline', ...writeProblems],
-    handler: async ({ shop, context, body: { after } }) => {
-      await shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after))
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context, body: { after } }) =>
+      shop.node.webhooks.replay(webhookName(context), parseFeedCursor(after)),
   }),
   administrator('system').post('/api/admin/webhooks/{name}/test', {
     summary: 'Send a `webhook.test` event, and wait up to 15 seconds for the response',
     responses: { 200: deliveryResponseSchema },
     problems: ['not-found'],
     handler: async ({ shop, context }) =>
-      shop.responses.json(serializeDelivery(await shop.node.webhooks.test(webhookName(context)))),
+      serializeDelivery(await shop.node.webhooks.test(webhookName(context))),
   }),
 ]

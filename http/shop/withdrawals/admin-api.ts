@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
+import { requestObject } from '../../core/routes/request-schemas.ts'
 import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
 import { saveLegal } from '../content/actions.ts'
 import {
@@ -20,23 +21,21 @@ import {
   withdrawalPatchBody,
 } from './schemas.ts'
 
-const legalBody = z
-  .strictObject({
-    ...legalSchema.shape,
-    pages: z
-      .strictObject(legalSchema.shape.pages.shape)
-      .describe('The `name` of the content page that holds each text'),
-    revision: revisionField,
-    missing: z
-      .array(z.enum(legalPageKinds))
-      .optional()
-      .describe('The texts that still need a page. Ignored in a request'),
-    offersWithdrawal: z
-      .boolean()
-      .optional()
-      .describe('The effect of `withdrawalFunction`. Ignored in a request'),
-  })
-  .openapi('LegalSettings')
+const legalBody = requestObject('LegalSettings', {
+  ...legalSchema.shape,
+  pages: z
+    .strictObject(legalSchema.shape.pages.shape)
+    .describe('The `name` of the content page that holds each text'),
+  revision: revisionField,
+  missing: z
+    .array(z.enum(legalPageKinds))
+    .optional()
+    .describe('The texts that still need a page. Ignored in a request'),
+  offersWithdrawal: z
+    .boolean()
+    .optional()
+    .describe('The effect of `withdrawalFunction`. Ignored in a request'),
+})
 
 function respondWithLegal({ node, branding, responses }: AppContext): Response {
   const { value, revision } = node.settings.read(legalSetting)
@@ -65,7 +64,7 @@ export const adminWithdrawalRoutes = [
         ...query,
         order: order === undefined ? undefined : parseOrderId(order),
       })
-      return shop.responses.json({ items: items.map(serializeWithdrawal), next })
+      return { items: items.map(serializeWithdrawal), next }
     },
   }),
   // This route must precede `/api/admin/withdrawals/{id}`, which would otherwise treat `export` as an id.
@@ -80,17 +79,16 @@ export const adminWithdrawalRoutes = [
     responses: { 200: withdrawalResponse },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) =>
-      shop.responses.json(serializeWithdrawal(await shop.node.withdrawals.get(pathWithdrawal(context)))),
+      serializeWithdrawal(await shop.node.withdrawals.get(pathWithdrawal(context))),
   }),
   administrator('orders:write').patch('/api/admin/withdrawals/{id}', {
     summary: 'Resolve or reopen a withdrawal, or assign its order. Idempotent',
     body: withdrawalPatchBody,
     responses: { 200: withdrawalResponse },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) => {
       const id = pathWithdrawal(context)
       await changeWithdrawal(shop, id, body)
-      return shop.responses.json(serializeWithdrawal(await shop.node.withdrawals.get(id)))
+      return serializeWithdrawal(await shop.node.withdrawals.get(id))
     },
   }),
   administrator('settings:read').get('/api/admin/legal', {

@@ -10,23 +10,22 @@ import {
 } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { listLimitDefault } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
-import { emailField, createLimitSchema } from '../../core/routes/request-schemas.ts'
+import { emailField, createLimitSchema, requestObject } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 
 const typed = (lengthMax: number) => z.string().trim().max(lengthMax)
 
 /** What a consumer declares. */
-export const statementBody = z
-  .strictObject({
-    name: typed(statementLengthsMax.name).min(1),
-    email: emailField.describe('Where the receipt goes'),
-    order: typed(statementLengthsMax.order)
-      .min(1)
-      .describe('The order number, or any other text that identifies the contract'),
-    items: typed(statementLengthsMax.items)
-      .optional()
-      .describe('The part of the order that is withdrawn. Leave it out for all of it'),
-  })
-  .openapi('WithdrawalStatement')
+export const statementBody = requestObject('WithdrawalStatement', {
+  name: typed(statementLengthsMax.name).min(1),
+  email: emailField.describe('Where the receipt goes'),
+  order: typed(statementLengthsMax.order)
+    .min(1)
+    .describe('The order number, or any other text that identifies the contract'),
+  items: typed(statementLengthsMax.items)
+    .optional()
+    .describe('The part of the order that is withdrawn. Leave it out for all of it'),
+})
 
 const statementResponse = z.object({
   name: z.string(),
@@ -36,28 +35,28 @@ const statementResponse = z.object({
 })
 
 /** The acknowledgment of a withdrawal. It says nothing about the order. */
-export const receiptResponse = z
-  .object({ id: z.string(), receivedAt: z.iso.datetime(), statement: statementResponse })
-  .openapi('WithdrawalReceipt')
+export const receiptResponse = responseObject('WithdrawalReceipt', {
+  id: z.string(),
+  receivedAt: z.iso.datetime(),
+  statement: statementResponse,
+})
 
 /** A withdrawal as staff see it. */
-export const withdrawalResponse = z
-  .object({
-    id: z.string(),
-    receivedAt: z.iso.datetime(),
-    status: z.enum(['open', 'resolved']),
-    resolvedAt: z.iso.datetime().nullable(),
-    statement: statementResponse.nullable().describe('Unverified. Null if it was erased'),
-    order: z
-      .object({ id: z.string(), number: z.string() })
-      .nullable()
-      .describe('The order with the statement’s number and email, or the one that staff assigned'),
-    late: z.boolean().describe('Whether it probably arrived after the withdrawal period'),
-    receipt: z
-      .enum(['full', 'short', 'none'])
-      .describe('What to mail: the statement, no text that the sender typed, or nothing'),
-  })
-  .openapi('Withdrawal')
+export const withdrawalResponse = responseObject('Withdrawal', {
+  id: z.string(),
+  receivedAt: z.iso.datetime(),
+  status: z.enum(['open', 'resolved']),
+  resolvedAt: z.iso.datetime().nullable(),
+  statement: statementResponse.nullable().describe('Unverified. Null if it was erased'),
+  order: z
+    .object({ id: z.string(), number: z.string() })
+    .nullable()
+    .describe('The order with the statement’s number and email, or the one that staff assigned'),
+  late: z.boolean().describe('Whether it probably arrived after the withdrawal period'),
+  receipt: z
+    .enum(['full', 'short', 'none'])
+    .describe('What to mail: the statement, no text that the sender typed, or nothing'),
+})
 
 /** Serializes a withdrawal for staff and integrations. */
 export function serializeWithdrawal(withdrawal: Withdrawal): z.input<typeof withdrawalResponse> {
@@ -78,12 +77,10 @@ export const withdrawalsQuery = z.object({
 })
 
 /** A change of a withdrawal. */
-export const withdrawalPatchBody = z
-  .strictObject({
-    status: statusSchema.optional(),
-    orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
-  })
-  .openapi('WithdrawalPatch')
+export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
+  status: statusSchema.optional(),
+  orderNumber: z.string().max(200).nullable().optional().describe('Assigns this order, or none'),
+})
 
 /** Returns the withdrawal id in the path. @throws `not-found` if it is malformed */
 export function pathWithdrawal(context: Context): string {

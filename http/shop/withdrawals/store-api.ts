@@ -1,35 +1,34 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import { anybody } from '../../core/routes/endpoint.ts'
+import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { contentPageHref } from '../content/content-page.ts'
 import { findLegalPage, legalPageKinds, offersWithdrawal } from '../content/legal.ts'
 import { submitWithdrawal } from './actions.ts'
 import { receiptResponse, statementBody } from './schemas.ts'
 
-const legalResponse = z
-  .object({
-    pages: z.array(
-      z.object({
-        kind: z.enum(legalPageKinds),
-        title: z.string(),
-        path: z.string().describe('Its page in the built-in storefront'),
-        text: z.string().describe('Sanitized HTML'),
-      }),
-    ),
-    withdrawalFunction: z.boolean().describe('Whether every page should link to the withdrawal function'),
-  })
-  .openapi('Legal')
+const legalResponse = responseObject('Legal', {
+  pages: z.array(
+    z.object({
+      kind: z.enum(legalPageKinds),
+      title: z.string(),
+      path: z.string().describe('Its page in the built-in storefront'),
+      text: z.string().describe('Sanitized HTML'),
+    }),
+  ),
+  withdrawalFunction: z.boolean().describe('Whether every page should link to the withdrawal function'),
+})
 
 /** The store endpoints for consumer law: the legal texts, and the withdrawal function. */
 export const withdrawalRoutes = [
   anybody.get('/api/legal', {
     summary: 'Get the shop’s legal texts, and whether it offers the withdrawal function',
     responses: { 200: legalResponse },
-    handler: ({ shop: { node, responses } }) => {
+    handler: ({ shop: { node } }) => {
       const pages = []
       for (const kind of legalPageKinds) {
         const page = findLegalPage(node, kind)
@@ -37,7 +36,7 @@ export const withdrawalRoutes = [
         const text = (html`${safeDescription(page.text)}` as HtmlEscapedString).toString()
         pages.push({ kind, title: page.title, path: contentPageHref(page), text })
       }
-      return responses.json({ pages, withdrawalFunction: offersWithdrawal(node) })
+      return { pages, withdrawalFunction: offersWithdrawal(node) }
     },
   }),
   anybody.post('/api/withdrawals', {
@@ -46,8 +45,7 @@ export const withdrawalRoutes = [
     headers: keyHeader,
     body: statementBody,
     responses: { 201: receiptResponse },
-    problems: ['too-many-requests', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, context, body }) =>
-      shop.responses.json(await submitWithdrawal(shop, context, body, idempotencyKey(context)), 201),
+    problems: ['too-many-requests', ...writeProblems],
+    handler: ({ shop, context, body }) => submitWithdrawal(shop, context, body, idempotencyKey(context)),
   }),
 ]

@@ -18,7 +18,7 @@ export const bulkRoutes = [
     handler: async ({ shop, context, staff, query, body }) => {
       const dryRun = query.dryRun === true
       const options = { dryRun, key: idempotencyKey(context), by: staff.name }
-      return shop.responses.json(await applyBulkChange(shop, body, options))
+      return await applyBulkChange(shop, body, options)
     },
   }),
 ]

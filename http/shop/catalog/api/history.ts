@@ -14,8 +14,7 @@ export const historyRoutes = [
     query: historyQuery,
     responses,
     problems: ['no-primary'],
-    handler: async ({ shop, query }) =>
-      shop.responses.json(await shop.node.catalog.history(omitUndefined(query))),
+    handler: ({ shop, query }) => shop.node.catalog.history(omitUndefined(query)),
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}/history', {
     summary: 'List the changes of a product, even a deleted one, newest first',
@@ -24,7 +23,7 @@ export const historyRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, query }) => {
       const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
-      return shop.responses.json(await shop.node.catalog.history(wanted))
+      return await shop.node.catalog.history(wanted)
     },
   }),
 ]

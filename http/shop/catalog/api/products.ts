@@ -96,7 +96,6 @@ export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
     responses: { 200: productResponse, 304: 'Not modified' },
-    problems: ['not-found'],
     handler: ({ shop, context }) => {
       const product = shop.node.catalog.product(pathHandle(context))
       if (product === null) throw productNotFound()
@@ -148,7 +147,6 @@ export const productRoutes = [
         ...parsePrecondition(request, handle),
       })
       if (outcome === 'absent') throw productNotFound()
-      return request.shop.responses.empty(204)
     },
   }),
 ]

@@ -1,7 +1,7 @@
 /** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
 
-import { z } from '@hono/zod-openapi'
-import { anybody } from '../../../core/routes/endpoint.ts'
+import { anybody, JsonResult } from '../../../core/routes/endpoint.ts'
+import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { revalidate } from '../../../core/routes/responses.ts'
 import { suggest } from '../../search/actions.ts'
 import { suggestionsQuery, suggestionsSchema } from '../../search/schemas.ts'
@@ -10,7 +10,7 @@ import { productResponse, facetSchema, productListResponse } from '../response-s
 import { productsQuery } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
 
-const categoriesResponse = z.object({ items: facetSchema }).openapi('Categories')
+const categoriesResponse = responseObject('Categories', { items: facetSchema })
 
 /** The public endpoints for products, categories and search suggestions. */
 export const catalogRoutes = [
@@ -26,19 +26,17 @@ export const catalogRoutes = [
   anybody.get('/api/products/{handle}', {
     summary: 'Get an active product',
     responses: { 200: productResponse, 304: 'Not modified since the ETag in If-None-Match' },
-    problems: ['not-found'],
     handler: ({ shop, context }) => toProductResponse(shop, context, activeProduct(shop, context)),
   }),
   anybody.get('/api/suggestions', {
     summary: 'Suggest products and categories for a partial query',
     query: suggestionsQuery,
     responses: { 200: suggestionsSchema },
-    handler: ({ shop, query }) => shop.responses.json(suggest(shop.node, query.q), 200, { ...revalidate }),
+    handler: ({ shop, query }) => new JsonResult(suggest(shop.node, query.q), revalidate),
   }),
   anybody.get('/api/categories', {
     summary: 'List the categories of active products, with their counts',
     responses: { 200: categoriesResponse },
-    handler: ({ shop }) =>
-      shop.responses.json({ items: shop.node.catalog.categories() }, 200, { ...revalidate }),
+    handler: ({ shop }) => new JsonResult({ items: shop.node.catalog.categories() }, revalidate),
   }),
 ]

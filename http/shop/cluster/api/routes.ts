@@ -1,8 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import { omitUndefined, idSchema } from '../../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../../node/util/ids.ts'
-import { administrator, anybody } from '../../../core/routes/endpoint.ts'
+import { administrator, anybody, writeProblems } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
+import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { clusterEvents } from './events.ts'
 import {
   logLevelBody,
@@ -12,11 +13,9 @@ import {
   memberResponse,
 } from './schemas.ts'
 
-const primaryTransferBody = z
-  .strictObject({
-    node: idSchema(parseNodeName).optional().openapi({ type: 'string', minLength: 1, maxLength: 63 }),
-  })
-  .openapi('HandOver')
+const primaryTransferBody = requestObject('HandOver', {
+  node: idSchema(parseNodeName).optional().openapi({ type: 'string', minLength: 1, maxLength: 63 }),
+})
 
 const memberBody = z
   .strictObject({
@@ -48,7 +47,7 @@ export const clusterRoutes = [
   anybody.get('/api/cluster', {
     summary: 'Get the cluster status, as this node sees it',
     responses: { 200: clusterResponse },
-    handler: ({ shop }) => shop.responses.json(shop.node.cluster.view()),
+    handler: ({ shop }) => shop.node.cluster.view(),
   }),
   administrator('system').get('/api/admin/backup', {
     summary: 'Download a backup of the whole shop, for `souk restore`',
@@ -63,24 +62,22 @@ export const clusterRoutes = [
   anybody.get('/api/cluster/history', {
     summary: 'Get the statistics of all members for the last hour',
     responses: { 200: clusterHistoryResponse },
-    handler: ({ shop }) => shop.responses.json(shop.node.statsHistory.read()),
+    handler: ({ shop }) => shop.node.statsHistory.read(),
   }),
   administrator('system').post('/api/admin/cluster/primary', {
     summary: 'Transfer the primary role to the given voter, or to the best candidate',
     body: primaryTransferBody,
     isBodyOptional: true,
     responses: { 200: primaryTransferResponse },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, body }) =>
-      shop.responses.json(await shop.node.cluster.handOver(body.node ?? null)),
+    problems: ['not-found', ...writeProblems],
+    handler: ({ shop, body }) => shop.node.cluster.handOver(body.node ?? null),
   }),
   administrator('system').post('/api/admin/cluster/clock-confirmation', {
     summary:
       'Confirm that the members’ clocks are right after a long downtime or a jump, and issue the held invoices',
     responses: { 200: z.object({ now: z.iso.datetime().describe('The shop’s date and time from now on') }) },
     problems: ['no-primary', 'outcome-unknown'],
-    handler: async ({ shop }) =>
-      shop.responses.json({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
+    handler: async ({ shop }) => ({ now: new Date(await shop.node.cluster.confirmClocks()).toISOString() }),
   }),
   administrator('system').put('/api/admin/cluster/restart-lease', {
     summary: 'Acquire the exclusive right to restart this node, for one minute, if the others can spare it',
@@ -92,19 +89,13 @@ export const clusterRoutes = [
     }),
     responses: { 204: 'Acquired' },
     problems: ['conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, query }) => {
-      await shop.node.restartLease.acquire(query.confirm !== undefined)
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, query }) => shop.node.restartLease.acquire(query.confirm !== undefined),
   }),
   administrator('system').delete('/api/admin/cluster/restart-lease', {
     summary: 'Release this node’s restart lease, so that the next node can restart',
     responses: { 204: 'Released' },
     problems: ['no-primary', 'outcome-unknown'],
-    handler: async ({ shop }) => {
-      await shop.node.restartLease.release()
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop }) => shop.node.restartLease.release(),
   }),
   administrator('system').patch('/api/admin/cluster/members/{node}', {
     ...memberChangeSpec,
@@ -114,17 +105,16 @@ export const clusterRoutes = [
     handler: async ({ shop, context, query, body }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       const confirmed = [query.confirm !== undefined, query.confirm === 'data-loss'] as const
-      return shop.responses.json(await shop.node.cluster.patchMember(node, omitUndefined(body), ...confirmed))
+      return await shop.node.cluster.patchMember(node, omitUndefined(body), ...confirmed)
     },
   }),
   administrator('system').put('/api/admin/cluster/members/{node}/log-level', {
     summary: 'Set a member’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
     responses: { 200: logLevelBody },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body: { level } }) => {
       await shop.node.cluster.setLogLevel(pathId(context, 'node', parseNodeName, 'member'), level)
-      return shop.responses.json({ level })
+      return { level }
     },
   }),
   administrator('system').delete('/api/admin/cluster/members/{node}', {
@@ -135,7 +125,6 @@ export const clusterRoutes = [
     handler: async ({ shop, context, query }) => {
       const node = pathId(context, 'node', parseNodeName, 'member')
       await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
-      return shop.responses.empty(204)
     },
   }),
 ]

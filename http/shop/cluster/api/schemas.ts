@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { logLevels } from '../../../../node/util/log-level.ts'
-import { nodeResponse, timeField } from '../../../core/routes/response-schemas.ts'
+import { requestObject } from '../../../core/routes/request-schemas.ts'
+import { nodeResponse, timeField, responseObject } from '../../../core/routes/response-schemas.ts'
 
 const healthProblemSchema = z.object({
   kind: z.string().describe('A stable code, such as `no-majority`, `dead` or `disk-full`'),
@@ -18,39 +19,37 @@ const backlogSchema = z.object({
 })
 
 /** The response schema of a cluster member. */
-export const memberResponse = z
-  .object({
-    node: z.string(),
-    peerId: z.string(),
-    url: z.string(),
-    p2p: z.string().describe('The `HOST:PORT` at which other nodes reach it'),
-    eligible: z.boolean(),
-    voter: z.boolean(),
-    alive: z.boolean(),
-    primary: z.boolean(),
-    draining: z
-      .boolean()
-      .describe(
-        'Its users are moving to other nodes: on request, or because its disk is full or its catalog is behind',
-      ),
-    replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
-    capacity: z.number(),
-    capacityInUse: z.number(),
-    zone: z.string().nullable(),
-    catalogVersion: z.int(),
-    catalogDigest: z.string(),
-    users: z.int().describe('The users whose home server it is. While it drains, only the active ones'),
-    carts: z.int(),
-    undeliveredCarts: z.int(),
-    underReplicatedCarts: z.int(),
-    oldestUndeliveredMs: z.int(),
-    oldestUnderReplicatedMs: z.int(),
-    backlogs: z.array(backlogSchema),
-    loadPercent: z.number(),
-    lastSeenMs: z.number(),
-    troubles: z.array(healthProblemSchema),
-  })
-  .openapi('Member')
+export const memberResponse = responseObject('Member', {
+  node: z.string(),
+  peerId: z.string(),
+  url: z.string(),
+  p2p: z.string().describe('The `HOST:PORT` at which other nodes reach it'),
+  eligible: z.boolean(),
+  voter: z.boolean(),
+  alive: z.boolean(),
+  primary: z.boolean(),
+  draining: z
+    .boolean()
+    .describe(
+      'Its users are moving to other nodes: on request, or because its disk is full or its catalog is behind',
+    ),
+  replaceable: z.boolean().describe('Whether a new node may take over its name and membership'),
+  capacity: z.number(),
+  capacityInUse: z.number(),
+  zone: z.string().nullable(),
+  catalogVersion: z.int(),
+  catalogDigest: z.string(),
+  users: z.int().describe('The users whose home server it is. While it drains, only the active ones'),
+  carts: z.int(),
+  undeliveredCarts: z.int(),
+  underReplicatedCarts: z.int(),
+  oldestUndeliveredMs: z.int(),
+  oldestUnderReplicatedMs: z.int(),
+  backlogs: z.array(backlogSchema),
+  loadPercent: z.number(),
+  lastSeenMs: z.number(),
+  troubles: z.array(healthProblemSchema),
+})
 
 const certificateSchema = z.object({
   names: z.array(z.string()),
@@ -77,14 +76,12 @@ const healthSchema = z
 /** The response schema of `GET /api/cluster/events`. */
 export const clusterEventsResponse = z.object({
   items: z.array(
-    z
-      .object({
-        at: timeField.describe('Also the event’s id, unique per node'),
-        kind: z.string().describe('A stable code, such as `primary`, `dead` or `joined`'),
-        node: z.string().nullable().describe('The affected member'),
-        sentence: z.string().openapi({ example: 'n2 is the primary: n1 was killed or crashed.' }),
-      })
-      .openapi('ClusterEvent'),
+    responseObject('ClusterEvent', {
+      at: timeField.describe('Also the event’s id, unique per node'),
+      kind: z.string().describe('A stable code, such as `primary`, `dead` or `joined`'),
+      node: z.string().nullable().describe('The affected member'),
+      sentence: z.string().openapi({ example: 'n2 is the primary: n1 was killed or crashed.' }),
+    }),
   ),
 })
 
@@ -109,55 +106,51 @@ export const clusterHistoryResponse = z
   })
 
 /** The response schema of `GET /api/cluster`. */
-export const clusterResponse = z
-  .object({
-    node: z.string(),
-    term: z.int(),
-    primary: nodeResponse.nullable(),
-    leaseRemainingMs: z.number(),
-    condition: healthSchema,
-    certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
-    commitIndex: z.int(),
-    appliedIndex: z.int(),
-    catalog: z.object({ version: z.int(), digest: z.string() }),
-    orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
-    settled: z.boolean().describe('Whether this node has nothing left to fetch or hand off'),
-    fetching: z
-      .array(z.string())
-      .describe('Members that are still fetching data that may have only one replica'),
-    backup: z
-      .object({
-        copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
-        ageMs: z
-          .int()
-          .nullable()
-          .describe('The age of the newest copy, which also grows while the shop is idle'),
-        lagMs: z.int().describe('How long the oldest change that is not in the bucket has waited'),
-        error: z.string().nullable().describe('Why the last attempt failed, if no voter can use the bucket'),
-        isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
-      })
-      .nullable()
-      .describe('Continuous backup, or null if `--backup-to` names no bucket'),
-    homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
-    halted: z.string().nullable(),
-    members: z.array(memberResponse),
-  })
-  .openapi('Cluster')
+export const clusterResponse = responseObject('Cluster', {
+  node: z.string(),
+  term: z.int(),
+  primary: nodeResponse.nullable(),
+  leaseRemainingMs: z.number(),
+  condition: healthSchema,
+  certificate: certificateSchema.nullable().describe('This node’s TLS certificate. Null without `--https`'),
+  commitIndex: z.int(),
+  appliedIndex: z.int(),
+  catalog: z.object({ version: z.int(), digest: z.string() }),
+  orders: z.object({ count: z.int(), digest: z.string() }).nullable(),
+  settled: z.boolean().describe('Whether this node has nothing left to fetch or hand off'),
+  fetching: z
+    .array(z.string())
+    .describe('Members that are still fetching data that may have only one replica'),
+  backup: z
+    .object({
+      copiedAt: z.string().nullable().describe('The time of the newest copy, or null if none is known'),
+      ageMs: z
+        .int()
+        .nullable()
+        .describe('The age of the newest copy, which also grows while the shop is idle'),
+      lagMs: z.int().describe('How long the oldest change that is not in the bucket has waited'),
+      error: z.string().nullable().describe('Why the last attempt failed, if no voter can use the bucket'),
+      isBehind: z.boolean().describe('Whether the lag or the error has lasted more than ten seconds'),
+    })
+    .nullable()
+    .describe('Continuous backup, or null if `--backup-to` names no bucket'),
+  homes: z.object({ takeovers: z.int(), migrations: z.int(), merges: z.int() }),
+  halted: z.string().nullable(),
+  members: z.array(memberResponse),
+})
 
 /** The response schema of a primary transfer. */
-export const primaryTransferResponse = z.object({ node: z.string(), term: z.int() }).openapi('Primary')
+export const primaryTransferResponse = responseObject('Primary', { node: z.string(), term: z.int() })
 
 /** The body that sets a log level. */
-export const logLevelBody = z.strictObject({ level: z.enum(logLevels) }).openapi('LogLevel')
+export const logLevelBody = requestObject('LogLevel', { level: z.enum(logLevels) })
 
 /** The response schema of a join token. */
-export const joinTokenResponse = z
-  .object({
-    id: z.string(),
-    cluster: z.string().describe('The id of the cluster'),
-    expiresAt: z.iso.datetime(),
-    usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
-  })
-  .openapi('JoinToken')
+export const joinTokenResponse = responseObject('JoinToken', {
+  id: z.string(),
+  cluster: z.string().describe('The id of the cluster'),
+  expiresAt: z.iso.datetime(),
+  usedBy: z.array(z.string()).describe('The first 50 IP addresses that have fetched the secrets with it'),
+})
 /** A join token in the API. */
 export type JoinTokenResponse = z.infer<typeof joinTokenResponse>

@@ -30,7 +30,7 @@ export const systemRoutes = [
   anybody.get('/healthz', {
     summary: 'Liveness probe',
     responses: { 200: z.object({ status: z.literal('ok') }) },
-    handler: ({ shop }) => shop.responses.json({ status: 'ok' }),
+    handler: () => ({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
     summary: 'Readiness probe: the node is a member, up to date, and not shutting down',
@@ -45,7 +45,7 @@ export const systemRoutes = [
         const { state, sentence } = shop.node.cluster.view().condition
         if (state === 'waiting') throw new SoukError('no-primary', isBrief ? 'Orders are waiting.' : sentence)
       }
-      return shop.responses.json({ status: 'ready' })
+      return { status: 'ready' }
     },
   }),
   anybody.get('/metrics', {
@@ -60,20 +60,21 @@ export const systemRoutes = [
   administrator('system').get('/api/admin/log-level', {
     summary: 'Get this node’s log level',
     responses: { 200: logLevelBody },
-    handler: ({ shop }) => shop.responses.json({ level: shop.logger.level }),
+    handler: ({ shop }) => ({ level: shop.logger.level }),
   }),
   administrator('system').put('/api/admin/log-level', {
     summary: 'Set this node’s log level until it restarts or reloads its configuration',
     body: logLevelBody,
     responses: { 200: logLevelBody },
+    problems: [],
     handler: ({ shop, body: { level } }) => {
       shop.logger.level = level
-      return shop.responses.json({ level })
+      return { level }
     },
   }),
   anybody.get('/openapi.json', {
     summary: 'Get this document',
     responses: { 200: z.looseObject({ openapi: z.string() }) },
-    handler: ({ shop }) => shop.responses.json(shop.openApiDocument()),
+    handler: ({ shop }) => shop.openApiDocument(),
   }),
 ]

@@ -1,15 +1,13 @@
-import { z } from '@hono/zod-openapi'
-import { administrator } from '../../../core/routes/endpoint.ts'
+import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
+import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../../core/routes/versions.ts'
 import { brandSizeBytesMax } from '../../../core/ui/theme/brand.ts'
 import { contentPagesSetting, contentPagesSchema } from '../content-page.ts'
 
-const pagesBodySchema = z
-  .strictObject({
-    pages: contentPagesSchema,
-    revision: revisionField,
-  })
-  .openapi('OwnPages')
+const pagesBodySchema = requestObject('OwnPages', {
+  pages: contentPagesSchema,
+  revision: revisionField,
+})
 
 /** The endpoints that read and replace all content pages. */
 export const contentPageRoutes = [
@@ -18,7 +16,7 @@ export const contentPageRoutes = [
     responses: { 200: pagesBodySchema },
     handler: ({ shop }) => {
       const { value, revision } = shop.node.settings.read(contentPagesSetting)
-      return shop.responses.json({ pages: value, revision }, 200, toEtagHeader(revision))
+      return new JsonResult({ pages: value, revision }, toEtagHeader(revision))
     },
   }),
   administrator('settings:write').put('/api/admin/pages', {

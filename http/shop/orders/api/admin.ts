@@ -164,11 +164,7 @@ export const adminOrderRoutes = [
     summary:
       'Delete an order as spam: cancel it without an email, erase its contact, and take it off all lists',
     responses: { 204: 'Deleted' },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, context, staff }) => {
-      await shop.node.orders.delete(pathOrder(context), staff.name)
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context, staff }) => shop.node.orders.delete(pathOrder(context), staff.name),
   }),
   administrator('orders:read').get('/api/admin/carts/{user}', {
     summary: 'Get a cart from its home server. With `local=true`, read this node’s replica',
@@ -180,7 +176,7 @@ export const adminOrderRoutes = [
       const { carts } = shop.node
       const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
       if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
-      return shop.responses.json(serializeCart(shop, cart))
+      return serializeCart(shop, cart)
     },
   }),
 ]

@@ -10,9 +10,11 @@ import { planTransition, toErrorData } from '../../../../node/shop/orders/state-
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { administrator } from '../../../core/routes/endpoint.ts'
+import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { invalidField } from '../../../core/routes/input.ts'
 import { toAmount, priceBody, moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
+import { requestObject } from '../../../core/routes/request-schemas.ts'
+import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
 import { pathOrder, orderBody, creditResponse, orderResponse } from '../schemas.ts'
@@ -41,14 +43,12 @@ const goodsFields = {
   restock: restockField,
 }
 
-const paymentBody = z
-  .strictObject({
-    reference: referenceField.describe(
-      'The id of the payment at the provider or bank. It makes retries idempotent',
-    ),
-    amount: amountField.describe('What arrived, even if it is less or more than is due'),
-  })
-  .openapi('NewPayment')
+const paymentBody = requestObject('NewPayment', {
+  reference: referenceField.describe(
+    'The id of the payment at the provider or bank. It makes retries idempotent',
+  ),
+  amount: amountField.describe('What arrived, even if it is less or more than is due'),
+})
 const refundFields = {
   reference: referenceField.describe(
     'The id of the refund at the provider or bank, or your own id for a refund at Stripe. It makes retries idempotent',
@@ -66,26 +66,23 @@ const refundFields = {
       'All the money that went back, with tax. Default: what is due after `lines` and `shipping`. What exceeds that is credited as goodwill',
     ),
 }
-const refundBody = z.strictObject(refundFields).openapi('NewRefund')
-const previewBody = z
-  .strictObject({ ...refundFields, reference: referenceField.optional() })
-  .openapi('RefundToPreview')
-const creditBody = z
-  .strictObject({
-    reference: referenceField.describe('Your id for this credit. It makes retries idempotent'),
-    ...goodsFields,
-    amount: amountField.optional().describe('Money to take off besides `lines` and `shipping`, with tax'),
-  })
-  .openapi('NewCredit')
-const cancelBody = z.strictObject({ restock: restockField }).openapi('Cancellation')
+const refundBody = requestObject('NewRefund', refundFields)
+const previewBody = requestObject('RefundToPreview', {
+  ...refundFields,
+  reference: referenceField.optional(),
+})
+const creditBody = requestObject('NewCredit', {
+  reference: referenceField.describe('Your id for this credit. It makes retries idempotent'),
+  ...goodsFields,
+  amount: amountField.optional().describe('Money to take off besides `lines` and `shipping`, with tax'),
+})
+const cancelBody = requestObject('Cancellation', { restock: restockField })
 
-const previewResponse = z
-  .object({
-    amount: moneyResponse.describe('The money to send back'),
-    credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
-    refundable: moneyResponse.describe('What was paid and not yet refunded'),
-  })
-  .openapi('RefundPreview')
+const previewResponse = responseObject('RefundPreview', {
+  amount: moneyResponse.describe('The money to send back'),
+  credit: z.union([creditResponse, z.null()]).describe('What the refund takes off the order'),
+  refundable: moneyResponse.describe('What was paid and not yet refunded'),
+})
 
 type Visit = {
   readonly shop: AppContext
@@ -155,7 +152,7 @@ export const orderChangeRoutes = [
         credit: plan.credit === undefined ? null : serializeCredit(plan.credit, currency),
         refundable: serializeMoney(paid - refunded, currency),
       }
-      return shop.responses.json(preview, 200, orderHeaders(shop, order))
+      return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/credits', {

@@ -1,5 +1,5 @@
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import { shopper, shopperOrAdministrator } from '../../../core/routes/endpoint.ts'
+import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { idempotencyKey, invalidRequest } from '../../../core/routes/input.ts'
 import { keyHeader } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
@@ -58,7 +58,7 @@ export const orderRoutes = [
       const status = order.status === 'pending' ? 202 : 201
       const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }
-      return { value: withHowToPay(shop, order, serialized), status, headers }
+      return new JsonResult(withHowToPay(shop, order, serialized), headers, status)
     },
   }),
   shopper.get('/api/orders', {
@@ -85,10 +85,9 @@ export const orderRoutes = [
   shopper.post('/api/orders/{id}/cancel', {
     summary: 'Cancel an order that has not shipped',
     responses: { 200: orderResponse },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))
-      return shop.responses.json(serializeOrderForShopper(order, shop.node.catalog.currency()))
+      return serializeOrderForShopper(order, shop.node.catalog.currency())
     },
   }),
 ]

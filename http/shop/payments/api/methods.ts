@@ -3,6 +3,7 @@ import { instructionsLengthMax, type PaymentSettings } from '../../../../node/sh
 import type { SettingValue } from '../../../../node/shop/settings/setting.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
+import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../../core/routes/versions.ts'
 
 const methodBody = z
@@ -17,9 +18,10 @@ const methodBody = z
   })
   .default({ enabled: false, instructions: '' })
 const methodResponse = z.object({ enabled: z.boolean(), instructions: z.string() })
-const settingsResponse = z
-  .object({ bankTransfer: methodResponse, onDelivery: methodResponse })
-  .openapi('PaymentSettings')
+const settingsResponse = responseObject('PaymentSettings', {
+  bankTransfer: methodResponse,
+  onDelivery: methodResponse,
+})
 
 function toResponse({ responses }: AppContext, { value, revision }: SettingValue<PaymentSettings>): Response {
   return responses.json(value, 200, toEtagHeader(revision))

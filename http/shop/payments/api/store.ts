@@ -32,8 +32,7 @@ export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that an order can choose. The first is the default',
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
-    handler: ({ shop }) =>
-      shop.responses.json({ methods: shop.payments.listMethods().map((id) => describeMethod(shop, id)) }),
+    handler: ({ shop }) => ({ methods: shop.payments.listMethods().map((id) => describeMethod(shop, id)) }),
   }),
   anybody.get('/api/payments/{reference}', {
     summary: 'Get the payment for the `reference` that the payment page received',
@@ -46,12 +45,12 @@ export const paymentRoutes = [
       if (claims === null || order === null || !isCurrentLink(claims, order))
         throw new SoukError('not-found', 'this payment reference is invalid or has expired')
       const currency = node.catalog.currency()
-      return shop.responses.json({
+      return {
         ...visibleOrderSchema.parse(serializeOrder(order, currency)),
         order: order.id,
         due: serializeMoney(getAmountDue(order), currency),
         ...orderLinks.returnUrls(order),
-      })
+      }
     },
   }),
 ]

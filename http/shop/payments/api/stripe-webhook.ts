@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi'
-import { anybody } from '../../../core/routes/endpoint.ts'
+import { anybody, writeProblems } from '../../../core/routes/endpoint.ts'
 import { invalidField, readBytes } from '../../../core/routes/input.ts'
 
 /** An event embeds its object, which can be larger than other JSON bodies. */
@@ -15,13 +15,13 @@ export const stripeWebhookRoutes = [
     isUpload: true,
     bodySizeBytesMax: eventSizeBytesMax,
     responses: { 200: z.object({ received: z.literal(true) }) },
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown', 'overloaded'],
+    problems: ['not-found', ...writeProblems, 'overloaded'],
     handler: async ({ shop, context }) => {
       const body = await readBytes(context, eventSizeBytesMax)
       const signature = context.req.header('stripe-signature') ?? ''
       if (signature === '') throw invalidField('Stripe-Signature', 'missing')
       await shop.node.stripe.receiveWebhook(body, signature)
-      return shop.responses.json({ received: true })
+      return { received: true }
     },
   }),
 ]

@@ -2,71 +2,68 @@ import { z } from '@hono/zod-openapi'
 import { connectionSchema } from '../../../../node/shop/payments/payment.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
+import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { orderChangeSpec, respondWithOrder } from '../../orders/api/admin.ts'
 import { pathOrder } from '../../orders/schemas.ts'
 import { pathPayment } from '../actions.ts'
 
 const ordersField = z.array(z.object({ order: z.string(), number: z.string(), amount: moneyResponse }))
 
-const statusResponse = z
-  .object({
-    nodes: z
-      .array(
-        z.object({
-          ...connectionSchema.shape,
-          unmatchedPayments: z.array(z.string()).describe('The ids in `backlog.unmatchedPayments`'),
-        }),
-      )
-      .describe('The nodes that responded'),
-    backlog: z
-      .object({
-        openOrders: z.int().describe('Orders with an open session or refund, up to 10,000'),
-        pendingRefunds: ordersField,
-        failedRefunds: ordersField.describe('Orders that still owe the money of a failed refund'),
-        openDisputes: ordersField,
-        unmatchedPayments: z
-          .array(
-            z.object({ payment: z.string(), session: z.string(), order: z.string(), amount: moneyResponse }),
-          )
-          .describe('The oldest 100 payments whose order a restore lost, until they are settled'),
-      })
-      .nullable()
-      .describe('Null if no voter responded. Each list has the latest 100 orders'),
-  })
-  .openapi('StripeStatus')
+const statusResponse = responseObject('StripeStatus', {
+  nodes: z
+    .array(
+      z.object({
+        ...connectionSchema.shape,
+        unmatchedPayments: z.array(z.string()).describe('The ids in `backlog.unmatchedPayments`'),
+      }),
+    )
+    .describe('The nodes that responded'),
+  backlog: z
+    .object({
+      openOrders: z.int().describe('Orders with an open session or refund, up to 10,000'),
+      pendingRefunds: ordersField,
+      failedRefunds: ordersField.describe('Orders that still owe the money of a failed refund'),
+      openDisputes: ordersField,
+      unmatchedPayments: z
+        .array(
+          z.object({ payment: z.string(), session: z.string(), order: z.string(), amount: moneyResponse }),
+        )
+        .describe('The oldest 100 payments whose order a restore lost, until they are settled'),
+    })
+    .nullable()
+    .describe('Null if no voter responded. Each list has the latest 100 orders'),
+})
 
-const recordResponse = z
-  .object({
-    sessions: z.array(
-      z.object({
-        id: z.string(),
-        amount: moneyResponse,
-        isLive: z.boolean(),
-        status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
-        payment: z.string().nullable().describe('The id of the PaymentIntent'),
-      }),
-    ),
-    refunds: z.array(
-      z.object({
-        id: z.string().nullable().describe('Null until Stripe has created the refund'),
-        payment: z.string(),
-        amount: moneyResponse,
-        status: z.enum(['requested', 'pending', 'succeeded', 'failed']),
-        failure: z.string().nullable(),
-        isRecorded: z.boolean().describe('Whether the order’s history has it'),
-      }),
-    ),
-    disputes: z.array(
-      z.object({
-        id: z.string(),
-        payment: z.string(),
-        amount: moneyResponse,
-        status: z.enum(['open', 'lost', 'won']),
-        reason: z.string(),
-      }),
-    ),
-  })
-  .openapi('StripeOrder')
+const recordResponse = responseObject('StripeOrder', {
+  sessions: z.array(
+    z.object({
+      id: z.string(),
+      amount: moneyResponse,
+      isLive: z.boolean(),
+      status: z.enum(['open', 'processing', 'paid', 'failed', 'expired']),
+      payment: z.string().nullable().describe('The id of the PaymentIntent'),
+    }),
+  ),
+  refunds: z.array(
+    z.object({
+      id: z.string().nullable().describe('Null until Stripe has created the refund'),
+      payment: z.string(),
+      amount: moneyResponse,
+      status: z.enum(['requested', 'pending', 'succeeded', 'failed']),
+      failure: z.string().nullable(),
+      isRecorded: z.boolean().describe('Whether the order’s history has it'),
+    }),
+  ),
+  disputes: z.array(
+    z.object({
+      id: z.string(),
+      payment: z.string(),
+      amount: moneyResponse,
+      status: z.enum(['open', 'lost', 'won']),
+      reason: z.string(),
+    }),
+  ),
+})
 
 /** The endpoints about Stripe. None makes a request to it. */
 export const stripeRoutes = [
@@ -80,7 +77,7 @@ export const stripeRoutes = [
       const serialize = <Item extends { amount: number }>(orders: readonly Item[]) =>
         orders.map((order) => ({ ...order, amount: serializeMoney(order.amount, currency) }))
       const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
-      return shop.responses.json({
+      return {
         nodes: nodes.map((node) => ({ ...node, unmatchedPayments })),
         backlog: backlog && {
           openOrders: backlog.openOrders,
@@ -89,7 +86,7 @@ export const stripeRoutes = [
           openDisputes: serialize(backlog.openDisputes),
           unmatchedPayments: serialize(backlog.unmatchedPayments),
         },
-      })
+      }
     },
   }),
   administrator('orders:read').get('/api/admin/orders/{id}/stripe', {
@@ -100,7 +97,7 @@ export const stripeRoutes = [
       const { order } = await shop.node.orders.get(pathOrder(context))
       const { sessions = [], refunds = [], disputes = [] } = (await shop.node.stripe.find(order.id)) ?? {}
       const money = (amount: number) => serializeMoney(amount, shop.node.catalog.currency())
-      return shop.responses.json({
+      return {
         sessions: sessions.map(({ id, amount, isLive, status, payment }) => ({
           id,
           amount: money(amount),
@@ -116,13 +113,12 @@ export const stripeRoutes = [
           }),
         ),
         disputes: disputes.map((dispute) => ({ ...dispute, amount: money(dispute.amount) })),
-      })
+      }
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/refunds/withdraw', {
     summary: 'Withdraw the order’s refunds that were not sent to Stripe yet. Their money is then due again',
     responses: orderChangeSpec.responses,
-    problems: ['not-found', 'conflict', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, staff }) => {
       await shop.node.stripe.withdrawRefunds(pathOrder(context), staff.name)
       return respondWithOrder(shop, (await shop.node.orders.get(pathOrder(context))).order)
@@ -132,9 +128,6 @@ export const stripeRoutes = [
     summary: 'Take a payment without an order off the list, after you have refunded it or sent its goods',
     responses: { 204: 'Settled' },
     problems: ['not-found', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, context, staff }) => {
-      await shop.node.stripe.settleUnmatched(pathPayment(context), staff.name)
-      return shop.responses.empty(204)
-    },
+    handler: ({ shop, context, staff }) => shop.node.stripe.settleUnmatched(pathPayment(context), staff.name),
   }),
 ]

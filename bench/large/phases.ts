@@ -1,7 +1,7 @@
 /** What is done to the large shop while shoppers buy. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { dayMs } from '../../node/util/ids.ts'
+import { dayMs } from '../../node/util/durations.ts'
 import type { Cluster } from '../cluster.ts'
 import { cycle } from '../shop.ts'
 import type { BuiltShop } from './build.ts'

@@ -8,14 +8,8 @@ import { formatOrderNumber } from '../../node/shop/orders/order-number.ts'
 import type { OrderRecord, OrderStatus } from '../../node/shop/orders/order.ts'
 import { computeStatus } from '../../node/shop/orders/state-machine.ts'
 import { computeCredit, computeRemainder, requestAll, type Credit } from '../../node/shop/quotes/totals.ts'
-import {
-  dayMs,
-  type Handle,
-  type OrderId,
-  type Sku,
-  type UserId,
-  type VariantId,
-} from '../../node/util/ids.ts'
+import { dayMs } from '../../node/util/durations.ts'
+import type { Handle, OrderId, Sku, UserId, VariantId } from '../../node/util/ids.ts'
 import { cycle, words } from '../shop.ts'
 
 /** How many rows of each kind the shop has. `expiredGuests` are among the `carts`. */

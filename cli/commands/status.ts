@@ -1,5 +1,5 @@
 import type { ClusterView, MemberStatus } from '../../node/shop/monitoring/status.ts'
-import { formatDuration } from '../../node/util/format-duration.ts'
+import { formatDuration } from '../../node/util/durations.ts'
 import { timeFlag, tryFetch, ClusterClient, clusterFlags } from '../client.ts'
 import { defineCommand } from '../command.ts'
 import { CliError } from '../errors.ts'

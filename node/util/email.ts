@@ -3,7 +3,6 @@
  * an address enters the shop or is searched for, and never in a command.
  */
 
-import { normalizeEmail } from './ids.ts'
 import { normalizeUnicode } from './unicode.ts'
 
 /** The longest address (RFC 5321, section 4.5.3.1.3). */
@@ -46,4 +45,9 @@ export function isEmail(text: string): boolean {
 /** Returns a text that is equal for all spellings of an address. */
 export function toComparableEmail(text: string): string {
   return normalizeEmail(toStoredEmail(text))
+}
+
+/** Normalizes the case and Unicode form of an e-mail address for account lookup. */
+export function normalizeEmail(email: string): string {
+  return email.trim().normalize('NFKC').toLowerCase()
 }

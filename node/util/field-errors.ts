@@ -20,3 +20,13 @@ export function requireValid(errors: readonly FieldError[]): void {
     errors: errors.slice(0, fieldErrorsMax),
   })
 }
+
+/** Returns an `invalid-request` error. `errors` lists the invalid fields. */
+export function invalidRequest(detail: string, errors: readonly FieldError[] = []): SoukError {
+  return new SoukError('invalid-request', detail, errors.length === 0 ? {} : { errors })
+}
+
+/** Returns the `invalid-request` error for one field. */
+export function invalidField(path: string, message: string): SoukError {
+  return invalidRequest(`${path}: ${message}`, [{ path, message }])
+}

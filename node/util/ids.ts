@@ -1,5 +1,6 @@
 /** Branded identifiers. Each is parsed once at the boundary, and the brand proves it ("parse, don't validate"). */
 
+import { dayMs } from './durations.ts'
 import { SoukError } from './errors.ts'
 
 /** A member's libp2p peer id in base58. It never changes for the lifetime of the member's `log.db`. */
@@ -39,8 +40,6 @@ export type CatalogVersion = number
 
 /** The maximum length of a SKU or a handle. It matches Shopify's limit. */
 const textLengthMax = 255
-/** One day in milliseconds. */
-export const dayMs = 86_400_000
 
 /**
  * Returns whether a string is safe to store. NUL truncates strings in some stores, and lone surrogates have no UTF-8
@@ -111,11 +110,6 @@ export function isRandomCommandId(id: CommandId): boolean {
   return id.startsWith('c:')
 }
 
-/** Normalizes the case and Unicode form of an e-mail address for account lookup. */
-export function normalizeEmail(email: string): string {
-  return email.trim().normalize('NFKC').toLowerCase()
-}
-
 /** Returns whether `user` is a guest rather than an account. */
 export function isGuest(user: UserId): boolean {
   return user.startsWith('g')
@@ -135,6 +129,3 @@ export function createGuestId(clusterTimeMs: number, random: Uint8Array): UserId
 export function createAccountId(random: Uint8Array): UserId {
   return `a${Buffer.from(random.subarray(0, 16)).toString('hex')}` as UserId
 }
-
-/** Milliseconds in an hour. */
-export const hourMs = 3_600_000

@@ -1,7 +1,7 @@
 /** Dates that a person sees hold by the calendar, after downtime and when clocks jump. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '../../node/util/ids.ts'
+import { dayMs } from '../../node/util/durations.ts'
 import { buyer, buyerContact, buyLamps, configure } from '../fixtures/invoices.ts'
 import { asAdmin, createTestNode, fetchFrom, lamp, type TestNode } from '../fixtures/shop.ts'
 import { startCluster } from '../fixtures/simulated-cluster.ts'

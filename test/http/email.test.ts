@@ -3,7 +3,8 @@
 import { expect, test } from 'vitest'
 import { emailField } from '../../http/core/routes/request-schemas.ts'
 import { formatEmail, toMailtoUrl } from '../../http/core/ui/email.ts'
-import { normalizeEmail, parseUserId } from '../../node/util/ids.ts'
+import { normalizeEmail } from '../../node/util/email.ts'
+import { parseUserId } from '../../node/util/ids.ts'
 import { asAdmin, fetchFrom, guest, stockedShop } from '../fixtures/shop.ts'
 import { Shopper, ada } from '../fixtures/shopper.ts'
 

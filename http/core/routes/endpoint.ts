@@ -3,6 +3,7 @@
 import type { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ErrorCode } from '../../../node/util/errors.ts'
+import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { compiled } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { requireRole } from '../auth/auth.ts'
@@ -13,7 +14,6 @@ import { toErrorResponse } from './error-responses.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
 import {
   readHeader,
-  invalidRequest,
   readJson,
   readQuery,
   requireKnownParameters,

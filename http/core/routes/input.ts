@@ -5,19 +5,14 @@ import type { IncomingHttpHeaders } from 'node:http'
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError } from '../../../node/util/errors.ts'
-import { fieldErrorsMax, type FieldError } from '../../../node/util/field-errors.ts'
+import {
+  fieldErrorsMax,
+  type FieldError,
+  invalidRequest,
+  invalidField,
+} from '../../../node/util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
 import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from '../limits.ts'
-
-/** Returns an `invalid-request` error. `errors` lists the invalid fields. */
-export function invalidRequest(detail: string, errors: readonly FieldError[] = []): SoukError {
-  return new SoukError('invalid-request', detail, errors.length === 0 ? {} : { errors })
-}
-
-/** Returns the `invalid-request` error for one field. */
-export function invalidField(path: string, message: string): SoukError {
-  return invalidRequest(`${path}: ${message}`, [{ path, message }])
-}
 
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100

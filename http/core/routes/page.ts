@@ -3,6 +3,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Context } from 'hono'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { isCleanText, isGuest } from '../../../node/util/ids.ts'
 import type { Shopper } from '../auth/auth.ts'
 import type { Permission } from '../auth/roles.ts'
@@ -16,8 +17,8 @@ import { shopperProblemView, staffProblemView } from '../ui/problem-view.ts'
 import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
 import { withHomeHeader } from './home-header.ts'
-import { decodeText, invalidRequest, readBytes, requireType, getIncoming } from './input.ts'
-import { type Problem } from './problems.ts'
+import { decodeText, readBytes, requireType, getIncoming } from './input.ts'
+import type { Problem } from './problems.ts'
 import { serve } from './serve.ts'
 
 /** What a page's handler returns: a view to render in the layout, or a finished response. */

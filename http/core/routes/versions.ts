@@ -4,8 +4,9 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../context.ts'
-import { invalidField, readHeader } from './input.ts'
+import { readHeader } from './input.ts'
 
 type SettingRequest = { shop: AppContext; context: Context; body: { revision?: number | undefined } }
 

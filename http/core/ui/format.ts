@@ -1,4 +1,6 @@
 import { html } from 'hono/html'
+import type { Collection } from '../../../node/shop/collections/collection.ts'
+import { normalizeUnicode } from '../../../node/util/unicode.ts'
 import type { Html } from './layouts/layout.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */
@@ -17,4 +19,19 @@ export function toQueryString(values: { [name: string]: string | undefined }): s
     (pair): pair is [string, string] => pair[1] !== undefined && pair[1] !== '',
   )
   return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
+}
+
+/** Returns the storefront path of a collection. */
+export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
+  return `/collections/${encodeURIComponent(handle)}`
+}
+
+/** Converts a title to a URL slug. */
+export function slugify(title: string): string {
+  return normalizeUnicode(title, 'NFKD')
+    .replace(/\p{M}/gu, '')
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]+/gu, '-')
+    .replace(/^-|-$/g, '')
+    .slice(0, 100)
 }

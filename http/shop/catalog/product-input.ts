@@ -5,8 +5,8 @@ import { variantTitle, type VariantPatch } from '../../../node/shop/catalog/vari
 import type { Currency } from '../../../node/util/currencies.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Money } from '../../../node/util/money.ts'
-import { invalidField } from '../../core/routes/input.ts'
 import type { ProductBody, ProductPatchBody, VariantBody } from './schemas.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** @throws `invalid-request` if the price's `digits` differ from the shop's, since its amount would be misread */
 function toMoney(

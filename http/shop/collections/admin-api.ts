@@ -1,10 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
-import { check, requireSameAsPath } from '../../core/routes/input.ts'
-import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import {
   bodySchemas,
   collectionHandleSchema,
@@ -13,8 +8,14 @@ import {
   collectionsMax,
   type Collection,
   type HomePage,
-} from './collection.ts'
-import { getRevision, requireRevision } from './collections.ts'
+  getRevision,
+  requireRevision,
+} from '../../../node/shop/collections/collection.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
+import { check, requireSameAsPath } from '../../core/routes/input.ts'
+import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { homeResponse } from './store-api.ts'
 
 const listPath = '/api/admin/collections'

@@ -5,7 +5,12 @@ import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 import { serializeProductList } from '../catalog/serializers.ts'
 import { toScopedQuery } from './actions.ts'
-import { bodySchemas, collectionSchema, type Collection } from './collection.ts'
+import {
+  bodySchemas,
+  collectionSchema,
+  type Collection,
+  toCollectionQuery,
+} from '../../../node/shop/collections/collection.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { NodeApi } from '../../../node/api.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { hasPermission, type Staff } from '../../core/auth/roles.ts'
-import { invalidRequest } from '../../core/routes/input.ts'
 import { brandSetting, themeSetting, type Brand } from '../../core/ui/theme/brand.ts'
 
 const catalogFields: ReadonlySet<string> = new Set(['description', 'accent', 'paper'])

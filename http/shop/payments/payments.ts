@@ -8,7 +8,7 @@ import {
   type PaymentSettings,
 } from '../../../node/shop/orders/payment-methods.ts'
 import type { SettingValue } from '../../../node/shop/settings/setting.ts'
-import { invalidRequest } from '../../core/routes/input.ts'
+import { invalidRequest } from '../../../node/util/field-errors.ts'
 import type { OrderLinks } from '../orders/order-links.ts'
 import type { PaymentProvider } from './provider.ts'
 

@@ -1,5 +1,5 @@
 import type { NodeApi } from '../../../node/api.ts'
-import { hourMs } from '../../../node/util/ids.ts'
+import { hourMs } from '../../../node/util/durations.ts'
 import type { Branding } from '../../core/ui/theme/branding.ts'
 import type { OrderLinks } from '../orders/order-links.ts'
 import type { PaymentProvider } from './provider.ts'

@@ -3,13 +3,14 @@
 import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { catalogChangeItemsMax, type ProductChange } from '../../../node/shop/catalog/product.ts'
+import { showcaseSetting, type Showcase } from '../../../node/shop/collections/collection.ts'
 import { paymentSetting } from '../../../node/shop/orders/payment-methods.ts'
 import type { CheckoutSettings, Seller } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { ignoreExpected, isSoukError } from '../../../node/util/errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { collectionPath, showcaseSetting, type Showcase } from '../collections/collection.ts'
+import { collectionPath } from '../../core/ui/format.ts'
 
 /** The parts of the sample whose items are recognized by their content. */
 export const settingParts = ['home', 'seller', 'payments', 'shippingRates', 'taxRates'] as const

@@ -17,9 +17,9 @@ import {
 import { isSoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
-import { invalidField } from '../../core/routes/input.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { filterText, handleField, skuField } from '../catalog/schemas.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({

@@ -18,12 +18,13 @@ import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, invalidField, pathId } from '../../core/routes/input.ts'
+import { computeCommandId, idempotencyKey, pathId } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** The response schema of a variant's stock. */
 export const stockResponse = responseObject('Stock', {

@@ -20,6 +20,7 @@ import {
   pathWithdrawal,
   withdrawalPatchBody,
 } from './schemas.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 
 const legalBody = requestObject('LegalSettings', {
   ...legalSchema.shape,

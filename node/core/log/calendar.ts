@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod'
-import { dayMs } from '../../util/ids.ts'
+import { dayMs } from '../../util/durations.ts'
 
 /** Schema of the calendar's state. While it `isDoubted`, the wall clocks disagree with it, and an operator must decide. */
 export const calendarSchema = z.object({

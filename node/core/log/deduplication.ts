@@ -1,4 +1,5 @@
-import { dayMs, type CommandId, type LogIndex } from '../../util/ids.ts'
+import { dayMs } from '../../util/durations.ts'
+import type { CommandId, LogIndex } from '../../util/ids.ts'
 import type { Connection } from '../sqlite/connection.ts'
 
 /**

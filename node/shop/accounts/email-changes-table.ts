@@ -1,5 +1,6 @@
 import type { Connection } from '../../core/sqlite/connection.ts'
-import { normalizeEmail, type UserId } from '../../util/ids.ts'
+import { normalizeEmail } from '../../util/email.ts'
+import type { UserId } from '../../util/ids.ts'
 import type { AppendEvent } from '../events/events-table.ts'
 import { previousEmailsMax, type accountEventTypes } from './account.ts'
 

@@ -1,6 +1,6 @@
 import { formatInstant } from '../../core/log/outcome.ts'
 import type { Core } from '../../core/wiring.ts'
-import { dayMs } from '../../util/ids.ts'
+import { dayMs } from '../../util/durations.ts'
 import type { Collector } from '../../util/metrics.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import type { Certificate, HttpsPorts } from './port.ts'

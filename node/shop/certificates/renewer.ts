@@ -1,6 +1,6 @@
 import type { Core } from '../../core/wiring.ts'
+import { formatDuration } from '../../util/durations.ts'
 import { isSoukError } from '../../util/errors.ts'
-import { formatDuration } from '../../util/format-duration.ts'
 import { repeatingTask } from '../../util/timing.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { PrivateKeys } from './keys.ts'

@@ -1,4 +1,4 @@
-import { dayMs } from '../../util/ids.ts'
+import { dayMs } from '../../util/durations.ts'
 import { repeatingTask, pause } from '../../util/timing.ts'
 import type { ImageName } from './image.ts'
 import type { ImageService } from './images.ts'

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
+import { hourMs } from '../../util/durations.ts'
 import { toComparableEmail } from '../../util/email.ts'
-import { hourMs } from '../../util/ids.ts'
 import { LruMap } from '../../util/lru.ts'
 import { defaultMailLimits, type MailSettings } from './mail.ts'
 

@@ -2,7 +2,7 @@
 
 import type { Absence } from '../../core/cluster/failure-detector.ts'
 import type { MemberRecord } from '../../core/cluster/member.ts'
-import { formatDuration } from '../../util/format-duration.ts'
+import { formatDuration } from '../../util/durations.ts'
 import type { SelfReport } from './event.ts'
 
 type EventKind =

@@ -1,5 +1,5 @@
+import { formatDuration } from '../../util/durations.ts'
 import type { Environment } from '../../util/environment.ts'
-import { formatDuration } from '../../util/format-duration.ts'
 import { every } from '../../util/timing.ts'
 import type { ClusterEvents } from './events.ts'
 import type { Health } from './health.ts'

@@ -1,8 +1,8 @@
 /** The ways to pay for an order, and the merchant's setting for those that need no provider. */
 
 import { z } from 'zod'
+import { hourMs } from '../../util/durations.ts'
 import { text } from '../../util/id-schemas.ts'
-import { hourMs } from '../../util/ids.ts'
 import type { CheckoutSettings } from '../quotes/checkout-settings.ts'
 import type { Setting } from '../settings/setting.ts'
 

@@ -1,9 +1,9 @@
 import { formatInstant } from '../../core/log/outcome.ts'
+import { dayMs } from '../../util/durations.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
-import { dayMs } from '../../util/ids.ts'
 import { ThrottledLog } from '../../util/throttled-log.ts'
 import { overloaded } from '../../util/timing.ts'
-import { type Failure, type StripeConnection } from './payment.ts'
+import type { Failure, StripeConnection } from './payment.ts'
 import { getFailure, type Notice, type StripeGateway } from './port.ts'
 import type { PaymentContext } from './stripe-table.ts'
 

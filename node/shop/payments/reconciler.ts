@@ -1,6 +1,7 @@
 import type { Currency } from '../../util/currencies.ts'
+import { dayMs } from '../../util/durations.ts'
 import { orderIdSchema } from '../../util/id-schemas.ts'
-import { dayMs, type OrderId } from '../../util/ids.ts'
+import type { OrderId } from '../../util/ids.ts'
 import { isInReview } from '../orders/holds.ts'
 import { fromStripeAmount, toStripeAmount } from './amounts.ts'
 import { isWanted, mergeDisputes, mergeRefunds, mergeSession } from './apply.ts'

@@ -1,6 +1,7 @@
 import { CachedMax } from '../../core/sqlite/cached-max.ts'
 import type { Connection } from '../../core/sqlite/connection.ts'
-import { dayMs, type LogIndex, type VariantId } from '../../util/ids.ts'
+import { dayMs } from '../../util/durations.ts'
+import type { LogIndex, VariantId } from '../../util/ids.ts'
 import type { Product } from '../catalog/product.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
 import type { VariantTable } from '../catalog/variants-table.ts'

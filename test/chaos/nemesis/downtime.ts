@@ -1,7 +1,7 @@
 /** A scripted fault: all nodes are off for days, and every date that was shown must still hold by the calendar. */
 
 import { clockToleranceMs } from '../../../node/core/log/calendar.ts'
-import { dayMs } from '../../../node/util/ids.ts'
+import { dayMs } from '../../../node/util/durations.ts'
 import type { ScenarioRecord } from '../checkers/scenarios.ts'
 import { until, type ChaosCluster } from '../harness/cluster.ts'
 import type { Host } from '../harness/host.ts'

@@ -1,5 +1,6 @@
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
-import { dayMs, type LogIndex, type MemberId, type UserId } from '../../../node/util/ids.ts'
+import { dayMs } from '../../../node/util/durations.ts'
+import type { LogIndex, MemberId, UserId } from '../../../node/util/ids.ts'
 import type { Cluster } from '../machines/cluster.ts'
 import type { Host } from '../machines/host.ts'
 import type { SeededRandom } from '../machines/random.ts'

@@ -1,4 +1,4 @@
-import { dayMs } from '../../../node/util/ids.ts'
+import { dayMs } from '../../../node/util/durations.ts'
 import type { WriteFault, StoreName } from '../machines/disk.ts'
 import type { Host } from '../machines/host.ts'
 import type { Action, Scene } from './scene.ts'

@@ -2,8 +2,8 @@
 
 import type { ShopEvent } from '../../../node/api.ts'
 import { isOpenStatus } from '../../../node/shop/orders/ledger.ts'
+import { hourMs } from '../../../node/util/durations.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { hourMs } from '../../../node/util/ids.ts'
 import { bootFromBackup } from '../../fixtures/backups.ts'
 import { newCluster, type SimulatedCluster } from '../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../fixtures/stores.ts'

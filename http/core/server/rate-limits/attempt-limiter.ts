@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
+import { normalizeEmail } from '../../../../node/util/email.ts'
 import { isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
-import { normalizeEmail } from '../../../../node/util/ids.ts'
 import {
   attackedAccountFailuresMin,
   attackedAccountLoginFailuresMax,

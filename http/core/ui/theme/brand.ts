@@ -2,9 +2,10 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Setting } from '../../../../node/shop/settings/setting.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
-import { check, invalidRequest } from '../../routes/input.ts'
+import { check } from '../../routes/input.ts'
 import { validateMessage } from '../i18n/check.ts'
 
 const text = (lengthMax: number): z.ZodString =>

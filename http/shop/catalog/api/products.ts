@@ -7,12 +7,7 @@ import type { Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productSizeBytesMax } from '../../../core/limits.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import {
-  computeCommandId,
-  idempotencyKey,
-  invalidField,
-  requireSameAsPath,
-} from '../../../core/routes/input.ts'
+import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../../core/routes/input.ts'
 import { changeHeaders } from '../../../core/routes/request-schemas.ts'
 import { type AppliedChange, commitProductChange } from '../actions.ts'
 import { toProductFields, toProductPatch } from '../product-input.ts'
@@ -25,6 +20,7 @@ import {
   productPatchBody,
 } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 
 type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 

@@ -14,11 +14,10 @@ import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
 import { hidden, select } from '../../../core/ui/components.ts'
-import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import { productPath, toQueryString, collectionPath } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toScopedQuery } from '../../collections/actions.ts'
-import { collectionPath, type Collection } from '../../collections/collection.ts'
 import { findShownVariant } from '../../search/actions.ts'
 import { describeCorrection, suggestionsList } from '../../search/storefront.ts'
 import { toProductQuery } from '../actions.ts'
@@ -27,6 +26,7 @@ import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel
 import { listNotes, listShippingLink } from './price-notes.ts'
 import { cardPrice } from './price.ts'
 import { productPage } from './product-page.ts'
+import type { Collection } from '../../../../node/shop/collections/collection.ts'
 
 const suggestedCategoriesMax = 12
 

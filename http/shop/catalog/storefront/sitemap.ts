@@ -3,8 +3,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { serve } from '../../../core/routes/serve.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
-import { escapeHtml, productPath, toQueryString } from '../../../core/ui/format.ts'
-import { collectionPath } from '../../collections/collection.ts'
+import { collectionPath, escapeHtml, productPath, toQueryString } from '../../../core/ui/format.ts'
 import { contentPageHref } from '../../content/content-page.ts'
 
 /** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */

@@ -1,13 +1,14 @@
 /** What the pages for collections and the home page share. */
 
 import { html } from 'hono/html'
+import { lengthsMax, type Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { alert } from '../../../core/ui/components.ts'
+import { collectionPath } from '../../../core/ui/format.ts'
 import { field, type FormState } from '../../../core/ui/forms/fields.ts'
 import { deleteButton } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsView } from '../../quotes/admin/editing.ts'
-import { collectionPath, lengthsMax, type Collection } from '../collection.ts'
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'

@@ -5,7 +5,7 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { contentType, invalidRequest } from '../../../core/routes/input.ts'
+import { contentType } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
 import { describeError } from '../../../core/ui/admin-components.ts'
 import { field, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -13,7 +13,8 @@ import { FormReader, checkbox } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageFormSizeBytesMax, imageTypes } from '../../images/types.ts'
-import { lengthsMax, type Cover } from '../collection.ts'
+import { lengthsMax, type Cover } from '../../../../node/shop/collections/collection.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** Reads the form. An attached image is stored at once and becomes `imageSrc`, so that it survives an error in the form. */
 export async function readCoverForm({ shop, context }: AdminVisit): Promise<FormReader> {

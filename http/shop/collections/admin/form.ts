@@ -5,7 +5,7 @@ import type { FacetCount } from '../../../../node/shop/catalog/queries.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { check, checkQuery, invalidField } from '../../../core/routes/input.ts'
+import { check, checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
@@ -26,17 +26,8 @@ import {
 } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
-import { slugify } from '../../catalog/admin/editor/draft.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
-import {
-  collectionHandleSchema,
-  collectionSchema,
-  filterValuesMax,
-  lengthsMax,
-  type Collection,
-} from '../collection.ts'
-import { getRevision, requireRevision } from '../collections.ts'
 import {
   addPath,
   collectionHead,
@@ -47,6 +38,17 @@ import {
   toView,
 } from './components.ts'
 import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
+import {
+  collectionHandleSchema,
+  collectionSchema,
+  filterValuesMax,
+  lengthsMax,
+  type Collection,
+  getRevision,
+  requireRevision,
+} from '../../../../node/shop/collections/collection.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
+import { slugify } from '../../../core/ui/format.ts'
 
 type Filter = NonNullable<Collection['filter']>
 const conditions = { categories: 'Category', tags: 'Tag', vendors: 'Vendor' } as const

@@ -1,11 +1,19 @@
 /** The form of the home page. */
 
 import { html } from 'hono/html'
+import {
+  bodySchemas,
+  featuredCollectionsMax,
+  lengthsMax,
+  type HomePage,
+  getRevision,
+} from '../../../../node/shop/collections/collection.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { hidden } from '../../../core/ui/components.ts'
+import { collectionPath } from '../../../core/ui/format.ts'
 import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
 import {
   createForm,
@@ -19,14 +27,6 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
-import {
-  bodySchemas,
-  collectionPath,
-  featuredCollectionsMax,
-  lengthsMax,
-  type HomePage,
-} from '../collection.ts'
-import { getRevision } from '../collections.ts'
 import { addPath, richTextField, staleAlert, toView } from './components.ts'
 import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
 

@@ -1,8 +1,13 @@
 import { html, raw } from 'hono/html'
+import {
+  collectionsMax,
+  type Collection,
+  requireFound,
+} from '../../../../node/shop/collections/collection.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { invalidField } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
@@ -10,8 +15,6 @@ import { formatMoney } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
-import { collectionsMax, type Collection } from '../collection.ts'
-import { requireFound } from '../collections.ts'
 import { addPath, editHref, listPath, toView } from './components.ts'
 
 /** Says which products a collection has. */

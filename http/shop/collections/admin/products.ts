@@ -2,12 +2,19 @@
 
 import { html, raw } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
+import {
+  chosenProductsMax,
+  type Collection,
+  requireFound,
+  toCollectionQuery,
+} from '../../../../node/shop/collections/collection.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { Handle } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { checkQuery, invalidRequest } from '../../../core/routes/input.ts'
+import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { renderWithError, rowCheckbox, searchInput, selectedIds } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
@@ -20,8 +27,6 @@ import { toProductQuery } from '../../catalog/actions.ts'
 import { productHref } from '../../catalog/admin/history.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
-import { chosenProductsMax, type Collection } from '../collection.ts'
-import { requireFound, toCollectionQuery } from '../collections.ts'
 import { collectionHead, editHref, listPath, toView } from './components.ts'
 import { describeMembers } from './list.ts'
 

@@ -9,11 +9,11 @@ import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { problemKinds } from '../../../core/routes/problems.ts'
 import { notice } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
+import { slugify } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
-import { slugify } from '../../catalog/admin/editor/draft.ts'
 import {
   contentPageHref,
   contentPagesSetting,

@@ -1,18 +1,13 @@
 /** Image uploads from the product form: one by one from its script, or as part of a multipart submission. */
 
 import { isSoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import {
-  contentType,
-  invalidRequest,
-  readBytes,
-  requireBody,
-  requireType,
-} from '../../../core/routes/input.ts'
+import { contentType, readBytes, requireBody, requireType } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { imageFormSizeBytesMax, imageUploadSizeBytesMax, imageTypes } from '../types.ts'

@@ -1,7 +1,7 @@
 /** Reads the variants of a WooCommerce product from its own row, or from the rows of its variations. */
 
 import { variantsMax, type VariantPatch } from '../../../../node/shop/catalog/variant.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { parseBoolean } from '../csv/cells.ts'
 import { LineError, type Row } from '../csv/table.ts'
 import type { ValueReader } from '../csv/values.ts'

@@ -13,7 +13,7 @@ import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { invalidRequest, pathId } from '../../../core/routes/input.ts'
+import { pathId } from '../../../core/routes/input.ts'
 import { changeHeaders } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
@@ -37,6 +37,7 @@ import {
   toOrderPageResponse,
   parseRevision,
 } from '../serializers.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {

@@ -11,7 +11,6 @@ import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
-import { invalidField } from '../../../core/routes/input.ts'
 import { toAmount, priceBody, moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
@@ -20,6 +19,7 @@ import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
 import { pathOrder, orderBody, creditResponse, orderResponse } from '../schemas.ts'
 import { orderHeaders, serializeCredit, parseRevision } from '../serializers.ts'
 import { orderChangeSpec, respondWithOrder } from './admin.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 
 // An order may cost more than the highest price.
 const amountField = priceBody.extend({ amount: z.int().min(1) })

@@ -1,6 +1,6 @@
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
-import { idempotencyKey, invalidRequest } from '../../../core/routes/input.ts'
+import { idempotencyKey } from '../../../core/routes/input.ts'
 import { keyHeader } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
 import { placeOrder, requireOrder } from '../actions.ts'
@@ -20,6 +20,7 @@ import {
   toOrderPageResponse,
   withHowToPay,
 } from '../serializers.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** The endpoints with which a shopper places, reads and cancels orders. */
 export const orderRoutes = [

@@ -11,10 +11,10 @@ import {
   type StockItem,
   type StockLevel,
 } from '../../../../node/shop/stock/stock.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { invalidRequest } from '../../../core/routes/input.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'

@@ -1,6 +1,7 @@
 /** Decides from a listing what can be restored, and what may be deleted. */
 
-import { dayMs, type LogIndex } from '../../../util/ids.ts'
+import { dayMs } from '../../../util/durations.ts'
+import type { LogIndex } from '../../../util/ids.ts'
 import type { TimeSlice } from '../../../util/timing.ts'
 import { listObjects, type Stored, type StoredImage, type StoredObject, type StoredTimeline } from './keys.ts'
 import type { BucketSettings } from './port.ts'

@@ -1,4 +1,4 @@
-import { dayMs } from '../../../util/ids.ts'
+import { dayMs } from '../../../util/durations.ts'
 import { backoffMs } from '../../../util/timing.ts'
 import { DeferredQueue, type DeferredEvent, type DeferredRows } from './deferred.ts'
 import { activeEventsMax, type Progress } from './delivery.ts'

@@ -1,7 +1,7 @@
 /** Operator mistakes do no lasting harm once they are corrected. */
 
 import { expect, test } from 'vitest'
-import { dayMs } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 

@@ -7,7 +7,7 @@ import {
   type Calendar,
   type ClockReadings,
 } from '../../../../node/core/log/calendar.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 
 const starting = { uptimeMs: 0 }
 

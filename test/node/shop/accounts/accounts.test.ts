@@ -1,9 +1,9 @@
 import { describe, expect, test, vi } from 'vitest'
 import type { NodeApi } from '../../../../node/api.ts'
 import { revocationsTopic } from '../../../../node/shop/accounts/messages.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import {
-  dayMs,
   createGuestId,
   isGuest,
   type CommandId,

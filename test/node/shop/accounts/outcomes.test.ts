@@ -1,7 +1,8 @@
 /** A node reports the true outcome of a change to an account. */
 
 import { expect, test } from 'vitest'
-import { dayMs, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 

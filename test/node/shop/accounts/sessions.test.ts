@@ -1,7 +1,8 @@
 /** Session revocation on simulated nodes: voters, non-voters, and a node that was down. */
 
 import { expect, test } from 'vitest'
-import { dayMs, createGuestId, type LogIndex, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import { createGuestId, type LogIndex, type UserId } from '../../../../node/util/ids.ts'
 import { startCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { TestStateMachine, memoryStores } from '../../../fixtures/stores.ts'
 import type { Host } from '../../../sim/machines/host.ts'

@@ -4,7 +4,7 @@ import { expect, test, vi } from 'vitest'
 import { createEmptyTimeline, type StoredTimeline } from '../../../../node/shop/backup/bucket/keys.ts'
 import { findExpired, findExpiredImages, segmentsMax } from '../../../../node/shop/backup/bucket/retention.ts'
 import type { ImageName } from '../../../../node/shop/images/image.ts'
-import { dayMs, hourMs } from '../../../../node/util/ids.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 import { clusterId } from '../../../fixtures/stores.ts'
 
 /** Returns a timeline with a full backup at each of these log indexes, which are also their times. */

@@ -1,7 +1,8 @@
 /** The replicas of a guest's cart: merged into an account's cart through failures, and deleted when the guest expires. */
 
 import { expect, test } from 'vitest'
-import { dayMs, type Sku, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { Sku, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
 

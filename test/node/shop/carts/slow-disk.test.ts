@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest'
 import type { CartContent } from '../../../../node/shop/carts/carts-table.ts'
-import { dayMs, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import { takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { dayMs } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { extractShopDatabase, restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { startCluster, type ClusterSpec, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { createKeyring, SimulatedDomain } from '../../../fixtures/simulated-domain.ts'

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { formatImageUrl, type ImageName, type ImageSize } from '../../../../node/shop/images/image.ts'
 import { imageStoreRpc } from '../../../../node/shop/images/messages.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { replace, variant } from '../../../fixtures/stores.ts'

@@ -5,7 +5,7 @@ import type { OrderIntent } from '../../../../crdt/types.ts'
 import { expireOrder } from '../../../../node/shop/orders/commands.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { hourMs } from '../../../../node/util/ids.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
 import { createStateMachine, intent, orderId, replace, variant, variantId } from '../../../fixtures/stores.ts'
 import { newCustomer } from './customer.ts'
 

@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { hourMs, type OrderId } from '../../../../node/util/ids.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { recoverHost } from '../../core/cluster/incarnations/recovered-host.ts'

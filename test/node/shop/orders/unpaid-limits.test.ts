@@ -3,7 +3,8 @@
 import { expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { initialCheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
-import { dayMs, type UserId } from '../../../../node/util/ids.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
 import {
   TestStateMachine,
   intentLine,

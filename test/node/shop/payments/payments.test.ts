@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { fromStripeAmount, toStripeAmount } from '../../../../node/shop/payments/amounts.ts'
-import { hourMs } from '../../../../node/util/ids.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
 import { errorResponse } from '../../../fixtures/stripe/account.ts'
 import { signEvent } from '../../../fixtures/stripe/connection.ts'
 import { StripeShop, page } from './stripe-shop.ts'

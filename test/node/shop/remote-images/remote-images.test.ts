@@ -7,8 +7,8 @@ import { attemptsMax, downloadsMax } from '../../../../node/shop/remote-images/c
 import { downloadsPerHostMax, hostFailuresMax } from '../../../../node/shop/remote-images/host.ts'
 import type { DownloadResult } from '../../../../node/shop/remote-images/port.ts'
 import type { CopyStatus } from '../../../../node/shop/remote-images/status.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { dayMs } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import {
   stockedCluster,

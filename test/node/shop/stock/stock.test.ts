@@ -1,8 +1,9 @@
 /** Stock as state of the log: orders, replication of sold-out variants, fencing, and restores. */
 
 import { expect, test, vi } from 'vitest'
+import { hourMs } from '../../../../node/util/durations.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
-import { hourMs, type CommandId } from '../../../../node/util/ids.ts'
+import type { CommandId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { merge, remove, replace, variant, variantId } from '../../../fixtures/stores.ts'

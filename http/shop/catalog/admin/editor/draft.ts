@@ -3,7 +3,6 @@
 import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
 import type { VariantId } from '../../../../../node/util/ids.ts'
-import { normalizeUnicode } from '../../../../../node/util/unicode.ts'
 import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import type { Image } from '../../../images/admin/fields.ts'
 import { formatMeasurement } from './measurement.ts'
@@ -131,14 +130,4 @@ export function toCombinationKey(values: VariantDraft['values']): string {
 /** Returns the name under which the form lists a variant. */
 export function nameVariant({ name, values, id }: VariantDraft): string {
   return values.filter(Boolean).join(' / ') || name || (id === null ? 'New variant' : 'Default variant')
-}
-
-/** Converts a title to a URL slug. */
-export function slugify(title: string): string {
-  return normalizeUnicode(title, 'NFKD')
-    .replace(/\p{M}/gu, '')
-    .toLowerCase()
-    .replace(/[^\p{L}\p{N}]+/gu, '-')
-    .replace(/^-|-$/g, '')
-    .slice(0, 100)
 }

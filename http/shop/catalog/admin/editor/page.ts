@@ -16,14 +16,13 @@ import { readForm, seeOther } from '../../../../core/routes/page.ts'
 import { problemKinds } from '../../../../core/routes/problems.ts'
 import { notice, breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../../core/ui/components.ts'
-import { toQueryString } from '../../../../core/ui/format.ts'
+import { toQueryString, slugify } from '../../../../core/ui/format.ts'
 import type { Errors } from '../../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
 import { pathHandle } from '../../schemas.ts'
 import { describeChanges } from '../changes.ts'
 import { productHistory, productHref, findProductVersion } from '../history.ts'
-import { slugify } from './draft.ts'
 import {
   parseVersion,
   readEditing,

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { holdOldOrders } from '../../../../../node/shop/old-orders.ts'
 import { expireOrder } from '../../../../../node/shop/orders/commands.ts'
-import { hourMs } from '../../../../../node/util/ids.ts'
+import { hourMs } from '../../../../../node/util/durations.ts'
 import { buyLamps, configure } from '../../../../fixtures/invoices.ts'
 import { asAdmin, fetchFrom, stockedShop } from '../../../../fixtures/shop.ts'
 import { AdminClient } from '../../../admin-client.ts'

@@ -3,7 +3,8 @@
 import { parse } from 'csv-parse/sync'
 import { describe, expect, test } from 'vitest'
 import type { OrderRecord } from '../../../../../node/shop/orders/order.ts'
-import { dayMs, type OrderId } from '../../../../../node/util/ids.ts'
+import { dayMs } from '../../../../../node/util/durations.ts'
+import type { OrderId } from '../../../../../node/util/ids.ts'
 import {
   asAdmin,
   fetchFrom,

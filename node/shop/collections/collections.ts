@@ -1,10 +1,7 @@
-import { hash } from 'node:crypto'
-import type { NodeApi } from '../../../node/api.ts'
-import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
-import { SoukError } from '../../../node/util/errors.ts'
-import { requireValid, type FieldError } from '../../../node/util/field-errors.ts'
-import type { Handle } from '../../../node/util/ids.ts'
-import { invalidField } from '../../core/routes/input.ts'
+import type { NodeApi } from '../../api.ts'
+import { SoukError } from '../../util/errors.ts'
+import { invalidField, requireValid, type FieldError } from '../../util/field-errors.ts'
+import type { Handle } from '../../util/ids.ts'
 import {
   chosenProductsMax,
   collectionSchema,
@@ -12,35 +9,9 @@ import {
   showcaseSetting,
   type Collection,
   type HomePage,
+  requireFound,
+  requireRevision,
 } from './collection.ts'
-
-const revisions = new WeakMap<object, number>()
-
-/** Returns the revision of a collection or of the home page: 48 bits of a hash of its content. */
-export function getRevision(value: object): number {
-  const compute = (): number => Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
-  return revisions.getOrInsertComputed(value, compute)
-}
-
-/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
-export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
-  if (expected === null) return
-  const accepted = next === null ? [expected] : [expected, getRevision(next)]
-  if (current === null || !accepted.includes(getRevision(current)))
-    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
-}
-
-/** Returns the catalog query for a collection's active products, in its own sort order. */
-export function toCollectionQuery(collection: Collection, limit: number): ProductQuery {
-  const { filter, products, sort } = collection
-  const key = String(getRevision(collection))
-  return {
-    scope: filter === null ? { key, handles: products } : { key, filter },
-    status: 'active',
-    sort,
-    limit,
-  }
-}
 
 /** Reads the collections and the home page from the local replica of the settings, and changes them. */
 export class Collections {
@@ -145,12 +116,6 @@ export class Collections {
     requireValid(checkHandles('products', products, exists, 'product'))
     return next
   }
-}
-
-/** Returns the collection. @throws `not-found` if it is null */
-export function requireFound(collection: Collection | null): Collection {
-  if (collection === null) throw new SoukError('not-found', 'there is no such collection')
-  return collection
 }
 
 function checkHandles(

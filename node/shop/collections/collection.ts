@@ -1,9 +1,12 @@
 /** Schemas and limits of collections and the home page. */
 
+import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { isCleanText } from '../../../node/util/ids.ts'
-import { priceAmountMax } from '../../../node/util/money.ts'
+import { SoukError } from '../../util/errors.ts'
+import { isCleanText } from '../../util/ids.ts'
+import { priceAmountMax } from '../../util/money.ts'
+import type { ProductQuery } from '../catalog/queries.ts'
+import type { Setting } from '../settings/setting.ts'
 
 /** The maximum number of collections. */
 export const collectionsMax = 250
@@ -99,7 +102,36 @@ export const showcaseSetting: Setting<Showcase> = {
   initial: { collections: [], home: stored.home.parse({}) },
 }
 
-/** Returns the storefront path of a collection. */
-export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
-  return `/collections/${encodeURIComponent(handle)}`
+const revisions = new WeakMap<object, number>()
+
+/** Returns the revision of a collection or of the home page: 48 bits of a hash of its content. */
+export function getRevision(value: object): number {
+  const compute = (): number => Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
+  return revisions.getOrInsertComputed(value, compute)
+}
+
+/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
+export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
+  if (expected === null) return
+  const accepted = next === null ? [expected] : [expected, getRevision(next)]
+  if (current === null || !accepted.includes(getRevision(current)))
+    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
+}
+
+/** Returns the catalog query for a collection's active products, in its own sort order. */
+export function toCollectionQuery(collection: Collection, limit: number): ProductQuery {
+  const { filter, products, sort } = collection
+  const key = String(getRevision(collection))
+  return {
+    scope: filter === null ? { key, handles: products } : { key, filter },
+    status: 'active',
+    sort,
+    limit,
+  }
+}
+
+/** Returns the collection. @throws `not-found` if it is null */
+export function requireFound(collection: Collection | null): Collection {
+  if (collection === null) throw new SoukError('not-found', 'there is no such collection')
+  return collection
 }

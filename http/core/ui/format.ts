@@ -1,5 +1,6 @@
 import { html } from 'hono/html'
 import type { Collection } from '../../../node/shop/collections/collection.ts'
+import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 import type { Html } from './layouts/layout.ts'
 
@@ -34,4 +35,9 @@ export function slugify(title: string): string {
     .replace(/[^\p{L}\p{N}]+/gu, '-')
     .replace(/^-|-$/g, '')
     .slice(0, 100)
+}
+
+/** Returns the storefront path of a content page. */
+export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
+  return `/pages/${encodeURIComponent(name)}`
 }

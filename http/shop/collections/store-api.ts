@@ -11,6 +11,7 @@ import {
   type Collection,
   toCollectionQuery,
 } from '../../../node/shop/collections/collection.ts'
+import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })

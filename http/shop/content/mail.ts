@@ -1,9 +1,15 @@
 /** The seller, the legal links and the legal texts in e-mails. */
 
+import {
+  findLegalPage,
+  legalPageKinds,
+  offersWithdrawal,
+  sellsInEea,
+} from '../../../node/shop/content/legal.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
+import { contentPageHref } from '../../core/ui/format.ts'
 import { paragraph, section, type Block, type Frame, type MailContext } from '../../core/ui/mail/content.ts'
-import { contentPageHref } from './content-page.ts'
-import { findLegalPage, legalPageKinds, offersWithdrawal, sellsInEea, withdrawPath } from './legal.ts'
+import { withdrawPath } from './legal.ts'
 
 /** Converts a page's HTML to text that keeps its paragraphs, list numbers and link targets. */
 function toLines(markup: string, shopUrl: string): string {

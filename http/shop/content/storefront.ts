@@ -1,10 +1,11 @@
 import { html } from 'hono/html'
+import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { visitors, type Visit } from '../../core/routes/page.ts'
 import { plainText } from '../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
+import { contentPageHref } from '../../core/ui/format.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
-import { contentPageHref, type ContentPage } from './content-page.ts'
 
 type PageRequest = Pick<Visit, 'shop' | 'context'>
 

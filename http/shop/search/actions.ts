@@ -1,9 +1,9 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { ProductPage } from '../../../node/shop/catalog/queries.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
 import { findCheapestVariant, findLowestPrice } from '../catalog/prices.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
+import type { ProductPage } from '../../../node/shop/search/product-query.ts'
 
 const productsMax = 6
 const categoriesMax = 3

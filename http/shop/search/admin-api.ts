@@ -4,7 +4,7 @@ import {
   synonymLengthMax,
   synonymsPerGroupMax,
   synonyms,
-} from '../../../node/shop/catalog/synonyms.ts'
+} from '../../../node/shop/search/synonyms.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'

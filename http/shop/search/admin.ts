@@ -5,7 +5,7 @@ import {
   synonymsPerGroupMax,
   synonyms,
   type Synonyms,
-} from '../../../node/shop/catalog/synonyms.ts'
+} from '../../../node/shop/search/synonyms.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { productFormSizeBytesMax } from '../../core/limits.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'

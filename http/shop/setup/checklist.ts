@@ -1,11 +1,12 @@
 /** The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done follows from the shop. */
 
 import { z } from 'zod'
+import { listMissingLegalPages } from '../../../node/shop/content/legal.ts'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../core/context.ts'
 import { resolveBrand } from '../../core/ui/theme/brand.ts'
-import { legalPageLabels, listMissingLegalPages } from '../content/legal.ts'
+import { legalPageLabels } from '../content/legal.ts'
 import {
   countSample,
   countSampleItems,

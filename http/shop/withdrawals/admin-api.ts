@@ -5,13 +5,6 @@ import { administrator } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
 import { saveLegal } from '../content/actions.ts'
-import {
-  legalPageKinds,
-  legalSchema,
-  legalSetting,
-  listMissingLegalPages,
-  offersWithdrawal,
-} from '../content/legal.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
   serializeWithdrawal,
@@ -21,6 +14,14 @@ import {
   withdrawalPatchBody,
 } from './schemas.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
+import {
+  legalPageKinds,
+  legalSchema,
+  legalSetting,
+  listMissingLegalPages,
+  offersWithdrawal,
+  type Legal,
+} from '../../../node/shop/content/legal.ts'
 
 const legalBody = requestObject('LegalSettings', {
   ...legalSchema.shape,

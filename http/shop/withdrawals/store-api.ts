@@ -6,10 +6,15 @@ import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import { contentPageHref } from '../content/content-page.ts'
-import { findLegalPage, legalPageKinds, offersWithdrawal } from '../content/legal.ts'
 import { submitWithdrawal } from './actions.ts'
 import { receiptResponse, statementBody } from './schemas.ts'
+import {
+  findLegalPage,
+  legalPageKinds,
+  legalSetting,
+  offersWithdrawal,
+} from '../../../node/shop/content/legal.ts'
+import { contentPageHref } from '../../core/ui/format.ts'
 
 const legalResponse = responseObject('Legal', {
   pages: z.array(

@@ -11,16 +11,16 @@ import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../c
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { alert, hidden, narrowView } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
-import { toQueryString } from '../../core/ui/format.ts'
+import { toQueryString, contentPageHref } from '../../core/ui/format.ts'
 import { field, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { emailInput } from '../accounts/storefront/components.ts'
-import { contentPageHref } from '../content/content-page.ts'
-import { findLegalPage, offersWithdrawal, withdrawPath } from '../content/legal.ts'
+import { withdrawPath } from '../content/legal.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
+import { findLegalPage, offersWithdrawal } from '../../../node/shop/content/legal.ts'
 
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 

@@ -8,6 +8,13 @@ import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
 import { every } from '../../util/timing.ts'
+import type { ProductFacetCounts } from '../search/facets.ts'
+import type { TextIndex } from '../search/index/text-index.ts'
+import type { ProductLists } from '../search/lists.ts'
+import { ProductLoader } from '../search/loader.ts'
+import type { ProductFacets, ProductPage, ProductQuery } from '../search/product-query.ts'
+import type { ProductRanking } from '../search/ranking.ts'
+import { synonyms } from '../search/synonyms.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
@@ -20,23 +27,9 @@ import {
   type ProductChange,
   type CatalogVersionRecord,
 } from './product.ts'
-import type {
-  CatalogHistoryPage,
-  CatalogHistoryQuery,
-  ProductFacets,
-  ProductPage,
-  ProductQuery,
-  VariantInfo,
-  VariantLabel,
-} from './queries.ts'
+import type { CatalogHistoryPage, CatalogHistoryQuery, VariantInfo, VariantLabel } from './queries.ts'
 import type { CatalogReplicator } from './replicator.ts'
 import type { CatalogRows } from './rows.ts'
-import type { ProductFacetCounts } from './search/facets.ts'
-import type { TextIndex } from './search/index/text-index.ts'
-import type { ProductLists } from './search/lists.ts'
-import { ProductLoader } from './search/loader.ts'
-import type { ProductRanking } from './search/ranking.ts'
-import { synonyms } from './synonyms.ts'
 
 /** How long a read waits for a catalog version that this node does not have yet. */
 const behindWaitMs = 1_500

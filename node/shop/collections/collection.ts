@@ -5,7 +5,7 @@ import { z } from '@hono/zod-openapi'
 import { SoukError } from '../../util/errors.ts'
 import { isCleanText } from '../../util/ids.ts'
 import { priceAmountMax } from '../../util/money.ts'
-import type { ProductQuery } from '../catalog/queries.ts'
+import type { ProductQuery } from '../search/product-query.ts'
 import type { Setting } from '../settings/setting.ts'
 
 /** The maximum number of collections. */

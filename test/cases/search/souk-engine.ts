@@ -1,6 +1,6 @@
 /** Souk's search as an `Engine`, as the storefront uses it. */
 
-import { loadLanguage, toLanguageCode } from '../../../node/shop/catalog/search/text/languages.ts'
+import { loadLanguage, toLanguageCode } from '../../../node/shop/search/text/languages.ts'
 import type { ShopDatabase } from '../../fixtures/stores.ts'
 import { resultsMax, toPositions, toProduct, type Engine } from './judged-shop.ts'
 

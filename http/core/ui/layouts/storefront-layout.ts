@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
-import { contentPageHref } from '../../../shop/content/content-page.ts'
-import { offersWithdrawal, withdrawPath } from '../../../shop/content/legal.ts'
+import { offersWithdrawal } from '../../../../node/shop/content/legal.ts'
+import { withdrawPath } from '../../../shop/content/legal.ts'
 import type { AppContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
-import { collectionPath } from '../format.ts'
+import { contentPageHref, collectionPath } from '../format.ts'
 import type { Layout, Html, View } from './layout.ts'
 import { seoHead } from './seo.ts'
 

@@ -9,6 +9,7 @@ import { activeProduct } from '../actions.ts'
 import { productResponse, facetSchema, productListResponse } from '../response-schemas.ts'
 import { productsQuery } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
+import type { ProductQuery } from '../../../../node/shop/search/product-query.ts'
 
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 

@@ -2,7 +2,7 @@
 
 import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
-import type { FacetCount, ProductFacets } from '../../../../node/shop/catalog/queries.ts'
+import type { FacetCount, ProductFacets } from '../../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../../node/util/currencies.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'

@@ -2,12 +2,6 @@
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type {
-  FacetCount,
-  ProductPage,
-  ProductQuery,
-  ProductSort,
-} from '../../../../node/shop/catalog/queries.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
@@ -27,6 +21,12 @@ import { listNotes, listShippingLink } from './price-notes.ts'
 import { cardPrice } from './price.ts'
 import { productPage } from './product-page.ts'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
+import type {
+  FacetCount,
+  ProductPage,
+  ProductQuery,
+  ProductSort,
+} from '../../../../node/shop/search/product-query.ts'
 
 const suggestedCategoriesMax = 12
 

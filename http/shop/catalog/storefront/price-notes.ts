@@ -9,10 +9,10 @@ import type { Money } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../../content/content-page.ts'
-import { findLegalPage, sellsInEea } from '../../content/legal.ts'
 import { findCheapestVariant } from '../prices.ts'
 import { formatUnit } from '../unit-price.ts'
+import { findLegalPage, sellsInEea } from '../../../../node/shop/content/legal.ts'
+import { contentPageHref } from '../../../core/ui/format.ts'
 
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'

@@ -3,8 +3,13 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { serve } from '../../../core/routes/serve.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
-import { collectionPath, escapeHtml, productPath, toQueryString } from '../../../core/ui/format.ts'
-import { contentPageHref } from '../../content/content-page.ts'
+import {
+  contentPageHref,
+  collectionPath,
+  escapeHtml,
+  productPath,
+  toQueryString,
+} from '../../../core/ui/format.ts'
 
 /** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
 const urlsPerPage = 10_000

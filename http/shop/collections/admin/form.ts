@@ -1,7 +1,6 @@
 /** The form of a collection: everything but its chosen products. */
 
 import { html } from 'hono/html'
-import type { FacetCount } from '../../../../node/shop/catalog/queries.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -49,6 +48,7 @@ import {
 } from '../../../../node/shop/collections/collection.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { slugify } from '../../../core/ui/format.ts'
+import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 
 type Filter = NonNullable<Collection['filter']>
 const conditions = { categories: 'Category', tags: 'Tag', vendors: 'Vendor' } as const

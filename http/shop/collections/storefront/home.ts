@@ -2,8 +2,8 @@
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { ProductPage } from '../../../../node/shop/catalog/queries.ts'
 import { toCollectionQuery } from '../../../../node/shop/collections/collection.ts'
+import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'

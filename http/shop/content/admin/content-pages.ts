@@ -1,5 +1,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
+import {
+  contentPagesSetting,
+  contentPagesMax,
+  contentPagesSchema,
+  titleLengthMax,
+  type ContentPage,
+} from '../../../../node/shop/content/content-page.ts'
+import { legalPageKinds, legalSetting, type LegalPageKind } from '../../../../node/shop/content/legal.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
@@ -9,20 +17,11 @@ import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { problemKinds } from '../../../core/routes/problems.ts'
 import { notice } from '../../../core/ui/admin-components.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
-import { slugify } from '../../../core/ui/format.ts'
+import { contentPageHref, slugify } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
-import {
-  contentPageHref,
-  contentPagesSetting,
-  contentPagesMax,
-  contentPagesSchema,
-  titleLengthMax,
-  type ContentPage,
-} from '../content-page.ts'
-import { legalPageKinds, legalSetting, type LegalPageKind } from '../legal.ts'
 import { findPage, requirePage } from '../storefront.ts'
 
 const listPath = '/admin/pages'

@@ -20,16 +20,16 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { doneNotice, settingsView } from '../../quotes/admin/editing.ts'
 import { saveLegal } from '../actions.ts'
+import { legalPageLabels } from '../legal.ts'
 import {
   findLegalPage,
   legalPageKinds,
-  legalPageLabels,
   legalSchema,
   legalSetting,
   listMissingLegalPages,
   sellsInEea,
   type LegalPageKind,
-} from '../legal.ts'
+} from '../../../../node/shop/content/legal.ts'
 
 const path = '/admin/legal'
 

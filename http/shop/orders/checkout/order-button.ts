@@ -1,10 +1,10 @@
 /** The order button, and the legal texts above it. */
 
 import { html } from 'hono/html'
+import { findLegalPage, legalPageKinds, sellsInEea } from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { contentPageHref } from '../../../core/ui/format.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { contentPageHref } from '../../content/content-page.ts'
-import { findLegalPage, legalPageKinds, sellsInEea } from '../../content/legal.ts'
 
 /**
  * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article 8(2)). A

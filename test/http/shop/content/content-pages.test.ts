@@ -1,7 +1,7 @@
 /** Content pages: edited in the admin UI and linked from the storefront footer. */
 
 import { expect, test, vi } from 'vitest'
-import { contentPagesSetting, contentPagesSchema } from '../../../../http/shop/content/content-page.ts'
+import { contentPagesSetting, contentPagesSchema } from '../../../../node/shop/content/content-page.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../fixtures/shop.ts'
 import { AdminClient } from '../../admin-client.ts'
 

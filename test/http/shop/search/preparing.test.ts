@@ -1,8 +1,8 @@
 /** The list index is built in the background, and list requests wait for it. */
 
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
-import { segmentRows } from '../../../../node/shop/catalog/search/index/segment.ts'
+import { stepRows } from '../../../../node/shop/search/columns.ts'
+import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 import { product, put, variant } from '../../../fixtures/stores.ts'
 import { AdminClient } from '../../admin-client.ts'

@@ -1,9 +1,9 @@
 /** The setup checklist, and the removal of the sample shop. */
 
 import { expect, test } from 'vitest'
-import { contentPagesSetting } from '../../../../http/shop/content/content-page.ts'
-import { legalPageKinds, legalSetting } from '../../../../http/shop/content/legal.ts'
 import type { Checklist } from '../../../../http/shop/setup/checklist.ts'
+import { contentPagesSetting } from '../../../../node/shop/content/content-page.ts'
+import { legalPageKinds, legalSetting } from '../../../../node/shop/content/legal.ts'
 import { sampleCollections, sampleHome } from '../../../../scripts/cluster/sample-collections.ts'
 import { createSampleSettings, samplePaymentMethods } from '../../../../scripts/cluster/sample-shop.ts'
 import { asAdmin, fetchFrom, lamp, startShop } from '../../../fixtures/shop.ts'

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/catalog/queries.ts'
+import type { ProductPage, ProductQuery, ProductSort } from '../../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import {
   handle,

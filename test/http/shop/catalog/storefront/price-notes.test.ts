@@ -1,8 +1,8 @@
 /** Unit prices and the notes on tax and shipping: how they are entered, and where they are shown. */
 
 import { expect, test } from 'vitest'
-import { contentPagesSetting } from '../../../../../http/shop/content/content-page.ts'
-import { legalSetting } from '../../../../../http/shop/content/legal.ts'
+import { contentPagesSetting } from '../../../../../node/shop/content/content-page.ts'
+import { legalSetting } from '../../../../../node/shop/content/legal.ts'
 import { parseHandle } from '../../../../../node/util/ids.ts'
 import { configure, shippingRate, taxRate } from '../../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, startShop, type TestNode } from '../../../../fixtures/shop.ts'

@@ -1,6 +1,6 @@
-import type { ProductQuery, ScopeFilter } from '../queries.ts'
 import type { ListColumn } from './arrays.ts'
 import { statusCode, type ProductColumns, type StringPool } from './columns.ts'
+import type { ProductQuery, ScopeFilter } from './product-query.ts'
 
 type Filters = Pick<
   ProductQuery,

@@ -1,7 +1,7 @@
-import type { Connection } from '../../../core/sqlite/connection.ts'
-import { expandProductJson } from '../canonical.ts'
-import type { Product } from '../product.ts'
-import type { ProductTable } from '../products-table.ts'
+import type { Connection } from '../../core/sqlite/connection.ts'
+import { expandProductJson } from '../catalog/canonical.ts'
+import type { Product } from '../catalog/product.ts'
+import type { ProductTable } from '../catalog/products-table.ts'
 import { ListColumn, ensureLength } from './arrays.ts'
 import { SortedIndex, compareNumbers, compareTexts } from './sorting.ts'
 

@@ -9,9 +9,9 @@ import { openMemory } from '../../../../node/core/sqlite/open.ts'
 import { parseProduct } from '../../../../node/shop/catalog/canonical.ts'
 import { titleKey } from '../../../../node/shop/catalog/normalize.ts'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { ProductPage, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
-import { stepRows } from '../../../../node/shop/catalog/search/columns.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { stepRows } from '../../../../node/shop/search/columns.ts'
+import type { ProductPage, ProductQuery } from '../../../../node/shop/search/product-query.ts'
 import {
   handle,
   memoryStores,

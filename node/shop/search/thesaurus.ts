@@ -1,4 +1,4 @@
-import type { Synonyms } from '../synonyms.ts'
+import type { Synonyms } from './synonyms.ts'
 import { joinTokens, tokenize, type Token } from './text/analyzer.ts'
 import { fold, listSpellings, normalize } from './text/characters.ts'
 import type { Language } from './text/languages.ts'

@@ -1,12 +1,12 @@
-import type { VariantId } from '../../../util/ids.ts'
-import type { Product } from '../product.ts'
-import type { ProductQuery } from '../queries.ts'
-import type { Variant } from '../variant.ts'
+import type { VariantId } from '../../util/ids.ts'
+import type { Product } from '../catalog/product.ts'
+import type { Variant } from '../catalog/variant.ts'
 import { joinCodes } from './index/codes.ts'
 import { listVariantTexts } from './index/fields.ts'
 import type { TermDictionary } from './index/term-dictionary.ts'
+import type { ProductQuery } from './product-query.ts'
 import { relationWeights } from './scoring.ts'
-import type { Ranking } from './search.ts'
+import type { Ranking } from './text-search.ts'
 import { visitTerms } from './text/analyzer.ts'
 
 /** A code counts for more than any number of option values. */

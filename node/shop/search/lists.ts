@@ -1,7 +1,7 @@
-import { decodeCursor, encodeCursor, type CursorPosition } from '../../../core/sqlite/cursor.ts'
-import type { ProductPage, ProductQuery, ProductScope, ProductSort } from '../queries.ts'
+import { decodeCursor, encodeCursor, type CursorPosition } from '../../core/sqlite/cursor.ts'
 import type { ProductColumns } from './columns.ts'
 import { filtersKey, selectIds } from './filters.ts'
+import type { ProductPage, ProductQuery, ProductScope, ProductSort } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK } from './sorting.ts'
 

@@ -1,9 +1,9 @@
 /** One search: from the typed text to the score of each product. */
 
-import type { SearchFallback } from '../queries.ts'
 import { statusCode, type ProductColumns } from './columns.ts'
 import { CodePattern, type CodeMatch } from './index/codes.ts'
 import type { TextIndex } from './index/text-index.ts'
+import type { SearchFallback } from './product-query.ts'
 import { parseQuery, toClauses, type Clause, type ParsedQuery } from './query.ts'
 import { Scorer, countClauses, toScores, type CodeHits, type Tally } from './scoring.ts'
 import type { Thesaurus } from './thesaurus.ts'

@@ -1,5 +1,3 @@
-import { stripTags } from '../../normalize.ts'
-
 const entityPattern = /&(?:#(\d{1,7})|#x([\da-f]{1,6})|([a-z][a-z\d]{1,9}));/gi
 type Characters = ReadonlyMap<string, string>
 /** The accents in names such as `&uuml;`. */
@@ -26,4 +24,34 @@ function decodeEntity(_entity: string, decimal?: string, hexadecimal?: string, n
 /** Returns the searchable text of a description. An entity that is no part of a word becomes a space. */
 export function extractText(html: string): string {
   return stripTags(html).replaceAll(entityPattern, decodeEntity)
+}
+
+/** Elements whose content is not visible text. */
+const hidden = /^<(script|style)\b/i
+const hiddenTagLength = '<script>'.length
+const hiddenEnds = { script: /<\/script/gi, style: /<\/style/gi } as const
+
+/** Returns the offset of the closing tag if `tag` opens a script or style element, otherwise `at`. */
+function skipHiddenContent(html: string, tag: string, at: number): number {
+  const name = hidden.exec(tag)?.[1]?.toLowerCase()
+  if (name !== 'script' && name !== 'style') return at
+  const end = hiddenEnds[name]
+  end.lastIndex = at
+  return end.exec(html)?.index ?? html.length
+}
+
+/** Replaces HTML tags with spaces in linear time, for indexing only: this is not a sanitizer. */
+export function stripTags(html: string): string {
+  const texts: string[] = []
+  let at = 0
+  for (;;) {
+    const open = html.indexOf('<', at)
+    const close = open < 0 ? -1 : html.indexOf('>', open)
+    // No ">" follows, so the rest is text.
+    if (close < 0) break
+    texts.push(html.slice(at, open))
+    at = skipHiddenContent(html, html.slice(open, open + hiddenTagLength), close + 1)
+  }
+  texts.push(html.slice(at))
+  return texts.join(' ')
 }

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import type { SearchFallback, ProductQuery } from '../../../../node/shop/catalog/queries.ts'
+import type { SearchFallback, ProductQuery } from '../../../../node/shop/search/product-query.ts'
 import { memoryStores, product, put, variant, type ShopDatabase } from '../../../fixtures/stores.ts'
 
 function openCatalog(...products: readonly Product[]): ShopDatabase {

@@ -1,7 +1,7 @@
 /** Which texts of a product are searched. */
 
-import type { Product } from '../../product.ts'
-import { singleVariantTitle, type Variant } from '../../variant.ts'
+import type { Product } from '../../catalog/product.ts'
+import { singleVariantTitle, type Variant } from '../../catalog/variant.ts'
 import { visitTerms } from '../text/analyzer.ts'
 import { extractText } from '../text/html-text.ts'
 

@@ -1,6 +1,6 @@
 /** Finds products by their codes: SKUs and barcodes. They stay out of the term dictionary, because each is unique. */
 
-import type { Variant } from '../../variant.ts'
+import type { Variant } from '../../catalog/variant.ts'
 import { fold, normalize } from '../text/characters.ts'
 import { Signatures, hashText } from './signatures.ts'
 

@@ -1,4 +1,4 @@
-import type { Clock, Logger } from '../../../util/clock.ts'
+import type { Clock, Logger } from '../../util/clock.ts'
 import type { TextIndex } from './index/text-index.ts'
 import type { ProductLists } from './lists.ts'
 import { loadLanguage, toLanguageCode } from './text/languages.ts'

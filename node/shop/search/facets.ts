@@ -1,7 +1,7 @@
-import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from '../queries.ts'
 import type { ListColumn } from './arrays.ts'
 import type { StringPool, ProductColumns } from './columns.ts'
 import { filtersKey, filterBits, computeFilterMisses, selectFound, selectIds } from './filters.ts'
+import type { FacetCount, PriceBand, ProductFacets, ProductQuery } from './product-query.ts'
 import type { ProductRanking } from './ranking.ts'
 import { TopK, compareTexts } from './sorting.ts'
 

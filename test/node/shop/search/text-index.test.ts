@@ -3,9 +3,9 @@
 import fc from 'fast-check'
 import { expect, test, vi } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { descriptionLengthMax } from '../../../../node/shop/catalog/search/index/fields.ts'
-import { segmentRows } from '../../../../node/shop/catalog/search/index/segment.ts'
-import { loadLanguage } from '../../../../node/shop/catalog/search/text/languages.ts'
+import { descriptionLengthMax } from '../../../../node/shop/search/index/fields.ts'
+import { segmentRows } from '../../../../node/shop/search/index/segment.ts'
+import { loadLanguage } from '../../../../node/shop/search/text/languages.ts'
 import { handle, memoryStores, product, put, variant, type ShopDatabase } from '../../../fixtures/stores.ts'
 import { cases } from '../../../harness/settings.ts'
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
-import { pageLengthMax } from '../../../../node/shop/catalog/search/lists.ts'
+import { pageLengthMax } from '../../../../node/shop/search/lists.ts'
 import { memoryStores, product, put, variant } from '../../../fixtures/stores.ts'
 
 test.each(['', 'lamp'])('a page ends early, and the next one continues it; search text: %j', (q) => {

@@ -1,8 +1,8 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 
 import { z } from '@hono/zod-openapi'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
-import { isCleanText } from '../../../node/util/ids.ts'
+import { isCleanText } from '../../util/ids.ts'
+import type { Setting } from '../settings/setting.ts'
 
 /** The maximum number of content pages. */
 export const contentPagesMax = 20
@@ -46,9 +46,4 @@ export const contentPagesSetting: Setting<ContentPage[]> = {
   name: 'pages',
   schema: storedPagesSchema,
   initial: [],
-}
-
-/** Returns the storefront path of a content page. */
-export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
-  return `/pages/${encodeURIComponent(name)}`
 }

@@ -1,0 +1,69 @@
+import type { VariantId } from '../../util/ids.ts'
+import type { ProductStatus } from '../catalog/product.ts'
+
+/** The sort order of a product list. `-price` is descending, and `manual` is the order of the scope's handles. */
+export type ProductSort = 'relevance' | 'title' | 'price' | '-price' | 'newest' | 'manual'
+/** Matches the products that have one value of each list that is not empty, and a variant within the price bounds. */
+export type ScopeFilter = {
+  readonly categories: readonly string[]
+  readonly tags: readonly string[]
+  readonly vendors: readonly string[]
+  readonly minPrice: number | null
+  readonly maxPrice: number | null
+}
+/** The products that a query is confined to, including its facets. Results are cached by `key`, so it must identify them. */
+export type ProductScope = { readonly key: string } & (
+  | { readonly handles: readonly string[] }
+  | { readonly filter: ScopeFilter }
+)
+/** The search text, filters, sort order and page of a product list. */
+export type ProductQuery = {
+  /** The search text. Empty matches all products. */
+  q?: string
+  /** If true, and no active product contains all words of `q`, returns near matches instead. It also accepts partial results. */
+  nearest?: boolean
+  scope?: ProductScope
+  category?: string
+  tag?: string
+  vendor?: string
+  /** Inclusive bounds, in minor units. A product matches if the price of any variant is within them. */
+  minPrice?: number
+  maxPrice?: number
+  /** If omitted, every status matches (administrators only). */
+  status?: ProductStatus
+  sort: ProductSort
+  limit: number
+  cursor?: string
+}
+/**
+ * Describes the substitute search that ran because the original matched nothing. `q` is its text, and `fits` says whether
+ * the results match all words of `q` or only some. `partial` means that the text index is still being built, so products
+ * may be missing.
+ */
+export type SearchFallback = { readonly q: string; readonly fits: 'all' | 'some' | 'partial' }
+/** A page of products. `items` holds their JSON, so the hot path does no parsing. */
+export type ProductPage = {
+  items: string[]
+  total: number
+  next: string | null
+  /** The substitute search that ran because the original matched nothing, or null if the original was used. */
+  nearest: SearchFallback | null
+  /** By handle, the variant that the search names by an option value or a code, for the products that have one. */
+  matchedVariants: { readonly [handle: string]: VariantId }
+}
+
+/** A facet value and its number of matching products. */
+export type FacetCount = { name: string; count: number }
+/** A price range, inclusive and in minor units, and the number of matching products with a variant in it. */
+export type PriceBand = { minPrice: number; maxPrice: number; count: number }
+/**
+ * The facets of a query. Each count is the `total` that the query would have with that value selected. Values are sorted by
+ * count, and the selected value is always included.
+ */
+export type ProductFacets = {
+  category: FacetCount[]
+  vendor: FacetCount[]
+  tag: FacetCount[]
+  /** Null if no product matches at any price. */
+  price: { min: number; max: number; bands: PriceBand[] } | null
+}

@@ -1,7 +1,6 @@
 import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { NodeApi } from '../../node/api.ts'
-import { Collections } from '../../node/shop/collections/collections.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
 import type { PasswordLinks } from '../shop/accounts/password-links.ts'
 import { ImageUploader } from '../shop/images/uploads.ts'
@@ -125,7 +124,6 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     cors: new Cors(options.corsOrigins, corsPaths),
     responses: new ResponseFactory(node),
     branding,
-    collections: new Collections(node),
     assets: new Assets(branding),
     auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
     passwordLinks: options.passwordLinks,

@@ -10,6 +10,7 @@ import type { Bucket } from '../shop/backup/bucket/port.ts'
 import { verifyBackup, type Summary } from '../shop/backup/file.ts'
 import { restoreFromBucket, type RestoreChoice } from '../shop/bucket-restore.ts'
 import { restore, type RestorePorts, type RestoringStores } from '../shop/restore.ts'
+import { minuteMs } from '../util/durations.ts'
 import { SoukError, isSoukError } from '../util/errors.ts'
 import { formatCount } from '../util/format-count.ts'
 import { findNewestBackup, readErasedIds } from './backup-directory.ts'
@@ -19,7 +20,6 @@ import { UsageError, type FlagValues } from './command-line.ts'
 import { getImageDirectory, createImageWriter } from './image-directory.ts'
 import { RestoreWorkspace } from './restore-workspace.ts'
 
-const minuteMs = 60_000
 /** How often a restore starts over because a running shop has changed the bucket under it. */
 const attemptsMax = 3
 

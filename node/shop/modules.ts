@@ -5,6 +5,8 @@ import { backupModule } from './backup/module.ts'
 import { cartsModule } from './carts/module.ts'
 import { catalogModule } from './catalog/module.ts'
 import { certificatesModule } from './certificates/module.ts'
+import { collectionsModule } from './collections/module.ts'
+import { contentModule } from './content/module.ts'
 import { currencyModule } from './currency/module.ts'
 import { discountsModule } from './discounts/module.ts'
 import { erasureModule } from './erasure/module.ts'
@@ -19,6 +21,7 @@ import { paymentsModule } from './payments/module.ts'
 import { quotesModule } from './quotes/module.ts'
 import { remoteImagesModule } from './remote-images/module.ts'
 import { restartsModule } from './restarts/module.ts'
+import { searchModule } from './search/module.ts'
 import { settingsModule } from './settings/module.ts'
 import { stockModule } from './stock/module.ts'
 import { webhooksModule } from './webhooks/module.ts'
@@ -34,6 +37,8 @@ export const application = defineApplication({
     joinTokensModule,
     eventsModule,
     catalogModule,
+    searchModule,
+    collectionsModule,
     imagesModule,
     remoteImagesModule,
     cartsModule,
@@ -41,6 +46,7 @@ export const application = defineApplication({
     stockModule,
     discountsModule,
     quotesModule,
+    contentModule,
     invoicesModule,
     ordersModule,
     withdrawalsModule,

@@ -1,6 +1,6 @@
 /**
  * E-mail addresses as people type them. The results depend on the runtime's Unicode version, so call these functions where
- * an address enters the shop or is searched for, and never in a command.
+ * an address enters the shop or is searched for, and never in a command. Commands may call `normalizeEmail` on a stored address.
  */
 
 import { normalizeUnicode } from './unicode.ts'

@@ -155,7 +155,7 @@ const causes: { readonly [alert: string]: (shop: TestShop) => unknown } = {
     await changeCatalog(cluster.host('n2'))
   },
   SoukErrorLogged: async ({ app }) => {
-    app.node.catalog.categories = () => {
+    app.node.search.categories = () => {
       throw new TypeError('a bug')
     }
     await fetchFrom(app, '/api/categories')

@@ -88,7 +88,7 @@ describe('problems', () => {
 
   test('an unexpected error is logged with a request id and reveals no detail', async () => {
     const { app, logged } = await stockedShop()
-    app.node.catalog.products = () => {
+    app.node.search.products = () => {
       throw new TypeError('a secret detail')
     }
     const { status, json, text: body } = await fetchFrom(app, '/api/products?q=hidden')

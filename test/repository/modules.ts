@@ -18,7 +18,7 @@ const httpPackages = /^(?!better-sqlite3|yjs|libp2p|@libp2p\/|@chainsafe\/|@mult
 
 const shopExtras: { readonly [name: string]: Omit<Layer, 'path'> } = {
   backup: { usesNode: true },
-  catalog: { packages: /^@orama\/stemmers\/.+$/ },
+  search: { packages: /^@orama\/stemmers\/.+$/ },
 }
 
 /** From top to bottom. A layer imports only from itself and from layers below it. Tests, scripts and benchmarks are exempt. */

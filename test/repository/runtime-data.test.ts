@@ -50,7 +50,7 @@ test('the replicated modules use Unicode tables only where another version of th
     /\.normalize\(|normalizeUnicode\(|\.to(Lower|Upper)Case\(|localeCompare|\\p\{(?!C[cos]\})/
   const reviewed = {
     'an account’s address is proposed normalized, in lower case and with assigned characters only, which no version changes':
-      ['node/shop/accounts/accounts.ts', 'node/util/email.ts', 'node/util/ids.ts'],
+      ['node/shop/accounts/accounts.ts', 'node/util/email.ts'],
     'the normal form of an assigned character never changes': ['node/process/system.ts'],
     'its callers are reviewed': ['node/util/unicode.ts'],
     'searches and sort keys, which no digest covers and no command reads': [
@@ -77,6 +77,10 @@ test('the replicated modules use Unicode tables only where another version of th
     ],
     'checkout settings are normalized and checked before they are proposed': [
       'node/shop/quotes/validation.ts',
+    ],
+    'the URL of a collection or page is checked before it is proposed, and not when it is read': [
+      'node/shop/collections/collection.ts',
+      'node/shop/content/content-page.ts',
     ],
     'the result is compared only with the ASCII names of HTML': ['node/shop/catalog/image-urls.ts'],
     'the names of nodes and flags are ASCII': [

@@ -2,9 +2,9 @@
 
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '../../../node/util/currencies.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
 import { responseObject } from './response-schemas.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** The response schema of an amount of money. */
 export const moneyResponse = responseObject('Money', {

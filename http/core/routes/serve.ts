@@ -67,7 +67,7 @@ function afterListsPrepared(shop: AppContext, { path }: Route, handler: Handler)
     const read = (name: string): string | undefined => context.req.queries(name)?.join()
     const q = nearest === undefined ? '' : read('q')
     const isNearest = nearest === 'optional' ? flagSchema.optional().safeParse(read('nearest')).data : nearest
-    const prepare = (): Promise<void> | null => shop.node.catalog.preparingLists(q, isNearest)
+    const prepare = (): Promise<void> | null => shop.node.search.preparingLists(q, isNearest)
     const preparing = prepare()
     if (preparing === null) return handler(context)
     // Products may change while the request waits for its turn, so it checks once more.

@@ -146,8 +146,8 @@ export class ResponseCache {
   #list(text: string): CachedResponse | null {
     const query = parseQuery(text)
     if (query === null) return null
-    const { catalog } = this.#shop.node
-    if (catalog.preparingLists(query['q']) !== null) return null
+    const { search } = this.#shop.node
+    if (search.preparingLists(query['q']) !== null) return null
     return this.#toEntry(
       serializeProductList(this.#shop.node, checkQuery(query, productsQuery), 'active'),
       [],

@@ -1,14 +1,13 @@
 /** Components shared by admin pages. */
 
 import { html, raw } from 'hono/html'
+import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { problemKinds } from '../routes/problems.ts'
 import type { I18n } from './i18n/messages.ts'
 import type { Html, View } from './layouts/layout.ts'
 
-const minuteMs = 60_000
-const dayMs = 86_400_000
 const day = { month: 'short', day: 'numeric' } as const
 const dayAndYear = { dateStyle: 'medium' } as const
 const exactTime = { dateStyle: 'medium', timeStyle: 'long' } as const

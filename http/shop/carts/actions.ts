@@ -2,9 +2,9 @@ import { createHash } from 'node:crypto'
 import type { CartChange, CartChangeResult } from '../../../node/shop/carts/cart.ts'
 import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Sku, UserId, VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { invalidField } from '../../core/routes/input.ts'
 import { serializePriceChanges } from './serializers.ts'
 
 /** Names a variant by its id or its SKU. */

@@ -10,7 +10,6 @@ import { skuField, variantField } from '../catalog/schemas.ts'
 import { changeCart, toSelector, quantityChange } from './actions.ts'
 import { cartResponse } from './schemas.ts'
 import { serializeCart } from './serializers.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 
 const addItemBody = requestObject('AddItem', {
   variant: variantField.optional(),

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/catalog/product.ts'
-import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { CommandId } from '../../../node/util/ids.ts'

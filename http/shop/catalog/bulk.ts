@@ -6,11 +6,11 @@ import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
 import { describeVariant, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { invalidRequest } from '../../../node/util/field-errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
-import { invalidRequest } from '../../core/routes/input.ts'
 import { requireVersion } from '../../core/routes/versions.ts'
 import { ImportTally, sendAll } from '../imports/batches.ts'
 import { importProductsMax } from '../imports/limits.ts'
@@ -153,8 +153,8 @@ async function matchedHandles(shop: AppContext, { handles: listed, filter = {} }
   let page: { items: string[]; next: string | null } = { items: [], next: null }
   do {
     const query = { ...filter, sort: 'title' as const, limit: listLimitMax, cursor: page.next ?? undefined }
-    await shop.node.catalog.preparingLists(filter.q)
-    page = shop.node.catalog.products(toProductQuery(query, filter.status))
+    await shop.node.search.preparingLists(filter.q)
+    page = shop.node.search.products(toProductQuery(query, filter.status))
     for (const text of page.items) handles.add((JSON.parse(text) as Product).handle)
     if (handles.size > importProductsMax)
       throw new SoukError('too-large', `one request changes at most ${importProductsMax} products`)

@@ -3,10 +3,10 @@
 import { productDefaults, type ProductFields, type ProductPatch } from '../../../node/shop/catalog/product.ts'
 import { variantTitle, type VariantPatch } from '../../../node/shop/catalog/variant.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { Money } from '../../../node/util/money.ts'
 import type { ProductBody, ProductPatchBody, VariantBody } from './schemas.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** @throws `invalid-request` if the price's `digits` differ from the shop's, since its amount would be misread */
 function toMoney(

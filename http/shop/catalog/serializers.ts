@@ -3,8 +3,8 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
-import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
 import type { Measurement } from '../../../node/shop/catalog/unit-price.ts'
+import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -72,8 +72,8 @@ export function serializeProductList(
   wanted = toProductQuery(query, status),
 ): string {
   const { catalog } = node
-  const { items, next, total, nearest: found, matchedVariants } = catalog.products(wanted)
-  const facets = query.facets === true ? `,"facets":${JSON.stringify(catalog.facets(wanted))}` : ''
+  const { items, next, total, nearest: found, matchedVariants } = node.search.products(wanted)
+  const facets = query.facets === true ? `,"facets":${JSON.stringify(node.search.facets(wanted))}` : ''
   const nearest = query.nearest === true ? `,"nearest":${JSON.stringify(found)}` : ''
   const variants = wanted.q === undefined ? '' : `,"matchedVariants":${JSON.stringify(matchedVariants)}`
   const products = serializeProduct(items.join(','), catalog.currency(), getSoldOutTest(node))

@@ -1,9 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import type { ProductQuery } from '../../../node/shop/catalog/queries.ts'
+import { type Collection, toCollectionQuery } from '../../../node/shop/collections/collection.ts'
+import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productsQuery } from '../catalog/schemas.ts'
-import type { Collection } from './collection.ts'
-import { toCollectionQuery } from './collections.ts'
 
 /** Converts the parameters of a product list to a query within a collection, whose order applies unless they give one. */
 export function toScopedQuery(collection: Collection, query: z.output<typeof productsQuery>): ProductQuery {

@@ -32,10 +32,10 @@ const collectionResponse = collectionSchema
   .extend({ position: positionField })
   .openapi('AdminCollection')
 
-function serializeCollection({ collections }: AppContext, collection: Collection): object {
-  const index = collections.all.findIndex(({ handle }) => handle === collection.handle)
+function serializeCollection({ node }: AppContext, collection: Collection): object {
+  const index = node.collections.all.findIndex(({ handle }) => handle === collection.handle)
   // The local replica may not have a new collection yet.
-  return { ...collection, position: (index < 0 ? collections.all.length : index) + 1 }
+  return { ...collection, position: (index < 0 ? node.collections.all.length : index) + 1 }
 }
 
 function toResponse(shop: AppContext, collection: Collection): Response {
@@ -69,7 +69,7 @@ async function put(
     requireRevision(current, next, readIfMatch(context))
     return next
   }
-  return toResponse(shop, await shop.collections.put(handle, change, body.position))
+  return toResponse(shop, await shop.node.collections.put(handle, change, body.position))
 }
 
 /** The endpoints that read and change collections and the home page. */
@@ -77,12 +77,15 @@ export const adminCollectionRoutes = [
   administrator('catalog:read').get(listPath, {
     summary: 'List all collections, in menu order',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
-    handler: ({ shop }) => ({ items: shop.collections.all.map((one) => serializeCollection(shop, one)) }),
+    handler: ({ shop }) => ({
+      items: shop.node.collections.all.map((one) => serializeCollection(shop, one)),
+    }),
   }),
   administrator('catalog:read').get(`${listPath}/{handle}`, {
     summary: 'Get a collection',
     responses: { 200: collectionResponse },
-    handler: ({ shop, context }) => toResponse(shop, shop.collections.require(context.req.param('handle'))),
+    handler: ({ shop, context }) =>
+      toResponse(shop, shop.node.collections.require(context.req.param('handle'))),
   }),
   administrator('catalog:write').put(`${listPath}/{handle}`, {
     ...replaceSpec,
@@ -98,12 +101,12 @@ export const adminCollectionRoutes = [
     responses: { 204: 'Deleted' },
     problems: ['not-found', ...replaceSpec.problems],
     handler: ({ shop, context }) =>
-      shop.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
+      shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
   }),
   administrator('catalog:read').get('/api/admin/home', {
     summary: 'Get the home page: its welcome and its collections',
     responses: { 200: homeResponse },
-    handler: ({ shop }) => toHomeResponse(shop, shop.collections.home),
+    handler: ({ shop }) => toHomeResponse(shop, shop.node.collections.home),
   }),
   administrator('catalog:write').put('/api/admin/home', {
     ...replaceSpec,
@@ -111,6 +114,6 @@ export const adminCollectionRoutes = [
     body: bodySchemas.home,
     responses: { 200: homeResponse },
     handler: async ({ shop, context, body }) =>
-      toHomeResponse(shop, await shop.collections.putHome(body, readIfMatch(context))),
+      toHomeResponse(shop, await shop.node.collections.putHome(body, readIfMatch(context))),
   }),
 ]

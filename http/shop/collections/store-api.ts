@@ -1,17 +1,11 @@
 import { z } from '@hono/zod-openapi'
+import { bodySchemas, collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
 import { anybody, JsonResult } from '../../core/routes/endpoint.ts'
 import { revalidate } from '../../core/routes/responses.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 import { serializeProductList } from '../catalog/serializers.ts'
 import { toScopedQuery } from './actions.ts'
-import {
-  bodySchemas,
-  collectionSchema,
-  type Collection,
-  toCollectionQuery,
-} from '../../../node/shop/collections/collection.ts'
-import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 
 const collectionResponse = collectionSchema
   .pick({ handle: true, title: true, description: true, image: true, sort: true, inMenu: true })
@@ -31,13 +25,13 @@ export const collectionRoutes = [
     summary: 'List the published collections, in menu order',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
     handler: ({ shop }) =>
-      new JsonResult({ items: shop.collections.published.map(serializeCollection) }, revalidate),
+      new JsonResult({ items: shop.node.collections.published.map(serializeCollection) }, revalidate),
   }),
   anybody.get('/api/collections/{handle}', {
     summary: 'Get a published collection',
     responses: { 200: collectionResponse },
     handler: ({ shop, context }) => {
-      const collection = shop.collections.requirePublished(context.req.param('handle'))
+      const collection = shop.node.collections.requirePublished(context.req.param('handle'))
       return new JsonResult(serializeCollection(collection), revalidate)
     },
   }),
@@ -47,7 +41,7 @@ export const collectionRoutes = [
     query: productsQuery,
     responses: { 200: productListResponse },
     handler: ({ shop, context, query }) => {
-      const wanted = toScopedQuery(shop.collections.requirePublished(context.req.param('handle')), query)
+      const wanted = toScopedQuery(shop.node.collections.requirePublished(context.req.param('handle')), query)
       return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted), 200, {
         ...revalidate,
       })
@@ -56,9 +50,9 @@ export const collectionRoutes = [
   anybody.get('/api/home', {
     summary: 'Get the home page: its welcome, and the handles of its published collections',
     responses: { 200: homeResponse },
-    handler: ({ shop: { collections } }) => {
-      const { home } = collections
-      const handles = home.collections.filter((handle) => collections.find(handle)?.published === true)
+    handler: ({ shop: { node } }) => {
+      const { home } = node.collections
+      const handles = home.collections.filter((handle) => node.collections.find(handle)?.published === true)
       return new JsonResult({ ...home, collections: handles }, revalidate)
     },
   }),

@@ -1,11 +1,6 @@
 /** The seller, the legal links and the legal texts in e-mails. */
 
-import {
-  findLegalPage,
-  legalPageKinds,
-  offersWithdrawal,
-  sellsInEea,
-} from '../../../node/shop/content/legal.ts'
+import { legalPageKinds } from '../../../node/shop/content/legal.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
 import { contentPageHref } from '../../core/ui/format.ts'
 import { paragraph, section, type Block, type Frame, type MailContext } from '../../core/ui/mail/content.ts'
@@ -58,8 +53,8 @@ function toLines(markup: string, shopUrl: string): string {
  * on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
  */
 export function listLegalTexts({ node, orderLinks }: MailContext): Block[] {
-  if (!sellsInEea(node)) return []
-  const pages = new Set([findLegalPage(node, 'withdrawal'), findLegalPage(node, 'terms')])
+  if (!node.content.sellsInEea()) return []
+  const pages = new Set([node.content.findLegalPage('withdrawal'), node.content.findLegalPage('terms')])
   return [...pages].flatMap((page) =>
     page === null ? [] : section(page.title, paragraph(toLines(page.text, orderLinks.shopUrl))),
   )
@@ -70,10 +65,10 @@ export function createFrame(shop: MailContext, isForCustomer: boolean): Frame {
   const { node, i18n, branding, orderLinks } = shop
   const { name, footer } = branding.brand
   const { seller } = node.quotes.settings().value
-  const pages = new Set(legalPageKinds.flatMap((kind) => findLegalPage(node, kind) ?? []))
+  const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   const legal = [
     ...[...pages].map((page) => ({ label: page.title, path: contentPageHref(page) })),
-    ...(offersWithdrawal(node) ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []),
+    ...(node.content.offersWithdrawal() ? [{ label: i18n.t('withdraw.link'), path: withdrawPath }] : []),
   ]
   const links = [{ label: i18n.t('mail.visit'), path: '/' }, ...(isForCustomer ? legal : [])]
   return {

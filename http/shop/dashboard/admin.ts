@@ -1,6 +1,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { html } from 'hono/html'
 import type { OpenOrders, OrderSummary } from '../../../node/shop/orders/order.ts'
+import { dayMs } from '../../../node/util/durations.ts'
 import { ignoreExpected } from '../../../node/util/errors.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import { defaultAdminName } from '../../core/auth/roles.ts'
@@ -29,7 +30,7 @@ const refusedShown = 3
 /** How long the dashboard waits for import, webhook and e-mail status from other nodes before it renders without them. */
 const remoteTimeoutMs = 400
 const fullDate = { dateStyle: 'full' } as const
-const recentMs = 2 * 86_400_000
+const recentMs = 2 * dayMs
 
 type Sales = { readonly days: readonly DailySales[]; readonly summary: OrderSummary }
 type Dashboard = Awaited<ReturnType<typeof loadDashboard>>

@@ -45,15 +45,15 @@ async function ordersSection(shop: AppContext, q: string): Promise<Html> {
 
 /** Does not wait for a search index that is being built, so that the orders appear at once. */
 async function productsSection(shop: AppContext, q: string): Promise<Html> {
-  const { catalog } = shop.node
+  const { search } = shop.node
   const href = `/admin/products${toQueryString({ q })}`
-  await catalog.preparingLists(q, true)
-  if (catalog.preparingLists(q) !== null)
+  await search.preparingLists(q, true)
+  if (search.preparingLists(q) !== null)
     return html`<section>
       <h2>Products</h2>
       <p class="empty-state">The search index is being built. <a href="${href}">Wait for the results</a></p>
     </section>`
-  const { items, next } = catalog.products(toProductQuery({ q, limit: shownMax }, undefined))
+  const { items, next } = search.products(toProductQuery({ q, limit: shownMax }, undefined))
   const rows = items.map((text) => productRow(shop, JSON.parse(text) as Product))
   return section('Products', href, rows, next !== null)
 }

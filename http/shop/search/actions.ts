@@ -1,9 +1,9 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
+import type { ProductPage } from '../../../node/shop/search/product-query.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
 import { findCheapestVariant, findLowestPrice } from '../catalog/prices.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
-import type { ProductPage } from '../../../node/shop/search/product-query.ts'
 
 const productsMax = 6
 const categoriesMax = 3
@@ -17,11 +17,11 @@ export function findShownVariant({ matchedVariants }: ProductPage, { handle, var
 }
 
 /** Returns the suggestions for a partial query. */
-export function suggest({ catalog, stock }: NodeApi, typed: string) {
+export function suggest({ catalog, search, stock }: NodeApi, typed: string) {
   const q = typed.trim()
   if (q === '') return { products: [], categories: [], total: 0, nearest: null }
   const query = { q, nearest: true, status: 'active', sort: 'relevance', limit: productsMax } as const
-  const page = catalog.products(query)
+  const page = search.products(query)
   const { items, total, nearest } = page
   const products = items.map((text) => {
     const product = JSON.parse(text) as Product
@@ -39,5 +39,5 @@ export function suggest({ catalog, stock }: NodeApi, typed: string) {
       available: product.variants.some(({ id }) => !stock.isSoldOut(id)),
     }
   })
-  return { products, categories: catalog.facets(query).category.slice(0, categoriesMax), total, nearest }
+  return { products, categories: search.facets(query).category.slice(0, categoriesMax), total, nearest }
 }

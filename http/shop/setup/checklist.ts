@@ -1,7 +1,6 @@
 /** The steps from a new shop to one that is ready to sell. Only skips are stored: whether a step is done follows from the shop. */
 
 import { z } from 'zod'
-import { listMissingLegalPages } from '../../../node/shop/content/legal.ts'
 import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { formatCount } from '../../../node/util/format-count.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -119,7 +118,7 @@ function checkEmail({ node }: AppContext): string | null {
 }
 
 function checkLegal({ node }: AppContext): string | null {
-  const missing = listMissingLegalPages(node).map((kind) => legalPageLabels[kind].toLowerCase())
+  const missing = node.content.listMissingLegalPages().map((kind) => legalPageLabels[kind].toLowerCase())
   return missing.length === 0 ? null : `Missing: ${formatList(missing)}.`
 }
 
@@ -139,7 +138,7 @@ const definitions: { readonly [id in StepId]: readonly [title: string, path: str
 
 /** Returns the checklist. It needs no primary. */
 export async function readChecklist(shop: AppContext): Promise<Checklist> {
-  await shop.node.catalog.preparingLists()
+  await shop.node.search.preparingLists()
   const sample = await countSample(shop)
   const skipped = shop.node.settings.read(skippedSetting).value
   const steps = stepIds.map((id): Step => {

@@ -51,11 +51,11 @@ const methods = ['bankTransfer', 'onDelivery'] as const
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
 
 /** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
-function listItems({ node, collections, payments }: AppContext, part: ContentPart): readonly unknown[] {
+function listItems({ node, payments }: AppContext, part: ContentPart): readonly unknown[] {
   const checkout = node.quotes.settings().value
   const items = {
-    collections: collections.all,
-    home: homeFields.map((name) => collections.home[name]),
+    collections: node.collections.all,
+    home: homeFields.map((name) => node.collections.home[name]),
     seller: sellerFields.map((name) => checkout.seller?.[name]),
     payments: methods.map((name) => payments.settings().value[name].instructions),
     shippingRates: checkout.shippingRates,
@@ -95,7 +95,7 @@ function listProducts({ node }: AppContext): [handle: string, version: number][]
 /** Returns whether an active product is not the sample's. It reads at most one more than the sample has. Await `preparingLists` first. */
 export function hasOwnProduct({ node }: AppContext): boolean {
   const versions = new Map(node.settings.read(sampleSetting).value.products)
-  return node.catalog
+  return node.search
     .activeHandles(0, versions.size + 1)
     .some((handle) => versions.get(handle) !== node.catalog.product(handle as Handle)?.catalogVersion)
 }
@@ -152,7 +152,7 @@ export async function markSample(shop: AppContext, selection: SampleSelection): 
     }),
     ...(selection.collections && {
       collections: toFingerprints(
-        selection.collections.flatMap((handle) => shop.collections.find(handle) ?? []),
+        selection.collections.flatMap((handle) => shop.node.collections.find(handle) ?? []),
       ),
     }),
     ...Object.fromEntries(

@@ -1,5 +1,5 @@
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
-import { invalidField } from '../../core/routes/input.ts'
 
 /** Names that an API key may not have, because order and catalog histories use them for other actors. */
 const reservedNames = ['admin', 'system', 'user']

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
+import { dayMs } from '../../../node/util/durations.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { ApiKey, PutKeyResult } from '../../core/auth/api-keys.ts'
 import { roles, type Role } from '../../core/auth/roles.ts'
@@ -16,7 +17,6 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { parseNewKeyName } from './actions.ts'
 
 const path = '/admin/keys'
-const dayMs = 86_400_000
 
 const roleDescriptions: { readonly [role in Role]: string } = {
   operator: 'full access, including the cluster and API keys',

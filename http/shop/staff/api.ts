@@ -1,7 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { SoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 import type { ApiKey, ApiKeys } from '../../core/auth/api-keys.ts'
 import { roles, parseStaffName } from '../../core/auth/roles.ts'
 import { administrator, writeProblems } from '../../core/routes/endpoint.ts'

@@ -15,11 +15,11 @@ import {
   type StockConflict,
 } from '../../../node/shop/stock/stock.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { filterText, handleField, skuField } from '../catalog/schemas.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** The query of the stock list. */
 export const stockQuery = pageQuery.extend({
@@ -107,15 +107,15 @@ async function listByProduct(
   shop: AppContext,
   { q = '', state, cursor, limit }: StockQuery,
 ): Promise<StockPage> {
-  const { catalog } = shop.node
+  const { search } = shop.node
   const [skipped = 0, start] = parseCursor(cursor, /^p\.(\d{1,4})\.([\w-]+)?$/)
   const list = { q: q.trim(), sort: q.trim() === '' ? 'title' : 'relevance' } as const
   const items: StockItem[] = []
   let [skip, after] = [Number(skipped), start]
   for (let step = 0; step < stepsMax; step += 1) {
-    await catalog.preparingLists(q)
+    await search.preparingLists(q)
     const readPage = (count: number) =>
-      catalog.products(omitUndefined({ ...list, limit: count, cursor: after }))
+      search.products(omitUndefined({ ...list, limit: count, cursor: after }))
     const page = readPage(productsPerStep)
     const variants = page.items.map((text) => listVariants(JSON.parse(text) as Product))
     const places = variants.flatMap((own, product) => own.map((_, at) => ({ product, at }))).slice(skip)

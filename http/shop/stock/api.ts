@@ -13,6 +13,7 @@ import {
   type StockItem,
 } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -24,7 +25,6 @@ import { createListSchema, responseObject } from '../../core/routes/response-sch
 import { variantFields } from '../catalog/response-schemas.ts'
 import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas.ts'
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 
 /** The response schema of a variant's stock. */
 export const stockResponse = responseObject('Stock', {

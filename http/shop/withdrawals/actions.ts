@@ -1,18 +1,18 @@
 import { hash, randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
+import { legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderNumber } from '../../../node/shop/orders/order-number.ts'
 import {
   type Statement,
   withdrawalsPerPageMax,
   type Withdrawal,
 } from '../../../node/shop/withdrawals/withdrawal.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { invalidField } from '../../core/routes/input.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
-import { legalSetting } from '../content/legal.ts'
 import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
 
 /** The acknowledgment of a withdrawal. */

@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
+import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
-import { saveLegal } from '../content/actions.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
   serializeWithdrawal,
@@ -13,15 +13,6 @@ import {
   pathWithdrawal,
   withdrawalPatchBody,
 } from './schemas.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
-import {
-  legalPageKinds,
-  legalSchema,
-  legalSetting,
-  listMissingLegalPages,
-  offersWithdrawal,
-  type Legal,
-} from '../../../node/shop/content/legal.ts'
 
 const legalBody = requestObject('LegalSettings', {
   ...legalSchema.shape,
@@ -48,8 +39,8 @@ function respondWithLegal({ node, branding, responses }: AppContext): Response {
     ...value,
     pages: Object.fromEntries(existing),
     revision,
-    missing: listMissingLegalPages(node),
-    offersWithdrawal: offersWithdrawal(node),
+    missing: node.content.listMissingLegalPages(),
+    offersWithdrawal: node.content.offersWithdrawal(),
   }
   return responses.json(legal, 200, toEtagHeader(revision))
 }
@@ -105,7 +96,7 @@ export const adminWithdrawalRoutes = [
     responses: { 200: legalBody },
     handler: async (request) => {
       const { shop, body } = request
-      await writeIfMatch(request, legalSetting, (required) => saveLegal(shop, body, required))
+      await writeIfMatch(request, legalSetting, (required) => shop.node.content.saveLegal(body, required))
       return respondWithLegal(shop)
     },
   }),

@@ -1,20 +1,15 @@
 import { z } from '@hono/zod-openapi'
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
+import { legalPageKinds } from '../../../node/shop/content/legal.ts'
 import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
+import { contentPageHref } from '../../core/ui/format.ts'
 import { submitWithdrawal } from './actions.ts'
 import { receiptResponse, statementBody } from './schemas.ts'
-import {
-  findLegalPage,
-  legalPageKinds,
-  legalSetting,
-  offersWithdrawal,
-} from '../../../node/shop/content/legal.ts'
-import { contentPageHref } from '../../core/ui/format.ts'
 
 const legalResponse = responseObject('Legal', {
   pages: z.array(
@@ -36,12 +31,12 @@ export const withdrawalRoutes = [
     handler: ({ shop: { node } }) => {
       const pages = []
       for (const kind of legalPageKinds) {
-        const page = findLegalPage(node, kind)
+        const page = node.content.findLegalPage(kind)
         if (page === null) continue
         const text = (html`${safeDescription(page.text)}` as HtmlEscapedString).toString()
         pages.push({ kind, title: page.title, path: contentPageHref(page), text })
       }
-      return { pages, withdrawalFunction: offersWithdrawal(node) }
+      return { pages, withdrawalFunction: node.content.offersWithdrawal() }
     },
   }),
   anybody.post('/api/withdrawals', {

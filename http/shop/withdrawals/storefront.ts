@@ -20,7 +20,6 @@ import { emailInput } from '../accounts/storefront/components.ts'
 import { withdrawPath } from '../content/legal.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
-import { findLegalPage, offersWithdrawal } from '../../../node/shop/content/legal.ts'
 
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
@@ -30,7 +29,7 @@ function view(title: string, content: Html): View {
 
 function formView({ i18n, node }: AppContext, typed: FormValues, errors: Errors = {}): View {
   const filled = { typed, errors, optional: i18n.t('address.optional') }
-  const policy = findLegalPage(node, 'withdrawal')
+  const policy = node.content.findLegalPage('withdrawal')
   const lengths = statementLengthsMax
   return view(
     i18n.t('withdraw.title'),
@@ -105,7 +104,7 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
 function failureHtml(shop: AppContext, statement: Statement, isUnknown: boolean): Html {
   const { i18n, node } = shop
   const { seller } = node.quotes.settings().value
-  const imprint = findLegalPage(node, 'imprint')
+  const imprint = node.content.findLegalPage('imprint')
   // Replies to the shop's e-mails go to the same address, so it is no secret.
   const { merchantAddress, senderAddress } = node.settings.read(mailSetting).value
   const email = merchantAddress ?? senderAddress
@@ -197,7 +196,7 @@ export async function orderWithdrawalHtml(
     ? null
     : await bestEffort(node.withdrawals.list({ order: id, limit: 1 }, { stale: true }))
   const [latest] = page?.items ?? []
-  const isOffered = offersWithdrawal(node) && status !== 'cancelled' && status !== 'refunded'
+  const isOffered = node.content.offersWithdrawal() && status !== 'cancelled' && status !== 'refunded'
   return html`${latest === undefined ? '' : html`<p class="notice">${i18n.t('withdraw.ofOrder', { time: i18n.time(latest.receivedAt) })}</p>`}
   ${isOffered ? html`<p class="no-print"><a href="${withdrawPath}${toQueryString({ order: number })}">${i18n.t('withdraw.link')}</a></p>` : ''}`
 }

@@ -7,15 +7,6 @@ import type { Currency } from '../../util/currencies.ts'
 import { SoukError, isSoukError } from '../../util/errors.ts'
 import { handleSchema, omitUndefined, text } from '../../util/id-schemas.ts'
 import type { CommandId, Handle, Sku, VariantId } from '../../util/ids.ts'
-import { every } from '../../util/timing.ts'
-import type { ProductFacetCounts } from '../search/facets.ts'
-import type { TextIndex } from '../search/index/text-index.ts'
-import type { ProductLists } from '../search/lists.ts'
-import { ProductLoader } from '../search/loader.ts'
-import type { ProductFacets, ProductPage, ProductQuery } from '../search/product-query.ts'
-import type { ProductRanking } from '../search/ranking.ts'
-import { synonyms } from '../search/synonyms.ts'
-import type { SettingsService } from '../settings/settings.ts'
 import { versionCreated } from './apply.ts'
 import { decodeProduct, parseProduct } from './canonical.ts'
 import { writeCatalog } from './commands.ts'
@@ -43,8 +34,6 @@ export const changeTimeoutMs = 15_000
 const localWaitMs = 2_000
 /** Timeout for reading the catalog history from a voter. Short, because an administrator is waiting. */
 const historyTimeoutMs = 1_500
-/** How often changed products are loaded, in the background, into the in-memory index for lists and search. */
-const prepareListsIntervalMs = 400
 
 /** The result of a dry run, with a diff per product. */
 export type CatalogPreview = CatalogChangeResult & { readonly history: readonly CatalogHistoryEntry[] }
@@ -59,15 +48,7 @@ const historyQuery = query('catalog-history', {
   response: z.object({ items: z.array(catalogHistoryEntrySchema), next: text().nullable() }),
 })
 
-type CatalogOptions = Core<
-  CatalogRows & {
-    readonly lists: ProductLists
-    readonly facets: ProductFacetCounts
-    readonly ranking: ProductRanking
-    readonly textIndex: TextIndex
-  }
-> & {
-  settings: SettingsService
+type CatalogOptions = Core<CatalogRows> & {
   replicator: CatalogReplicator
   currency: () => Currency
 }
@@ -75,53 +56,17 @@ type CatalogOptions = Core<
 /** The catalog service: serves reads from the local replica and proposes changes to the log. */
 export class CatalogService {
   readonly #options: CatalogOptions
-  readonly #loader: ProductLoader
 
   constructor(options: CatalogOptions) {
     this.#options = options
     options.log.handleQuery(historyQuery, (request) => options.shop.history.page(omitUndefined(request)))
-    this.#loader = new ProductLoader(
-      options.clock,
-      options.logger,
-      options.shop.lists,
-      options.shop.textIndex,
-    )
-    void this.#loader.load()
-    options.shop.replaced.on(() => void this.#loader.load())
-    // Load changed products in the background, so that the first list request after an import does not block the event loop
-    // to load them all.
-    every(options.clock, prepareListsIntervalMs, () => void this.#loader.load())
-    this.#loadSynonyms()
-    options.settings.onChange(() => this.#loadSynonyms())
-  }
-
-  #loadSynonyms(): void {
-    const { shop, settings } = this.#options
-    shop.ranking.setSynonyms(settings.read(synonyms).value)
-    // Increment the generation to invalidate the cached search results.
-    shop.products.generation += 1
-  }
-
-  /** Sets the shop's locale, whose language decides which words a search treats as forms of one another. */
-  setLocale(locale: string): void {
-    this.#loader.setLocale(locale)
-  }
-
-  /**
-   * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
-   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a search text `q`, it also
-   * covers the text index, which takes longer. A search with `nearest` waits only briefly for that.
-   */
-  preparingLists(q = '', nearest = false): Promise<void> | null {
-    if (q.trim() === '') return this.#loader.loadingLists()
-    return nearest ? this.#loader.loadBriefly() : this.#loader.load()
   }
 
   version(): number {
     return this.#options.replicator.state().version
   }
 
-  /** Returns a counter that increases whenever cached product, list or facet results become invalid. */
+  /** Returns a counter that increases whenever results that were derived from the products become invalid. */
   generation(): number {
     return this.#options.shop.products.generation
   }
@@ -161,23 +106,6 @@ export class CatalogService {
   /** Returns a variant's SKU and full title, even if it was deleted. */
   variantLabel(id: VariantId): VariantLabel {
     return this.#options.shop.variants.getLabel(id)
-  }
-
-  products(query: ProductQuery): ProductPage {
-    return this.#options.shop.lists.page(query)
-  }
-
-  facets(query: ProductQuery): ProductFacets {
-    return this.#options.shop.facets.compute(query)
-  }
-
-  categories(): { name: string; count: number }[] {
-    return this.#options.shop.facets.categories()
-  }
-
-  /** Returns up to `count` handles of active products, starting at offset `first`, for the sitemap. */
-  activeHandles(first: number, count: number): string[] {
-    return this.#options.shop.lists.handles(first, count)
   }
 
   /** Iterates over all products in handle order. */

@@ -3,11 +3,6 @@ import { text } from '../../util/id-schemas.ts'
 import type { Handle } from '../../util/ids.ts'
 import { currencyModule } from '../currency/module.ts'
 import { eventsModule } from '../events/module.ts'
-import { ProductColumns } from '../search/columns.ts'
-import { ProductFacetCounts } from '../search/facets.ts'
-import { TextIndex } from '../search/index/text-index.ts'
-import { ProductLists } from '../search/lists.ts'
-import { ProductRanking } from '../search/ranking.ts'
 import { settingsModule } from '../settings/module.ts'
 import { CatalogService } from './catalog.ts'
 import { writeCatalog } from './commands.ts'
@@ -25,7 +20,7 @@ import { ProductTable } from './products-table.ts'
 import { CatalogReplicator } from './replicator.ts'
 import { VariantTable } from './variants-table.ts'
 
-/** Products and search. The primary broadcasts each catalog version to every node. */
+/** Products and their variants. The primary broadcasts each catalog version to every node. */
 export const catalogModule = defineModule({
   name: 'catalog',
   needs: [currencyModule, settingsModule, eventsModule],
@@ -81,21 +76,11 @@ export const catalogModule = defineModule({
   },
   rows: ({ connection }, { events }) => {
     const variants = new VariantTable(connection)
-    const products = new ProductTable(connection, variants)
-    const columns = new ProductColumns(connection, products)
-    const textIndex = new TextIndex(connection, products)
-    const ranking = new ProductRanking(connection, columns, textIndex)
-    const lists = new ProductLists(columns, ranking)
-    const facets = new ProductFacetCounts(columns, ranking)
     return {
-      products,
+      products: new ProductTable(connection, variants),
       variants,
       history: new HistoryTable(connection, events.createAppender(productEventTypes)),
       copyRequests: new CopyRequestTable(connection),
-      textIndex,
-      ranking,
-      lists,
-      facets,
     }
   },
   events: {
@@ -116,14 +101,9 @@ export const catalogModule = defineModule({
     catalog_alarms_total:
       'Times that the catalog diverged again after a repair. An operator must investigate.',
   },
-  create: (core, { currency, settings }) => {
+  create: (core, { currency }) => {
     const catalogReplicator = new CatalogReplicator(core)
-    const catalog = new CatalogService({
-      ...core,
-      settings,
-      replicator: catalogReplicator,
-      currency: currency.get,
-    })
+    const catalog = new CatalogService({ ...core, replicator: catalogReplicator, currency: currency.get })
     const { scrubber } = catalogReplicator
     core.catalogHooks.attach({
       waitForVersion: (version) => catalog.waitForVersion(version),

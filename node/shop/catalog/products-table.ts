@@ -18,10 +18,8 @@ export class ProductTable {
   readonly writing = new Emitter<[handle: Handle]>()
   /** Emitted after a product's row was written or deleted. The transaction may still roll back. */
   readonly written = new Emitter<[id: number]>()
-  /** Increases whenever product rows may have changed. Cached lists are valid for one generation. */
+  /** Increases whenever product rows may have changed. What is derived from them is valid for one generation. */
   generation = 0
-  /** Ids of product rows written since `ProductColumns` last loaded them. Null until `trackDirty` is called. */
-  #dirtyIds: Set<number> | null = null
 
   constructor(connection: Connection, variants: VariantTable) {
     this.#variants = variants
@@ -44,21 +42,8 @@ export class ProductTable {
     return text === null ? null : parseProduct(text)
   }
 
-  /** Starts recording written rows for `takeDirty`. */
-  trackDirty(): void {
-    this.#dirtyIds = new Set()
-  }
-
-  /** Removes and returns up to `limit` ids of rows that may have changed. */
-  takeDirty(limit: number): ReadonlySet<number> {
-    const taken = new Set(this.#dirtyIds?.values().take(limit))
-    for (const id of taken) this.#dirtyIds?.delete(id)
-    return taken
-  }
-
-  #markDirty(id: number): void {
+  #emitWritten(id: number): void {
     this.generation += 1
-    this.#dirtyIds?.add(id)
     this.written.emit(id)
   }
 
@@ -89,7 +74,7 @@ export class ProductTable {
     const [id] = this.#connection.numbers('SELECT id FROM products WHERE handle = ?', product.handle)
     assert(id !== undefined, 'the row was inserted or updated')
     this.#variants.replace(before, product)
-    this.#markDirty(id)
+    this.#emitWritten(id)
   }
 
   delete(handle: Handle): void {
@@ -99,7 +84,7 @@ export class ProductTable {
     this.writing.emit(handle)
     this.#connection.run('DELETE FROM products WHERE id = ?', known.id)
     this.#variants.replace(parseProduct(known.json), null)
-    this.#markDirty(known.id)
+    this.#emitWritten(known.id)
   }
 
   /** Returns the products whose handles follow `after`, in handle order. */

@@ -1,8 +1,8 @@
 /** Decides when to order a certificate. The numbers follow https://letsencrypt.org/docs/rate-limits/. */
 
+import { hourMs } from '../../util/durations.ts'
 import type { Attempt, Entry, Reach } from './state.ts'
 
-const hourMs = 3_600_000
 /** Let's Encrypt allows five failed validations per hour. Retries leave two for the moment when the cause is fixed. */
 export const validationsPerHour = { retry: 3, improved: 4, fixed: 5 } as const
 const backoff = { minMs: 5_000, maxMs: hourMs }

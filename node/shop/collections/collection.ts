@@ -1,7 +1,7 @@
-/** Schemas and limits of collections and the home page. */
+/** Schemas, limits and revisions of collections and the home page. */
 
 import { hash } from 'node:crypto'
-import { z } from '@hono/zod-openapi'
+import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
 import { isCleanText } from '../../util/ids.ts'
 import { priceAmountMax } from '../../util/money.ts'
@@ -118,7 +118,7 @@ export function requireRevision(current: object | null, next: object | null, exp
     throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
 }
 
-/** Returns the catalog query for a collection's active products, in its own sort order. */
+/** Returns the product query for a collection's active products, in its own sort order. */
 export function toCollectionQuery(collection: Collection, limit: number): ProductQuery {
   const { filter, products, sort } = collection
   const key = String(getRevision(collection))

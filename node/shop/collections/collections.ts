@@ -1,7 +1,8 @@
-import type { NodeApi } from '../../api.ts'
 import { SoukError } from '../../util/errors.ts'
 import { invalidField, requireValid, type FieldError } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
+import { CatalogService } from '../catalog/catalog.ts'
+import { SettingsService } from '../settings/settings.ts'
 import {
   chosenProductsMax,
   collectionSchema,
@@ -14,16 +15,18 @@ import {
 } from './collection.ts'
 
 /** Reads the collections and the home page from the local replica of the settings, and changes them. */
-export class Collections {
-  readonly #node: NodeApi
+export class CollectionService {
+  readonly #settings: SettingsService
+  readonly #catalog: CatalogService
 
-  constructor(node: NodeApi) {
-    this.#node = node
+  constructor(settings: SettingsService, catalog: CatalogService) {
+    this.#settings = settings
+    this.#catalog = catalog
   }
 
   /** All collections, in menu order. */
   get all(): readonly Collection[] {
-    return this.#node.settings.read(showcaseSetting).value.collections
+    return this.#settings.read(showcaseSetting).value.collections
   }
 
   /** The collections that shoppers see, in menu order. */
@@ -32,7 +35,7 @@ export class Collections {
   }
 
   get home(): HomePage {
-    return this.#node.settings.read(showcaseSetting).value.home
+    return this.#settings.read(showcaseSetting).value.home
   }
 
   find(handle: string | undefined): Collection | null {
@@ -59,25 +62,22 @@ export class Collections {
     change: (current: Collection | null) => Collection,
     position?: number,
   ): Promise<Collection> {
-    const { collections: saved } = await this.#node.settings.update(
-      showcaseSetting,
-      ({ collections, home }) => {
-        const index = collections.findIndex((collection) => collection.handle === handle)
-        const current = collections[index] ?? null
-        const next = collectionSchema.parse(this.#validate(change(current), current))
-        const others = collections.filter((collection) => collection !== current)
-        if (others.length >= collectionsMax)
-          throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
-        const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
-        return { collections: others.toSpliced(at, 0, next), home }
-      },
-    )
+    const { collections: saved } = await this.#settings.update(showcaseSetting, ({ collections, home }) => {
+      const index = collections.findIndex((collection) => collection.handle === handle)
+      const current = collections[index] ?? null
+      const next = collectionSchema.parse(this.#validate(change(current), current))
+      const others = collections.filter((collection) => collection !== current)
+      if (others.length >= collectionsMax)
+        throw new SoukError('conflict', `a shop can have at most ${collectionsMax} collections`)
+      const at = position === undefined ? (index < 0 ? others.length : index) : position - 1
+      return { collections: others.toSpliced(at, 0, next), home }
+    })
     return requireFound(saved.find((collection) => collection.handle === handle) ?? null)
   }
 
   /** Deletes a collection, and takes it off the home page. Its products stay. @throws `not-found`, `precondition-failed` */
   async delete(handle: string, revision: number | null = null): Promise<void> {
-    await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
+    await this.#settings.update(showcaseSetting, ({ collections, home }) => {
       const current = requireFound(collections.find((collection) => collection.handle === handle) ?? null)
       requireRevision(current, null, revision)
       return {
@@ -89,7 +89,7 @@ export class Collections {
 
   /** Replaces the home page. A null `revision` overwrites any. @throws `invalid-request`, `precondition-failed` */
   async putHome(next: HomePage, revision: number | null = null): Promise<HomePage> {
-    const saved = await this.#node.settings.update(showcaseSetting, ({ collections, home }) => {
+    const saved = await this.#settings.update(showcaseSetting, ({ collections, home }) => {
       const exists = (handle: string): boolean => collections.some((one) => one.handle === handle)
       requireValid(checkHandles('collections', next.collections, exists, 'collection'))
       requireRevision(home, next, revision)
@@ -111,8 +111,7 @@ export class Collections {
       throw invalidField('products', `a collection can have at most ${chosenProductsMax} chosen products`)
     // A deleted product keeps its place, so that it returns with the next import.
     const kept = new Set(current?.products)
-    const exists = (handle: string): boolean =>
-      kept.has(handle) || this.#node.catalog.hasProduct(handle as Handle)
+    const exists = (handle: string): boolean => kept.has(handle) || this.#catalog.hasProduct(handle as Handle)
     requireValid(checkHandles('products', products, exists, 'product'))
     return next
   }

@@ -1,6 +1,6 @@
 /** Schemas of content pages: merchant-written pages such as an imprint or a return policy. */
 
-import { z } from '@hono/zod-openapi'
+import { z } from 'zod'
 import { isCleanText } from '../../util/ids.ts'
 import type { Setting } from '../settings/setting.ts'
 
@@ -16,7 +16,7 @@ const contentPageSchema = z.strictObject({
     .string()
     // Not a pattern, because the regular expressions of many clients lack Unicode properties.
     .refine((name) => /^[\p{L}\p{N}][\p{L}\p{N}-]{0,99}$/u.test(name), 'expected letters, digits and hyphens')
-    .openapi({
+    .meta({
       description: 'The last segment of its URL: `/pages/imprint`. Up to 100 letters, digits and hyphens',
       example: 'imprint',
     }),

@@ -88,6 +88,8 @@ export class ProductColumns {
   readonly #products: ProductTable
   /** The database that the columns were loaded from. Installing a snapshot replaces it. */
   #database: Connection['database'] | null = null
+  /** The rows that were written since they were loaded. Null before the first load. */
+  #dirtyIds: Set<number> | null = null
   /** The remaining steps while all products are being loaded into memory. Otherwise null. */
   #fullLoad: Generator<void, void> | null = null
   /** The value of `ProductTable.generation` that the columns reflect. Row ids and codes may change when it does. */
@@ -126,6 +128,7 @@ export class ProductColumns {
   constructor(connection: Connection, products: ProductTable) {
     this.#connection = connection
     this.#products = products
+    products.written.on((id) => this.#dirtyIds?.add(id))
   }
 
   /** Creates an empty sorted index over the given key. */
@@ -177,7 +180,8 @@ export class ProductColumns {
     if (this.generation === this.#products.generation) return false
     const [dirtyIds, changed]: [number[], Row[]] = [[], []]
     const hasMore = readStep(() => {
-      const ids = [...this.#products.takeDirty(queryRows)]
+      const ids = this.#dirtyIds?.values().take(queryRows).toArray() ?? []
+      for (const id of ids) this.#dirtyIds?.delete(id)
       const rows = this.#connection.all<Row>(`${rowSql} WHERE ${idInList}`, JSON.stringify(ids))
       dirtyIds.push(...ids)
       changed.push(...rows)
@@ -217,7 +221,7 @@ export class ProductColumns {
   /** Clears the columns and starts a full load. Rows written during the load are reloaded afterwards. */
   #startFullLoad(): void {
     this.#database = this.#connection.database
-    this.#products.trackDirty()
+    this.#dirtyIds = new Set()
     this.#fullLoad = this.#loadAll()
     this.generation = -1
     this.end = 0

@@ -7,7 +7,7 @@ import type { TextIndex } from './index/text-index.ts'
 import { VariantMatcher } from './matched-variant.ts'
 import type { ProductPage, ProductQuery } from './product-query.ts'
 import type { Synonyms } from './synonyms.ts'
-import { Search, type Ranking } from './text-search.ts'
+import { TextSearch, type Ranking } from './text-search.ts'
 import { Thesaurus } from './thesaurus.ts'
 
 /** Maximum search results cached until the catalog changes. Each takes two bytes per product. */
@@ -96,7 +96,7 @@ export class ProductRanking {
       typed.toLowerCase(),
     )
     const sources = { columns: this.#columns, index: this.#index, thesaurus: this.#thesaurus, handleIds }
-    const search = new Search(sources, typed)
+    const search = new TextSearch(sources, typed)
     // A word that is not indexed yet must not be corrected.
     if (this.#index.isOverdue) return { ...search.rank(false), nearest: { q: typed, fits: 'partial' } }
     return search.rank(allowsNearMatches)

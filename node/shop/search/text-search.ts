@@ -57,7 +57,7 @@ function findCodeQueries({ text, tokens }: ParsedQuery): CodeQuery[] {
 }
 
 /** Tries a query as typed, then relaxed, and then its near matches, until an active product matches. */
-export class Search {
+export class TextSearch {
   readonly #sources: SearchSources
   readonly #scorer: Scorer
   readonly #query: ParsedQuery

@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { command } from '../../core/log/commands.ts'
 import { failed, formatInstant, succeeded } from '../../core/log/outcome.ts'
+import { dayMs, hourMs } from '../../util/durations.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { LogIndex, OrderId } from '../../util/ids.ts'
 import { setHold } from '../orders/apply-change.ts'
@@ -8,8 +9,6 @@ import { isPaidOrShipped } from '../orders/ledger.ts'
 import { statementSchema, withdrawalIdSchema, type Withdrawal } from './withdrawal.ts'
 import type { WithdrawalRow, WithdrawalRows } from './withdrawals-table.ts'
 
-const hourMs = 3_600_000
-const dayMs = 24 * hourMs
 /** The most receipts of each kind that one address gets in a day. */
 const dailyReceiptsMax = { full: 5, short: 2 } as const
 /** The most receipts in an hour to all addresses that belong to no paid or shipped order. */

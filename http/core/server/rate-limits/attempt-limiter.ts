@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { hourMs } from '../../../../node/util/durations.ts'
 import { normalizeEmail } from '../../../../node/util/email.ts'
 import { isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
 import {
@@ -9,8 +10,6 @@ import {
 } from '../../limits.ts'
 import type { IpLimits } from './ip-limits.ts'
 import { WindowCounter } from './window-counter.ts'
-
-const hourMs = 3_600_000
 
 /** Hashes the email, so that the counters hold no personal data. */
 function hashAccount(text: string): string {

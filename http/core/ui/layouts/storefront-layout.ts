@@ -1,5 +1,4 @@
 import { html } from 'hono/html'
-import { offersWithdrawal } from '../../../../node/shop/content/legal.ts'
 import { withdrawPath } from '../../../shop/content/legal.ts'
 import type { AppContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
@@ -34,8 +33,8 @@ function brand({ branding, assets }: AppContext): Html {
 }
 
 /** Renders the links to the collections, or nothing if none is in the menu. */
-function collectionMenu({ collections, i18n }: AppContext, current: string | undefined): Html | '' {
-  const listed = collections.published.filter(({ inMenu }) => inMenu)
+function collectionMenu({ node, i18n }: AppContext, current: string | undefined): Html | '' {
+  const listed = node.collections.published.filter(({ inMenu }) => inMenu)
   if (listed.length === 0) return ''
   const link = (href: string, text: string): Html =>
     html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${text}</a>`
@@ -95,7 +94,7 @@ function footer({ branding, i18n, node }: AppContext): Html {
               </ul>
             </nav>`
       }
-      ${offersWithdrawal(node) ? html`<div><a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a></div>` : ''}
+      ${node.content.offersWithdrawal() ? html`<div><a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a></div>` : ''}
     </div>
   </footer>`
 }

@@ -26,7 +26,12 @@ export class Branding {
   #i18n: I18n
   #english: I18n
 
-  constructor({ settings, catalog, quotes }: Pick<NodeApi, 'settings' | 'catalog' | 'quotes'>) {
+  constructor({
+    settings,
+    quotes,
+    catalog,
+    search,
+  }: Pick<NodeApi, 'settings' | 'quotes' | 'catalog' | 'search'>) {
     this.#shopCountry = () => quotes.settings().value.country ?? getLocaleCountry(this.#brand.locale)
     this.#currencyDigits = () => catalog.currency().digits
     this.#quotes = quotes
@@ -37,8 +42,8 @@ export class Branding {
     this.#i18n = this.getI18n({ ...this.#brand, timeZone })
     this.#english = this.getI18n({ locale: 'en', texts: {}, timeZone })
     settings.onChange(() => this.#refresh())
-    catalog.setLocale(this.#brand.locale)
-    this.changed.on(() => catalog.setLocale(this.#brand.locale))
+    search.setLocale(this.#brand.locale)
+    this.changed.on(() => search.setLocale(this.#brand.locale))
   }
 
   get brand(): ResolvedBrand {

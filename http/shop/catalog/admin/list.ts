@@ -57,12 +57,12 @@ function saveFilterLink({ q, category, tag, vendor, minPrice, maxPrice }: Filter
 }
 
 function productsView({ shop, context }: AdminVisit): View {
-  const { catalog } = shop.node
+  const { catalog, search } = shop.node
   const currency = catalog.currency()
   const given = { limit: String(pageLength), ...parseFilterParams(context.req.url, currency) }
   const query = checkQuery(given, adminProductsQuery)
   const wanted = toProductQuery(query, query.status)
-  const found = catalog.products(wanted)
+  const found = search.products(wanted)
   const filter = toFilter(query)
   const path = '/admin/products'
   const panel = { path, filter, currency, i18n: shop.branding.english, locale: shop.i18n.locale }
@@ -94,7 +94,7 @@ function productsView({ shop, context }: AdminVisit): View {
     </form>
     <details class="filter-panel">
       <summary>Filter</summary>
-      <div class="facets">${facetPanel(panel, catalog.facets(wanted))}</div>
+      <div class="facets">${facetPanel(panel, search.facets(wanted))}</div>
     </details>
     ${activeFilters(panel)} ${saveFilterLink(filter)}
     ${

@@ -3,7 +3,6 @@ import { administrator } from '../../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../../core/routes/input.ts'
 import { changeHeaders, dryRunQuery } from '../../../core/routes/request-schemas.ts'
 import { bulkResponse, bulkBody, applyBulkChange } from '../bulk.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** The endpoint for bulk product changes. */
 export const bulkRoutes = [

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
 import type { Staff } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -20,7 +21,6 @@ import {
   productPatchBody,
 } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
 
 type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 

@@ -9,7 +9,6 @@ import { activeProduct } from '../actions.ts'
 import { productResponse, facetSchema, productListResponse } from '../response-schemas.ts'
 import { productsQuery } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
-import type { ProductQuery } from '../../../../node/shop/search/product-query.ts'
 
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 
@@ -38,6 +37,6 @@ export const catalogRoutes = [
   anybody.get('/api/categories', {
     summary: 'List the categories of active products, with their counts',
     responses: { 200: categoriesResponse },
-    handler: ({ shop }) => new JsonResult({ items: shop.node.catalog.categories() }, revalidate),
+    handler: ({ shop }) => new JsonResult({ items: shop.node.search.categories() }, revalidate),
   }),
 ]

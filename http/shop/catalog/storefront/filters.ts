@@ -4,6 +4,7 @@ import type { z } from '@hono/zod-openapi'
 import { html, raw } from 'hono/html'
 import type { FacetCount, ProductFacets } from '../../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../../node/util/currencies.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
@@ -11,7 +12,6 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { formatPrice, getSeparators, parsePrice } from '../../../core/ui/i18n/price.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { productsQuery } from '../schemas.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
 
 /** The active filters, as URL query parameters. */
 export type Filter = { readonly [name: string]: string }

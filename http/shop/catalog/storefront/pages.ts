@@ -2,6 +2,13 @@
 
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
+import type { Collection } from '../../../../node/shop/collections/collection.ts'
+import type {
+  FacetCount,
+  ProductPage,
+  ProductQuery,
+  ProductSort,
+} from '../../../../node/shop/search/product-query.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
@@ -20,13 +27,6 @@ import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel
 import { listNotes, listShippingLink } from './price-notes.ts'
 import { cardPrice } from './price.ts'
 import { productPage } from './product-page.ts'
-import type { Collection } from '../../../../node/shop/collections/collection.ts'
-import type {
-  FacetCount,
-  ProductPage,
-  ProductQuery,
-  ProductSort,
-} from '../../../../node/shop/search/product-query.ts'
 
 const suggestedCategoriesMax = 12
 
@@ -124,9 +124,9 @@ export function categoryLinks(categories: readonly FacetCount[]): Html {
 
 /** Renders the empty state: a link to the search without filters, and suggested categories. */
 function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }: FacetPanel): Html {
-  const { catalog } = shop.node
+  const { search } = shop.node
   const { q, scope, sort, limit } = query
-  const { total } = catalog.products(
+  const { total } = search.products(
     omitUndefined({ q, scope, nearest: true, status: 'active', sort, limit } as const),
   )
   const isTooNarrow = total > 0 && Object.keys(filter).some((name) => name !== 'q' && name !== 'sort')
@@ -140,7 +140,7 @@ function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }
       >${i18n.t('catalog.everywhere', { count: total })}</a
     >
   </p>`
-  const categories = catalog.categories()
+  const categories = search.categories()
   return html`<div class="empty-state">
     <p>${message}</p>
     ${isTooNarrow ? clearFilters : ''}
@@ -156,14 +156,14 @@ function noResults(shop: AppContext, query: ProductQuery, { i18n, path, filter }
 /** Renders the parts of a product list with its filters: of the whole catalog, or of a collection. */
 export function productList({ shop, context }: Visit, collection: Collection | null) {
   const { i18n, node } = shop
-  const { catalog } = node
+  const { catalog, search } = node
   const currency = catalog.currency()
   const query = checkQuery(parseFilterParams(context.req.url, currency), productsQuery)
   const wanted = {
     ...(collection === null ? toProductQuery(query, 'active') : toScopedQuery(collection, query)),
     nearest: true,
   }
-  const found = catalog.products(wanted)
+  const found = search.products(wanted)
   const filter = toFilter(query)
   const path = collection === null ? '/products' : collectionPath(collection)
   const panel = { path, filter, currency, i18n }
@@ -179,7 +179,7 @@ export function productList({ shop, context }: Visit, collection: Collection | n
     </h1>
   </div>`
   const results = html`<section class="facets" aria-label="${i18n.t('catalog.filters')}">
-      ${facetPanel(panel, catalog.facets(wanted))}
+      ${facetPanel(panel, search.facets(wanted))}
       ${found.total === 0 ? '' : sortForm(panel, wanted.sort, collection?.sort === 'manual')}
     </section>
     ${activeFilters(panel)}

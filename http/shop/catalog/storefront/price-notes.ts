@@ -7,12 +7,11 @@ import type { Variant } from '../../../../node/shop/catalog/variant.ts'
 import { hasRates, type CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Money } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { contentPageHref } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { findCheapestVariant } from '../prices.ts'
 import { formatUnit } from '../unit-price.ts'
-import { findLegalPage, sellsInEea } from '../../../../node/shop/content/legal.ts'
-import { contentPageHref } from '../../../core/ui/format.ts'
 
 type Terms = {
   readonly tax: 'taxIncluded' | 'taxAdded' | 'noTax'
@@ -31,7 +30,7 @@ function getTerms({ node }: AppContext): Terms | null {
   return termsBySettings.getOrInsertComputed(settings, () => ({
     tax: taxRates.every(({ rate }) => rate === '0') ? 'noTax' : pricesIncludeTax ? 'taxIncluded' : 'taxAdded',
     shipping: shippingRates.some(({ price }) => price > 0) ? 'shippingAdded' : 'shippingFree',
-    isInLists: pricesIncludeTax || sellsInEea(node),
+    isInLists: pricesIncludeTax || node.content.sellsInEea(),
   }))
 }
 
@@ -60,7 +59,7 @@ export function unitPriceNote(i18n: I18n, price: Money, measurement: Measurement
 
 /** Links a text to the shipping policy. Returns null if the shop has none. */
 function linkShipping({ node }: AppContext, text: string): Html | null {
-  const page = findLegalPage(node, 'shipping')
+  const page = node.content.findLegalPage('shipping')
   return page === null ? null : html`<a href="${contentPageHref(page)}">${text}</a>`
 }
 

@@ -45,12 +45,12 @@ function renderSitemapXml(kind: 'urlset' | 'sitemapindex', urls: readonly string
 
 /** Renders one page of the sitemap's product URLs. Page 1 also lists the home page, collections, categories and content pages. */
 function sitemapPage(shop: AppContext, base: string, page: number): string {
-  const { catalog } = shop.node
+  const { search } = shop.node
   const first = (page - 1) * urlsPerPage
-  const products = catalog.activeHandles(first, urlsPerPage)
+  const products = search.activeHandles(first, urlsPerPage)
   if (products.length === 0 && page > 1) throw new SoukError('not-found', 'the sitemap has no such page')
-  const categories = catalog.categories().filter(({ name }) => name !== '')
-  const { published } = shop.collections
+  const categories = search.categories().filter(({ name }) => name !== '')
+  const { published } = shop.node.collections
   const others = [
     '/',
     '/products',
@@ -70,7 +70,7 @@ function sitemap(shop: AppContext, context: Context): string {
     if (!/^[1-9]\d{0,5}$/.test(page)) throw new SoukError('not-found', 'the sitemap has no such page')
     return sitemapPage(shop, base, Number(page))
   }
-  const { total } = shop.node.catalog.products({ status: 'active', sort: 'title', limit: 1 })
+  const { total } = shop.node.search.products({ status: 'active', sort: 'title', limit: 1 })
   const pages = Math.ceil(total / urlsPerPage)
   if (pages <= 1) return sitemapPage(shop, base, 1)
   const urls = Array.from({ length: pages }, (_, index) => `${base}/sitemap.xml?page=${index + 1}`)

@@ -1,10 +1,10 @@
 import { html } from 'hono/html'
 import type { Measure, Series, StatsSeries } from '../../../../node/shop/monitoring/stats.ts'
+import { minuteMs } from '../../../../node/util/durations.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 
 /** Each chart point shows the maximum of this many consecutive samples, so downsampling hides no peak. */
 const valuesPerPoint = 3
-const minuteMs = 60_000
 const height = 40
 
 type Line = { readonly node: string | null; readonly series: Series }

@@ -1,7 +1,9 @@
 /** Reads and renders a form with one image, which is uploaded when the form is submitted. */
 
 import { html } from 'hono/html'
+import { lengthsMax, type Cover } from '../../../../node/shop/collections/collection.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -13,8 +15,6 @@ import { FormReader, checkbox } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageFormSizeBytesMax, imageTypes } from '../../images/types.ts'
-import { lengthsMax, type Cover } from '../../../../node/shop/collections/collection.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** Reads the form. An attached image is stored at once and becomes `imageSrc`, so that it survives an error in the form. */
 export async function readCoverForm({ shop, context }: AdminVisit): Promise<FormReader> {

@@ -1,13 +1,25 @@
 /** The form of a collection: everything but its chosen products. */
 
 import { html } from 'hono/html'
+import {
+  collectionHandleSchema,
+  collectionSchema,
+  filterValuesMax,
+  lengthsMax,
+  type Collection,
+  getRevision,
+  requireRevision,
+} from '../../../../node/shop/collections/collection.ts'
+import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 import { isSoukError } from '../../../../node/util/errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
+import { slugify } from '../../../core/ui/format.ts'
 import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
 import {
   checkbox,
@@ -37,18 +49,6 @@ import {
   toView,
 } from './components.ts'
 import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
-import {
-  collectionHandleSchema,
-  collectionSchema,
-  filterValuesMax,
-  lengthsMax,
-  type Collection,
-  getRevision,
-  requireRevision,
-} from '../../../../node/shop/collections/collection.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { slugify } from '../../../core/ui/format.ts'
-import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 
 type Filter = NonNullable<Collection['filter']>
 const conditions = { categories: 'Category', tags: 'Tag', vendors: 'Vendor' } as const
@@ -118,8 +118,8 @@ function conditionFields(form: SettingsForm, name: Condition, known: readonly Fa
   return fieldGroup(form, name, conditions[name], inputs)
 }
 
-function filterFields({ node: { catalog } }: AppContext, form: SettingsForm): Html {
-  const { category, tag, vendor } = catalog.facets({ sort: 'title', limit: 1 })
+function filterFields({ node: { catalog, search } }: AppContext, form: SettingsForm): Html {
+  const { category, tag, vendor } = search.facets({ sort: 'title', limit: 1 })
   const price = (name: string, label: string): Html =>
     numberField(form, { name, label: `${label} (${catalog.currency().code})`, isOptional: true })
   return html`<div class="rules">
@@ -221,7 +221,7 @@ async function create(visit: AdminVisit): Promise<View | Response> {
   return await submit(reader, {
     save: async () => {
       const next = check(collectionSchema, fields, 'form')
-      await shop.collections.put(handle, (current) => {
+      await shop.node.collections.put(handle, (current) => {
         // An identical collection is that of an earlier submission, whose response was lost.
         if (current === null || getRevision(toDetails(current)) === getRevision(next)) return current ?? next
         throw invalidField('handle', `another collection has the handle “${handle}”`)
@@ -238,7 +238,7 @@ async function edit(visit: AdminVisit): Promise<View | Response> {
   const reader = await readCoverForm(visit)
   const handle = context.req.param('handle') ?? ''
   const show = (form: SettingsForm): View => {
-    const current = shop.collections.find(handle)
+    const current = shop.node.collections.find(handle)
     if (current !== null) return formView(shop, current, form)
     const message = alert('Not saved. Someone else deleted this collection. Save again to create it anew.')
     return formView(shop, null, createForm({ ...form.typed, handle }, message))
@@ -247,7 +247,7 @@ async function edit(visit: AdminVisit): Promise<View | Response> {
   return await submit(reader, {
     save: async () => {
       const next = check(collectionSchema, fields, 'form')
-      await shop.collections.put(handle, (current) => {
+      await shop.node.collections.put(handle, (current) => {
         requireRevision(current && toDetails(current), next, Number(reader.typed['revision']))
         return { ...next, products: next.filter === null ? (current?.products ?? []) : [] }
       })
@@ -256,7 +256,7 @@ async function edit(visit: AdminVisit): Promise<View | Response> {
     toInput,
     view: show,
     staleView: ({ typed }) => {
-      const current = shop.collections.find(handle)
+      const current = shop.node.collections.find(handle)
       const revision = current === null ? '' : String(getRevision(toDetails(current)))
       return show(createForm({ ...typed, revision }, staleAlert('this collection', editHref({ handle }))))
     },
@@ -266,10 +266,10 @@ async function edit(visit: AdminVisit): Promise<View | Response> {
 async function remove({ shop, context }: AdminVisit): Promise<View | Response> {
   const handle = context.req.param('handle') ?? ''
   try {
-    await shop.collections.delete(handle)
+    await shop.node.collections.delete(handle)
   } catch (error) {
     if (!isSoukError(error) || error.code !== 'not-found') {
-      const collection = shop.collections.require(handle)
+      const collection = shop.node.collections.require(handle)
       return renderWithError(error, (reason) =>
         formView(shop, collection, createForm(toFormValues(shop, collection), alert(reason))),
       )
@@ -300,7 +300,7 @@ export const collectionFormPages = [
   adminPage('catalog:write').post(addPath, create),
   adminPage('catalog:read').get(`${listPath}/:handle`, (visit) => {
     const { shop, context } = visit
-    const collection = shop.collections.require(context.req.param('handle'))
+    const collection = shop.node.collections.require(context.req.param('handle'))
     return formView(
       shop,
       collection,

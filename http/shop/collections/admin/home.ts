@@ -54,9 +54,9 @@ function toFormValues(home: HomePage): FormValues {
   }
 }
 
-function welcomeFields({ collections, branding }: AppContext, form: SettingsForm): Html {
+function welcomeFields({ node, branding }: AppContext, form: SettingsForm): Html {
   const isOptional = true
-  const links = ['/products', ...collections.published.map(collectionPath)]
+  const links = ['/products', ...node.collections.published.map(collectionPath)]
   return html`${field(form, { name: 'heading', label: 'Heading', lengthMax: lengthsMax.title, isOptional, hint: `By default: ${branding.brand.name}` })}
     ${richTextField(form, 'text', 'Text')}
     <div class="pair">
@@ -67,7 +67,8 @@ function welcomeFields({ collections, branding }: AppContext, form: SettingsForm
     ${coverFields(form)}`
 }
 
-function collectionFields({ collections: { all } }: AppContext, form: SettingsForm): Html {
+function collectionFields({ node }: AppContext, form: SettingsForm): Html {
+  const { all } = node.collections
   if (all.length === 0) return html`<p>No collections yet. <a href="${addPath}">Add a collection</a>.</p>`
   const choices = all.map(({ handle, title, published }): Choice => [
     handle,
@@ -109,7 +110,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   }
   return await submit(reader, {
     save: async () => {
-      await shop.collections.putHome(
+      await shop.node.collections.putHome(
         check(bodySchemas.home, fields, 'form'),
         Number(reader.typed['revision']),
       )
@@ -118,7 +119,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
     toInput: (at) => (at.startsWith('collections.') ? filled[Number(at.split('.')[1])] : inputs[at]),
     view: (form) => formView(shop, form),
     staleView: ({ typed }) => {
-      const revision = String(getRevision(shop.collections.home))
+      const revision = String(getRevision(shop.node.collections.home))
       return formView(shop, createForm({ ...typed, revision }, staleAlert('the home page', path)))
     },
   })
@@ -129,7 +130,7 @@ export const homePagePages = [
   adminPage('catalog:read').get(path, (visit) =>
     formView(
       visit.shop,
-      createForm(toFormValues(visit.shop.collections.home), doneNotice(visit, 'Home page')),
+      createForm(toFormValues(visit.shop.node.collections.home), doneNotice(visit, 'Home page')),
     ),
   ),
   adminPage('catalog:write').post(path, save),

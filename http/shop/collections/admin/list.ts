@@ -33,7 +33,7 @@ export function describeMembers(shop: AppContext, { filter, products }: Collecti
 
 function row(shop: AppContext, collection: Collection, index: number): (Html | string)[] {
   const { handle, title, image, published, inMenu } = collection
-  const { all, home } = shop.collections
+  const { all, home } = shop.node.collections
   const places = [inMenu ? 'Menu' : [], home.collections.includes(handle) ? 'Home page' : []].flat()
   // A button names the new position, not a step, so that a resubmission changes nothing.
   const move = (position: number, arrow: string, direction: string): Html =>
@@ -58,7 +58,7 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
 }
 
 function listView(shop: AppContext, message: Html | ''): View {
-  const rows = shop.collections.all.map((collection, index) => row(shop, collection, index))
+  const rows = shop.node.collections.all.map((collection, index) => row(shop, collection, index))
   const body = html`<header class="page-head">
       <h1>Collections</h1>
       <div class="toolbar needs-write"><a role="button" href="${addPath}">Add collection</a></div>
@@ -77,7 +77,7 @@ async function moveCollection({ shop, context }: AdminVisit): Promise<View | Res
   try {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', 'not a position in the list')
-    await shop.collections.put(context.req.param('handle') ?? '', requireFound, position)
+    await shop.node.collections.put(context.req.param('handle') ?? '', requireFound, position)
     return seeOther(shop, `${listPath}#collection-${position}`)
   } catch (error) {
     return renderWithError(error, (reason) => listView(shop, alert(reason)))

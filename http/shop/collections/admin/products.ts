@@ -63,7 +63,7 @@ function productCells(product: Product | null, handle: string): Html[] {
 
 function matchingProducts(shop: AppContext, collection: Collection, { cursor }: Place): Html {
   const query = toCollectionQuery(collection, pageLength)
-  const { items, total, next } = shop.node.catalog.products(
+  const { items, total, next } = shop.node.search.products(
     cursor === undefined ? query : { ...query, cursor },
   )
   const rows = items.map((text) => JSON.parse(text) as Product).map((one) => productCells(one, one.handle))
@@ -119,7 +119,7 @@ function chosenProducts(shop: AppContext, collection: Collection, place: Place, 
 
 function productPicker(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
   const { q, cursor, page } = place
-  const found = shop.node.catalog.products(toProductQuery({ q, cursor, limit: foundPageLength }, undefined))
+  const found = shop.node.search.products(toProductQuery({ q, cursor, limit: foundPageLength }, undefined))
   const chosen = new Set(collection.products)
   const rows = found.items.map((text) => {
     const product = JSON.parse(text) as Product
@@ -148,7 +148,7 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
 
 function productsView(visit: AdminVisit, message: Html | '', typed: FormValues = {}): View {
   const { shop, context } = visit
-  const collection = shop.collections.require(context.req.param('handle'))
+  const collection = shop.node.collections.require(context.req.param('handle'))
   const place = readPlace(visit)
   const products =
     collection.filter === null
@@ -181,7 +181,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
   const [typed, place] = [await readForm(context, productFormSizeBytesMax), readPlace(visit)]
   try {
-    const saved = await shop.collections.put(context.req.param('handle') ?? '', (current) => {
+    const saved = await shop.node.collections.put(context.req.param('handle') ?? '', (current) => {
       const collection = requireFound(current)
       return { ...collection, products: applyForm(collection.products, typed) }
     })

@@ -21,8 +21,8 @@ const [rowLength, singleRowLength] = [4, 12]
 /** The query parameters that make `/` the product list. */
 const listParameters = [...Object.keys(productsQuery.shape), 'from', 'to']
 
-function welcome({ collections, branding, i18n }: AppContext): Html {
-  const { heading, text, image, button } = collections.home
+function welcome({ node, branding, i18n }: AppContext): Html {
+  const { heading, text, image, button } = node.collections.home
   const { name, description = '' } = branding.brand
   const { label, href } = button ?? { label: i18n.t('catalog.shopAll'), href: '/products' }
   return html`<section class="welcome">
@@ -49,13 +49,13 @@ function productRow(shop: AppContext, title: string, href: string, found: Produc
 
 /** Renders the chosen collections that have products. Returns null if there are none. */
 function featuredCollections(shop: AppContext): Html | null {
-  const { collections, node } = shop
-  const chosen = collections.home.collections
-    .flatMap((handle) => collections.find(handle) ?? [])
+  const { node } = shop
+  const chosen = node.collections.home.collections
+    .flatMap((handle) => node.collections.find(handle) ?? [])
     .filter(({ published }) => published)
   const limit = chosen.length === 1 ? singleRowLength : rowLength
   const rows = chosen
-    .map((collection) => ({ collection, found: node.catalog.products(toCollectionQuery(collection, limit)) }))
+    .map((collection) => ({ collection, found: node.search.products(toCollectionQuery(collection, limit)) }))
     .filter(({ found }) => found.total > 0)
   if (rows.length === 0) return null
   const tiles = html`<section class="featured">
@@ -68,9 +68,9 @@ function featuredCollections(shop: AppContext): Html | null {
 
 function newestProducts(shop: AppContext): Html {
   const { i18n, node } = shop
-  const found = node.catalog.products({ status: 'active', sort: 'newest', limit: singleRowLength })
+  const found = node.search.products({ status: 'active', sort: 'newest', limit: singleRowLength })
   if (found.total === 0) return html`<p class="empty-state">${i18n.t('catalog.empty')}</p>`
-  const categories = node.catalog.categories()
+  const categories = node.search.categories()
   const byCategory = html`<section class="featured">
     <header><h2>${i18n.t('catalog.byCategory')}</h2></header>
     ${categoryLinks(categories)}
@@ -81,10 +81,10 @@ function newestProducts(shop: AppContext): Html {
 
 function homePage(visit: Visit): View {
   const { shop, context } = visit
-  const { collections, branding } = shop
+  const { node, branding } = shop
   const { searchParams } = new URL(context.req.url)
   if (listParameters.some((name) => searchParams.has(name))) return browse(visit)
-  const { text, image } = collections.home
+  const { text, image } = node.collections.home
   return {
     title: branding.brand.name,
     body: html`${welcome(shop)} ${featuredCollections(shop) ?? newestProducts(shop)}`,

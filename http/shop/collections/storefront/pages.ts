@@ -31,7 +31,7 @@ const knownTiles = new WeakMap<Collection, Tile & { readonly generation: number 
 
 /** Returns the tiles of collections. Finding a first product scans the catalog, so each scan has its own turn. */
 async function loadTiles(
-  { node: { catalog } }: AppContext,
+  { node: { catalog, search } }: AppContext,
   collections: readonly Collection[],
 ): Promise<Tile[]> {
   const tiles: Tile[] = []
@@ -43,10 +43,10 @@ async function loadTiles(
   for (const collection of collections) {
     if (findKnown(collection) === undefined) {
       await setImmediate()
-      await catalog.preparingLists('')
+      await search.preparingLists('')
     }
     const tile =
-      findKnown(collection) ?? toTile(collection, catalog.products(toCollectionQuery(collection, 1)))
+      findKnown(collection) ?? toTile(collection, search.products(toCollectionQuery(collection, 1)))
     knownTiles.set(collection, { ...tile, generation: catalog.generation() })
     tiles.push(tile)
   }
@@ -66,12 +66,12 @@ export function collectionTiles(tiles: readonly Tile[]): Html {
 
 function collectionPage(visit: Visit): View | Response {
   const { shop, context } = visit
-  const { collections } = shop
+  const { node } = shop
   const handle = context.req.param('handle')
   // Shopify has all products at this path, so a shop that has moved gets links to it.
-  if (handle === 'all' && collections.find(handle)?.published !== true)
+  if (handle === 'all' && node.collections.find(handle)?.published !== true)
     return seeOther(shop, `/products${new URL(context.req.url).search}`)
-  const collection = collections.requirePublished(handle)
+  const collection = node.collections.requirePublished(handle)
   const { description, image } = collection
   const { view, heading, results, products } = productList(visit, collection)
   const body = html`<section id="results">
@@ -95,8 +95,8 @@ function collectionPage(visit: Visit): View | Response {
 }
 
 async function collectionsPage({ shop, context }: Visit): Promise<View> {
-  const { i18n, collections } = shop
-  const { published } = collections
+  const { node, i18n } = shop
+  const { published } = node.collections
   const page = Number(context.req.query('page') ?? 1)
   const shown = published.slice((page - 1) * listLimitDefault, page * listLimitDefault)
   if (!Number.isInteger(page) || page < 1 || (page > 1 && shown.length === 0))

@@ -1,6 +1,12 @@
 /** The admin page of the legal settings. */
 
 import { html } from 'hono/html'
+import {
+  legalPageKinds,
+  legalSchema,
+  legalSetting,
+  type LegalPageKind,
+} from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
@@ -19,17 +25,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { doneNotice, settingsView } from '../../quotes/admin/editing.ts'
-import { saveLegal } from '../actions.ts'
 import { legalPageLabels } from '../legal.ts'
-import {
-  findLegalPage,
-  legalPageKinds,
-  legalSchema,
-  legalSetting,
-  listMissingLegalPages,
-  sellsInEea,
-  type LegalPageKind,
-} from '../../../../node/shop/content/legal.ts'
 
 const path = '/admin/legal'
 
@@ -46,7 +42,7 @@ const hints: Readonly<Record<LegalPageKind, string>> = {
 function toFormValues({ node }: AppContext): FormValues {
   const { value, revision } = node.settings.read(legalSetting)
   return {
-    ...Object.fromEntries(legalPageKinds.map((kind) => [kind, findLegalPage(node, kind)?.name ?? ''])),
+    ...Object.fromEntries(legalPageKinds.map((kind) => [kind, node.content.findLegalPage(kind)?.name ?? ''])),
     withdrawalFunction: value.withdrawalFunction,
     withdrawalDays: String(value.withdrawalDays),
     revision: String(revision),
@@ -58,9 +54,9 @@ function pageFields({ node, branding }: AppContext, form: SettingsForm): Html {
     ['', 'No page'] as const,
     ...branding.pages.map(({ name, title }) => [name, title] as const),
   ]
-  const missing = listMissingLegalPages(node)
+  const missing = node.content.listMissingLegalPages()
   const rows = legalPageKinds.map((kind) => {
-    const page = findLegalPage(node, kind)
+    const page = node.content.findLegalPage(kind)
     const label = legalPageLabels[kind]
     const href =
       page === null ? `/admin/pages?legal=${kind}#title` : `/admin/pages/${encodeURIComponent(page.name)}`
@@ -74,7 +70,7 @@ function pageFields({ node, branding }: AppContext, form: SettingsForm): Html {
 }
 
 function withdrawalFields({ node }: AppContext, form: SettingsForm): Html {
-  const now = sellsInEea(node)
+  const now = node.content.sellsInEea()
     ? 'Shown now, because your shop is in or ships to the EU or EEA.'
     : 'Hidden now, because your shop is not in the EU or EEA and does not ship there.'
   return html`${radios(form, 'withdrawalFunction', 'Link on every page', [
@@ -117,8 +113,7 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
   const revision = Number(/^\d{1,15}$/.exec(reader.text('revision') ?? '')?.[0] ?? 0)
   return await submit(reader, {
     save: async () => {
-      await saveLegal(
-        shop,
+      await shop.node.content.saveLegal(
         { pages, withdrawalFunction: withdrawalFunction!, withdrawalDays: withdrawalDays! },
         revision,
       )

@@ -1,8 +1,8 @@
+import { contentPagesSetting, contentPagesSchema } from '../../../../node/shop/content/content-page.ts'
 import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { replaceSetting, replaceSpec, revisionField, toEtagHeader } from '../../../core/routes/versions.ts'
 import { brandSizeBytesMax } from '../../../core/ui/theme/brand.ts'
-import { contentPagesSetting, contentPagesSchema } from '../../../../node/shop/content/content-page.ts'
 
 const pagesBodySchema = requestObject('OwnPages', {
   pages: contentPagesSchema,

@@ -9,6 +9,7 @@ import {
   type OrderStep,
 } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -37,7 +38,6 @@ import {
   toOrderPageResponse,
   parseRevision,
 } from '../serializers.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** What the endpoints that change an order have in common. */
 export const orderChangeSpec = {

@@ -8,6 +8,7 @@ import { transitionBody, type OrderChange } from '../../../../node/shop/orders/o
 import { referenceLengthMax } from '../../../../node/shop/orders/order.ts'
 import { planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
@@ -19,7 +20,6 @@ import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
 import { pathOrder, orderBody, creditResponse, orderResponse } from '../schemas.ts'
 import { orderHeaders, serializeCredit, parseRevision } from '../serializers.ts'
 import { orderChangeSpec, respondWithOrder } from './admin.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
 
 // An order may cost more than the highest price.
 const amountField = priceBody.extend({ amount: z.int().min(1) })

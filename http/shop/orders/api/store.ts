@@ -1,3 +1,4 @@
+import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../../core/routes/input.ts'
@@ -20,7 +21,6 @@ import {
   toOrderPageResponse,
   withHowToPay,
 } from '../serializers.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 /** The endpoints with which a shopper places, reads and cancels orders. */
 export const orderRoutes = [

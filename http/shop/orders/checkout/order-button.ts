@@ -1,7 +1,7 @@
 /** The order button, and the legal texts above it. */
 
 import { html } from 'hono/html'
-import { findLegalPage, legalPageKinds, sellsInEea } from '../../../../node/shop/content/legal.ts'
+import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { contentPageHref } from '../../../core/ui/format.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -13,12 +13,12 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 export function orderButtonLabel({ i18n, node, branding }: AppContext): string {
   const { texts } = branding.brand
   const hasOnlyOwnLabel = 'checkout.order' in texts && !('checkout.orderEea' in texts)
-  return i18n.t(sellsInEea(node) && !hasOnlyOwnLabel ? 'checkout.orderEea' : 'checkout.order')
+  return i18n.t(node.content.sellsInEea() && !hasOnlyOwnLabel ? 'checkout.orderEea' : 'checkout.order')
 }
 
 /** Renders the links to the legal texts. They open in a new tab, so that the form keeps its input. */
 export function legalLinks({ i18n, node }: AppContext): Html | '' {
-  const pages = new Set(legalPageKinds.flatMap((kind) => findLegalPage(node, kind) ?? []))
+  const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
   if (pages.size === 0) return ''
   const links = [...pages].map(
     (page, index) =>

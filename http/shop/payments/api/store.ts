@@ -7,7 +7,6 @@ import { isCurrentLink } from '../../orders/order-links.ts'
 import { orderResponse } from '../../orders/schemas.ts'
 import { serializeOrder } from '../../orders/serializers.ts'
 import { methodResponse, describeMethod } from '../actions.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
 
 const visibleOrderSchema = orderResponse.pick({
   number: true,

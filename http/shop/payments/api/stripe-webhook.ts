@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { anybody, writeProblems } from '../../../core/routes/endpoint.ts'
 import { readBytes } from '../../../core/routes/input.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
 
 /** An event embeds its object, which can be larger than other JSON bodies. */
 const eventSizeBytesMax = 512 * 1024

@@ -130,10 +130,10 @@ describe('routes', () => {
 describe('a flood of searches', () => {
   test('from many IP addresses yields to the event loop after each slow search', async () => {
     const { app } = await stockedShop()
-    const { catalog } = app.node
-    const products = catalog.products.bind(catalog)
+    const { search } = app.node
+    const products = search.products.bind(search)
     const steps: string[] = []
-    vi.spyOn(catalog, 'products').mockImplementation((query) => {
+    vi.spyOn(search, 'products').mockImplementation((query) => {
       steps.push('search')
       setImmediate(() => steps.push('turn'))
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 55)

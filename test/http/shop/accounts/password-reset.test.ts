@@ -1,6 +1,7 @@
 /** Password reset: the emailed link is single-use and valid for one hour. */
 
 import { describe, expect, test } from 'vitest'
+import { hourMs } from '../../../../node/util/durations.ts'
 import {
   asAdmin,
   fetchFrom,
@@ -16,7 +17,6 @@ import { Shopper } from '../../../fixtures/shopper.ts'
 
 const account = { email: 'ada@example.org', password: 'correct horse' }
 const requestsPerHour = 3
-const hourMs = 3_600_000
 const eventsPath = '/api/admin/events?types=account.password-forgotten'
 
 async function begin(options?: ShopOptions): Promise<TestShop> {

@@ -105,7 +105,7 @@ test('the list of collections shows first products’ images, and looks for them
   const { app } = await stockedShop()
   for (const handle of ['a', 'b'])
     await put(app, `collections/${handle}`, { title: handle, products: ['shirt'] })
-  const scans = vi.spyOn(app.node.catalog, 'products')
+  const scans = vi.spyOn(app.node.search, 'products')
   await Promise.all([page(app, '/collections'), page(app, '/collections')])
   expect(await page(app, '/collections')).toContain('shirt.jpg')
   expect(scans).toHaveBeenCalledTimes(2)

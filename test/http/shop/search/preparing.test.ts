@@ -21,13 +21,13 @@ test('a list request during indexing waits instead of indexing the rest synchron
     if (hasMore) vi.spyOn(clock, 'defer').mockImplementationOnce((step) => held.resolve(step))
     return hasMore
   }
-  await app.node.catalog.preparingLists()
+  await app.node.search.preparingLists()
   shop.transaction(({ products }) => {
     for (let number = 0; number < count; number += 1)
       products.put(product(`p${number}`, 1, { variants: [variant(`s${number}`, 1)] }))
   })
   const step = await held.promise
-  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
+  const spy = vi.spyOn(app.node.search, 'preparingLists')
   const listed = vi.spyOn(shop.lists, 'page')
   const responses = Promise.all([
     fetch(`http://127.0.0.1:${server.port}/api/products`).then((response) => response.json()),
@@ -49,7 +49,7 @@ test('a search waits for the text index, and a plain list does not', async () =>
   const indexing = vi.spyOn(shop.textIndex, 'prepare').mockReturnValue(true)
   const refresh = vi.spyOn(shop.textIndex, 'refresh').mockImplementation(() => undefined)
   put(shop, product('lamp', 1))
-  const spy = vi.spyOn(app.node.catalog, 'preparingLists')
+  const spy = vi.spyOn(app.node.search, 'preparingLists')
   const searches = Promise.all([get('/api/products?q=lamp'), get('/api/products?q=lamps')])
   await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(4)
   expect(await get('/api/products')).toMatchObject({ total: 1 })
@@ -62,7 +62,7 @@ test('requests that have waited for the lists resume one per event loop tick', a
   const { app } = await startShop()
   const { lists } = app.host.parts.shop
   const loaded = Promise.withResolvers<void>()
-  const spy = vi.spyOn(app.node.catalog, 'preparingLists').mockReturnValue(loaded.promise)
+  const spy = vi.spyOn(app.node.search, 'preparingLists').mockReturnValue(loaded.promise)
   const limits = [1, 2, 3, 4, 5]
   const responses = Promise.all(limits.map((limit) => fetchFrom(app, `/api/products?limit=${limit}`)))
   await expect.poll(() => spy.mock.calls.length, { timeout: 10_000 }).toBe(limits.length)
@@ -87,7 +87,7 @@ test('requests that have waited for the lists resume one per event loop tick', a
 
 test('a search that has waited 20 seconds for the text index gets 503', async () => {
   const { app } = await startShop()
-  const spy = vi.spyOn(app.node.catalog, 'preparingLists').mockReturnValue(new Promise(() => undefined))
+  const spy = vi.spyOn(app.node.search, 'preparingLists').mockReturnValue(new Promise(() => undefined))
   const timers = vi.spyOn(globalThis, 'setTimeout')
   const search = fetchFrom(app, '/api/products?q=lamp')
   const findTimer = () => timers.mock.calls.find(([, delayMs]) => delayMs === 20_000)

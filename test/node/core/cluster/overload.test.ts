@@ -7,12 +7,12 @@ import {
   type WeightChange,
 } from '../../../../node/core/cluster/capacity/overload.ts'
 import { serverSet } from '../../../../node/core/homes/placement.ts'
+import { minuteMs } from '../../../../node/util/durations.ts'
 import type { MemberId, UserId } from '../../../../node/util/ids.ts'
 import { changeCatalog, startCluster } from '../../../fixtures/simulated-cluster.ts'
 
 const id = (text: string): MemberId => text as MemberId
 const secondMs = 1_000
-const minuteMs = 60_000
 
 /** Samples members once a second, with loads given as functions of time, and applies the weight changes. */
 class LoadSimulation {

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
 import { initialCalendar } from '../../../../node/core/log/calendar.ts'
 import { ClusterClock } from '../../../../node/core/log/cluster-clock.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { memoryStores, type ShopDatabase } from '../../../fixtures/stores.ts'
 import { Scheduler, SimClock } from '../../../sim/machines/scheduler.ts'
 
-const dayMs = 86_400_000
 const silent = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 
 function node(feed: 'log' | 'broadcast', rowMs: number | null): { start: () => ClusterClock } & Simulated {

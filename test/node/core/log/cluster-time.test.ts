@@ -7,8 +7,8 @@ import {
   followClusterTimeMs,
   nextTimestampMs,
 } from '../../../../node/core/log/cluster-time.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 
-const dayMs = 86_400_000
 const startMs = Date.UTC(2026, 0, 1)
 /** Steps of a few seconds, each with an arbitrary wall clock reading. */
 const steps = fc.array(

@@ -8,6 +8,7 @@ import { openFile } from '../../../../node/core/sqlite/open.ts'
 import { applyEntry } from '../../../../node/core/state/apply.ts'
 import type { AccountRecord } from '../../../../node/shop/accounts/account.ts'
 import { application } from '../../../../node/shop/modules.ts'
+import { hourMs } from '../../../../node/util/durations.ts'
 import type { CommandId } from '../../../../node/util/ids.ts'
 import {
   createStateMachine,
@@ -26,7 +27,6 @@ import {
   variantId,
 } from '../../../fixtures/stores.ts'
 
-const hourMs = 3_600_000
 /** More entries than a result without an idempotency key is retained for. */
 const manyEntries = 210_000
 

@@ -58,7 +58,7 @@ describe('a corrupt catalog', () => {
     await restart(cluster, victim, () => corruptRow(victim))
     await cluster.waitFor('it says so', () => problem(victim)?.includes('do not match its digest') === true)
     expect(victim.api.cluster.ready().ready).toBe(false)
-    expect(victim.api.catalog.products({ sort: 'title', limit: 1 }).total).toBeGreaterThan(0)
+    expect(victim.api.search.products({ sort: 'title', limit: 1 }).total).toBeGreaterThan(0)
     await cluster.waitFor('it is well', () => problem(victim) === null)
     expect([rowsMatchDigest(victim), count(victim, 'catalog_repairs_total')]).toEqual([true, 1])
     const repairs = cluster.hosts.map((host) => count(host, 'catalog_repairs_total'))

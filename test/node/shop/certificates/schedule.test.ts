@@ -2,9 +2,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { getRenewalMs, getRetryDelayMs } from '../../../../node/shop/certificates/schedule.ts'
 import type { Attempt } from '../../../../node/shop/certificates/state.ts'
-import { dayMs } from '../../../../node/util/durations.ts'
+import { dayMs, hourMs } from '../../../../node/util/durations.ts'
 
-const hourMs = 3_600_000
 const nowMs = 1_000 * dayMs
 const reach = { count: 1, isComplete: false }
 const failed: Attempt = {

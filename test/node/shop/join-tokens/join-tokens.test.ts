@@ -1,10 +1,10 @@
 /** When a join token stops being valid. */
 
 import { expect, test } from 'vitest'
+import { dayMs } from '../../../../node/util/durations.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 
-const dayMs = 86_400_000
 const forbidden = { code: 'forbidden' }
 
 test('every node accepts a token and records its uses, until it expires', async () => {

@@ -1,10 +1,9 @@
 /** Every node keeps the last hour of all members' stats. */
 
 import { expect, test } from 'vitest'
+import { minuteMs } from '../../../../node/util/durations.ts'
 import { startCluster } from '../../../fixtures/simulated-cluster.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-
-const minuteMs = 60_000
 
 function getHistory({ api }: Host, node: string) {
   const member = api.statsHistory.read().members.find((one) => one.node === node)

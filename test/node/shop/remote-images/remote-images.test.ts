@@ -82,7 +82,7 @@ test('all images are copied once, and importing the file again changes nothing, 
     const product = api.catalog.product(handle('hat'))
     expect(JSON.stringify(product)).not.toMatch(/old\.example|imageCopies/)
     expect(JSON.stringify(product).match(/\/pictures\//g)).toHaveLength(4)
-    expect(api.catalog.products({ sort: 'title', limit: 10 }).items.join()).not.toContain('imageCopies')
+    expect(api.search.products({ sort: 'title', limit: 10 }).items.join()).not.toContain('imageCopies')
     expect(api.catalog.preview(file).outcomes).toMatchObject([
       { outcome: 'unchanged' },
       { outcome: 'unchanged' },

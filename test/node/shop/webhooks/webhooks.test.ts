@@ -3,12 +3,11 @@
 import { Webhook } from 'standardwebhooks'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { webhookSetting } from '../../../../node/shop/webhooks/webhook.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId, UserId } from '../../../../node/util/ids.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { WebhookReceiver } from '../../../sim/clients/webhook-receiver.ts'
 import type { Host } from '../../../sim/machines/host.ts'
-
-const dayMs = 86_400_000
 
 type Shop = { cluster: SimulatedCluster; receiver: WebhookReceiver; secret: string; user: UserId }
 

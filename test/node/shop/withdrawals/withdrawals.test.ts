@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { receiveWithdrawal } from '../../../../node/shop/withdrawals/commands.ts'
 import type { Withdrawal } from '../../../../node/shop/withdrawals/withdrawal.ts'
+import { dayMs } from '../../../../node/util/durations.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
 import { restoredCluster, takeBackup } from '../../../fixtures/backups.ts'
 import { buyerContact, invoicingSettings } from '../../../fixtures/invoices.ts'
 import { stockedCluster, type SimulatedCluster } from '../../../fixtures/simulated-cluster.ts'
 import { place, sell, setInvoicing } from '../invoices/sales.ts'
 
-const dayMs = 86_400_000
 const toId = (count: number) => `o${String(count).padStart(32, '0')}` as OrderId
 const toStatement = (email: string) => ({ name: 'Walter Widerruf', email, order: 'S-000001' })
 

@@ -66,7 +66,7 @@ function seoSection(shop: AppContext, handle: Handle | null, fields: Texts): Htm
 
 function organizationSection(shop: AppContext, fields: Texts): Html {
   const statuses = productStatusSchema.options.map((name) => [name, capitalize(name)] as const)
-  const categories = shop.node.catalog.categories().map(({ name }) => html`<option value="${name}"></option>`)
+  const categories = shop.node.search.categories().map(({ name }) => html`<option value="${name}"></option>`)
   return html`<section class="box">
     ${selectField(fields.errors, { name: 'status', label: 'Status', value: fields.texts.status }, statuses)}
     ${text(fields, 'category', 'Category', 'maxlength="255" list="categories" autocomplete="off"')}

@@ -10,6 +10,7 @@ import {
   variantsMax,
   type VariantPatch,
 } from '../../../../../node/shop/catalog/variant.ts'
+import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import type { Handle, VariantId } from '../../../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import type { Errors } from '../../../../core/ui/forms/fields.ts'
@@ -24,7 +25,6 @@ import { productPatchBody } from '../../schemas.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
 import { optionLengthMax, tooManyVariants } from './option-edits.ts'
-import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 
 /** What a conversion reads, and the errors that it collects by input name. */
 type Conversion = {

@@ -24,9 +24,9 @@ test('the sitemap lists every active product and category under the public URL',
 
 test('a large catalog gets one sitemap page per 10,000 products', async () => {
   const { app } = await stockedShop()
-  const { catalog } = app.node
-  catalog.products = () => ({ items: [], next: null, nearest: null, matchedVariants: {}, total: 25_000 })
-  catalog.activeHandles = (first, count) => Array.from({ length: count }, (_, index) => `p${first + index}`)
+  const { search } = app.node
+  search.products = () => ({ items: [], next: null, nearest: null, matchedVariants: {}, total: 25_000 })
+  search.activeHandles = (first, count) => Array.from({ length: count }, (_, index) => `p${first + index}`)
   const { text } = await fetchFrom(app, '/sitemap.xml')
   const pages = [...text.matchAll(/<loc>([^<]+)<\/loc>/g)].map(([, address]) => address ?? '')
   expect(pages.map((page) => page.replace(app.url, ''))).toEqual(

@@ -1,0 +1,12 @@
+import { defineModule } from '../../core/module.ts'
+import { quotesModule } from '../quotes/module.ts'
+import { settingsModule } from '../settings/module.ts'
+import { ContentService } from './content.ts'
+
+/** The merchant's own pages, and the legal texts among them. */
+export const contentModule = defineModule({
+  name: 'content',
+  needs: [settingsModule, quotesModule],
+  digest: null,
+  create: (_core, { settings, quotes }) => ({ content: new ContentService(settings, quotes) }),
+})

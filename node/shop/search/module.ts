@@ -1,0 +1,24 @@
+import { defineModule } from '../../core/module.ts'
+import { catalogModule } from '../catalog/module.ts'
+import { settingsModule } from '../settings/module.ts'
+import { ProductColumns } from './columns.ts'
+import { ProductFacetCounts } from './facets.ts'
+import { TextIndex } from './index/text-index.ts'
+import { ProductLists } from './lists.ts'
+import { ProductRanking } from './ranking.ts'
+import { type SearchRows, SearchService } from './search.ts'
+
+/** Product lists, facets and full-text search, from each node's memory. */
+export const searchModule = defineModule({
+  name: 'search',
+  needs: [settingsModule, catalogModule],
+  rows: ({ connection }, { products }): SearchRows => {
+    const columns = new ProductColumns(connection, products)
+    const textIndex = new TextIndex(connection, products)
+    const ranking = new ProductRanking(connection, columns, textIndex)
+    const lists = new ProductLists(columns, ranking)
+    return { textIndex, ranking, lists, facets: new ProductFacetCounts(columns, ranking) }
+  },
+  digest: null,
+  create: (core, { settings }) => ({ search: new SearchService(core, settings) }),
+})

@@ -1,0 +1,76 @@
+import type { Core } from '../../core/wiring.ts'
+import { every } from '../../util/timing.ts'
+import type { CatalogRows } from '../catalog/rows.ts'
+import { SettingsService } from '../settings/settings.ts'
+import { ProductFacetCounts } from './facets.ts'
+import { TextIndex } from './index/text-index.ts'
+import { ProductLists } from './lists.ts'
+import { ProductLoader } from './loader.ts'
+import type { ProductQuery, ProductPage, ProductFacets } from './product-query.ts'
+import { ProductRanking } from './ranking.ts'
+import { synonyms } from './synonyms.ts'
+
+/** How often changed products are loaded, in the background, into the in-memory index for lists and search. */
+const prepareListsIntervalMs = 400
+
+/** The in-memory structures that are derived from the `products` table. */
+export type SearchRows = {
+  readonly lists: ProductLists
+  readonly facets: ProductFacetCounts
+  readonly ranking: ProductRanking
+  readonly textIndex: TextIndex
+}
+
+/** Lists and searches the products of the local replica. */
+export class SearchService {
+  readonly #rows: SearchRows
+  readonly #loader: ProductLoader
+
+  constructor({ shop, clock, logger }: Core<CatalogRows & SearchRows>, settings: SettingsService) {
+    this.#rows = shop
+    this.#loader = new ProductLoader(clock, logger, shop.lists, shop.textIndex)
+    void this.#loader.load()
+    shop.replaced.on(() => void this.#loader.load())
+    // Otherwise the first list after an import would block the event loop to load all changed products.
+    every(clock, prepareListsIntervalMs, () => void this.#loader.load())
+    const loadSynonyms = (): void => {
+      shop.ranking.setSynonyms(settings.read(synonyms).value)
+      // Increment the generation to invalidate the cached search results.
+      shop.products.generation += 1
+    }
+    loadSynonyms()
+    settings.onChange(loadSynonyms)
+  }
+
+  /** Sets the shop's locale, whose language decides which words a search treats as forms of one another. */
+  setLocale(locale: string): void {
+    this.#loader.setLocale(locale)
+  }
+
+  /**
+   * Returns a promise while products are being loaded into memory, otherwise null. Await it before calling `products`,
+   * `facets`, `categories` or `activeHandles`, which would load the rest synchronously. With a search text `q`, it also
+   * covers the text index, which takes longer. A search with `nearest` waits only briefly for that.
+   */
+  preparingLists(q = '', nearest = false): Promise<void> | null {
+    if (q.trim() === '') return this.#loader.loadingLists()
+    return nearest ? this.#loader.loadBriefly() : this.#loader.load()
+  }
+
+  products(query: ProductQuery): ProductPage {
+    return this.#rows.lists.page(query)
+  }
+
+  facets(query: ProductQuery): ProductFacets {
+    return this.#rows.facets.compute(query)
+  }
+
+  categories(): { name: string; count: number }[] {
+    return this.#rows.facets.categories()
+  }
+
+  /** Returns up to `count` handles of active products, starting at offset `first`, for the sitemap. */
+  activeHandles(first: number, count: number): string[] {
+    return this.#rows.lists.handles(first, count)
+  }
+}

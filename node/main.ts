@@ -177,6 +177,7 @@ class NodeProcess {
       download: createDownloader({ toPrivate, sizeBytesMax: imageUploadSizeBytesMax }),
       resizeImage,
       stripeGateway: this.#stripe,
+      hasPaymentPage: flags.paymentUrl !== null,
       serializeEvent: (event, mayHaveLinks) =>
         serializeEvent(event, this.#node.api.catalog.currency(), mayHaveLinks ? this.#passwordLinks : null),
       smtp: () => this.#smtp,

@@ -137,7 +137,7 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     limiter,
     /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
     searches: new TimeSlicer(),
-    orderLimiter: new OrderLimiter(limiter, node.orders, signer),
+    orderLimiter: new OrderLimiter(limiter, node.orders),
     metrics,
     loadShedder: new LoadShedder(node, metrics, logger),
     timeouts,

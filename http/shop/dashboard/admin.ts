@@ -40,7 +40,7 @@ async function loadDashboard(shop: AppContext) {
   const { orders } = shop.node
   const nowMs = shop.now()
   const { timeZone } = shop.i18n
-  const hasProvider = shop.payments.provider !== null
+  const hasProvider = shop.node.payments.hasProvider
   const [review, withdrawals, stripe, summary, toShip, refused, imports, webhooks, mail] = await Promise.all([
     shop.node.review.get({ isLinearizable: false }).catch(ignoreExpected),
     shop.node.withdrawals.countOpen().catch(ignoreExpected),

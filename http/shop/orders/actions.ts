@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
+import { computeClientId } from '../../core/server/client-ip.ts'
 import { serializeCart, serializePriceChanges } from '../carts/serializers.ts'
 import { requireOfferedMethod } from '../payments/actions.ts'
 import { explainNotShippable } from '../quotes/actions.ts'
@@ -102,8 +103,9 @@ export async function placeOrder(
   const defaults = omitUndefined({ defaultPaymentMethod })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(shop, { user, key }, body.contact)
+  const request = { key, ...body, ...defaults, client: computeClientId(shop.signer, address) }
   const result = await shop.orderLimiter
-    .place({ address, user }, { key, ...body, ...defaults })
+    .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {
       throw isSoukError(error) && error.code === 'out-of-stock' ? outOfStock(readShortages(error)) : error
     })

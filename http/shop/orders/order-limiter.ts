@@ -6,8 +6,6 @@ import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/o
 import { ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../../node/util/ids.ts'
 import { LruMap } from '../../../node/util/lru.ts'
-import type { TokenSigner } from '../../core/auth/tokens.ts'
-import { computeClientId } from '../../core/server/client-ip.ts'
 import type { Budget } from '../../core/server/rate-limits/budgets.ts'
 import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
 
@@ -37,21 +35,23 @@ function listBudgets({ discountCode }: OrderRequest): Budget[] {
 export class OrderLimiter {
   readonly #limiter: RateLimiter
   readonly #orders: NodeApi['orders']
-  readonly #signer: TokenSigner
   readonly #admitted = new LruMap<OrderId, Admission>(rememberedOrdersMax)
 
-  constructor(limiter: RateLimiter, orders: NodeApi['orders'], signer: TokenSigner) {
-    this.#signer = signer
+  constructor(limiter: RateLimiter, orders: NodeApi['orders']) {
     this.#limiter = limiter
     this.#orders = orders
   }
 
   /**
-   * Places an order through `NodeApi.orders.place`.
+   * Calls `place` if the shopper may order, and charges for its outcome.
    *
-   * @throws `too-many-requests` for a new idempotency key beyond the budgets, and the errors of `orders.place`.
+   * @throws `too-many-requests` for a new idempotency key beyond the budgets, and the errors of `place`.
    */
-  async place(shopper: Shopper, request: OrderRequest): Promise<PlaceOrderResult> {
+  async limit(
+    shopper: Shopper,
+    request: OrderRequest,
+    place: () => Promise<PlaceOrderResult>,
+  ): Promise<PlaceOrderResult> {
     const { user } = shopper
     const id = this.#orders.computeId(user, request.key)
     const budgets = listBudgets(request)
@@ -64,10 +64,7 @@ export class OrderLimiter {
     if (hasCode) this.#limiter.charge('discountCodes', shopper, 1)
     let result: PlaceOrderResult
     try {
-      result = await this.#orders.place(user, {
-        ...request,
-        client: computeClientId(this.#signer, shopper.address),
-      })
+      result = await place()
     } catch (error) {
       if (isSoukError(error) && error.code === 'out-of-stock') this.#chargeSoldOut(shopper, id)
       throw error

@@ -10,7 +10,7 @@ type OrderListParams = z.output<typeof orderFilterQuery> &
 
 /** Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone. */
 export function toOrderQuery(
-  { i18n, payments }: AppContext,
+  { i18n, node }: AppContext,
   { sort, review, ...query }: OrderListParams,
 ): OrderPageQuery {
   return {
@@ -18,6 +18,6 @@ export function toOrderQuery(
     ...resolvePeriod(query, i18n.timeZone),
     ...(sort === 'oldest' ? { oldest: true } : {}),
     ...(review === undefined ? {} : { review: true }),
-    hasProvider: payments.provider !== null,
+    hasProvider: node.payments.hasProvider,
   }
 }

@@ -19,10 +19,10 @@ export const methodResponse = responseObject('PaymentMethod', {
 
 /** Describes a method to a shopper who has yet to order. Bank details come with the order, when there is a reference. */
 export function describeMethod(
-  { i18n, payments }: AppContext,
+  { i18n, node }: AppContext,
   id: PaymentMethod,
 ): z.output<typeof methodResponse> {
-  const own = id === 'on-delivery' ? payments.settings().value.onDelivery.instructions : ''
+  const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
   return { id, name: i18n.t(`pay.method.${id}`), description: own || i18n.t(`pay.about.${id}`) }
 }
 
@@ -37,15 +37,16 @@ export async function requireOfferedMethod(
   key: string,
   method: PaymentMethod | undefined,
 ): Promise<PaymentMethod | undefined> {
-  const { payments, node } = shop
-  const cart = (method ?? payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(user) : null
+  const { node } = shop
+  const cart =
+    (method ?? node.payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(user) : null
   // An empty cart gets its own error later.
-  const methods = payments.listMethods(
+  const methods = node.payments.listMethods(
     cart === null || cart.items.length === 0 || node.quotes.requiresShipping(cart),
   )
   if (method === undefined || methods.includes(method) || (await findOrderByKey(shop, user, key)) !== null)
     return methods[0]
-  const message = payments.listMethods().includes(method)
+  const message = node.payments.listMethods().includes(method)
     ? 'needs an item that is shipped'
     : 'must be one of GET /api/payment-methods'
   throw invalidRequest('the shop does not offer this payment method', [{ path: 'paymentMethod', message }])

@@ -107,7 +107,7 @@ function checkPayment(shop: AppContext): string | null {
   if (offersSamplePayment(shop)) return 'Shoppers still get the sample’s payment instructions.'
   if (shop.node.stripe.isTestMode())
     return 'Stripe is in test mode: test cards mark orders as paid, but no money moves. Switch to your live key.'
-  if (shop.payments.listMethods().length > 0) return null
+  if (shop.node.payments.listMethods().length > 0) return null
   return 'Offer bank transfer, payment on delivery, or cards through Stripe.'
 }
 

@@ -51,13 +51,13 @@ const methods = ['bankTransfer', 'onDelivery'] as const
 const fingerprint = (item: unknown): string => hash('sha256', JSON.stringify(item)).slice(0, 16)
 
 /** Returns the items that a part has now. Texts are single items, so that editing one does not hide the others. */
-function listItems({ node, payments }: AppContext, part: ContentPart): readonly unknown[] {
+function listItems({ node }: AppContext, part: ContentPart): readonly unknown[] {
   const checkout = node.quotes.settings().value
   const items = {
     collections: node.collections.all,
     home: homeFields.map((name) => node.collections.home[name]),
     seller: sellerFields.map((name) => checkout.seller?.[name]),
-    payments: methods.map((name) => payments.settings().value[name].instructions),
+    payments: methods.map((name) => node.payments.settings().value[name].instructions),
     shippingRates: checkout.shippingRates,
     taxRates: checkout.taxRates,
   }[part]
@@ -81,7 +81,7 @@ export function countSampleItems(shop: AppContext, part: ContentPart): number {
 
 /** Returns whether the checkout offers a payment method with the sample's instructions. */
 export function offersSamplePayment(shop: AppContext): boolean {
-  const [isSample, { value }] = [createTest(shop, 'payments'), shop.payments.settings()]
+  const [isSample, { value }] = [createTest(shop, 'payments'), shop.node.payments.settings()]
   return methods.some((name) => value[name].enabled && isSample(value[name].instructions))
 }
 

@@ -1,17 +1,19 @@
 import { defineModule } from '../../core/module.ts'
 import { catalogModule } from '../catalog/module.ts'
 import { ordersModule } from '../orders/module.ts'
+import { settingsModule } from '../settings/module.ts'
 import { paymentCommands } from './commands.ts'
 import { connectionRpc } from './messages.ts'
+import { PaymentMethodService } from './methods.ts'
 import { StripeService } from './payments.ts'
 import type { PaymentPorts } from './port.ts'
 import { StripeTable } from './stripe-table.ts'
 import { UnmatchedTable } from './unmatched-table.ts'
 
-/** Payments through Stripe Checkout, and their refunds. */
+/** The payment methods, and payments and refunds through Stripe Checkout. */
 export const paymentsModule = defineModule({
   name: 'payments',
-  needs: [catalogModule, ordersModule],
+  needs: [settingsModule, catalogModule, ordersModule],
   tables: { stripe_orders: 'voters', stripe_payments: 'voters', stripe_unmatched: 'voters' },
   meta: { stripe_catch_up_index: 'voters' },
   migrations: {
@@ -53,7 +55,8 @@ export const paymentsModule = defineModule({
     stripe_requests_total: 'Requests that this node made to Stripe.',
     stripe_requests_failed_total: 'Requests to Stripe that failed.',
   },
-  create: (core, { catalog, orders }, { stripeGateway }: PaymentPorts) => ({
+  create: (core, { settings, catalog, orders }, { stripeGateway, hasPaymentPage }: PaymentPorts) => ({
+    payments: new PaymentMethodService(settings, stripeGateway !== null || hasPaymentPage === true),
     stripe: new StripeService(core, orders, () => catalog.currency(), stripeGateway),
   }),
 })

@@ -75,6 +75,8 @@ export interface StripeGateway {
 export type PaymentPorts = {
   /** Null without a key. */
   readonly stripeGateway: StripeGateway | null
+  /** Whether `--payment-url` names a page that takes online payments instead. */
+  readonly hasPaymentPage?: boolean
 }
 
 /** Creates the error of a gateway. `message` must hold no secret. */

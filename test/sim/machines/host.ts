@@ -132,8 +132,8 @@ export class Host {
   schedule: ScheduleSettings | null = null
   /** Renders its e-mails. A test node replaces it with its HTTP app's. */
   composeMail = composePlainMail
-  /** The ports to Stripe and for HTTPS, from the next start on. */
-  ports: Pick<NodeOptions, 'stripeGateway' | 'https'> = { stripeGateway: null }
+  /** The ports for payments and for HTTPS, from the next start on. */
+  ports: Pick<NodeOptions, 'stripeGateway' | 'hasPaymentPage' | 'https'> = { stripeGateway: null }
   /** The CPU load that it reports. */
   loadPercent = 5
   #disks = 1

@@ -36,8 +36,8 @@ export const statusLabels = {
 } as const satisfies { [status in OrderStatus]: string }
 
 /** Returns whether the order is open, has no hold, and is paid if it must be paid first. */
-export function isReadyToShip({ payments }: AppContext, order: OrderRecord): boolean {
-  return isOpenStatus(order.status) && order.holds === undefined && !payments.isAwaited(order)
+export function isReadyToShip({ node }: AppContext, order: OrderRecord): boolean {
+  return isOpenStatus(order.status) && order.holds === undefined && !node.payments.isAwaited(order)
 }
 
 /** The label of each hold in the admin UI. */

@@ -41,10 +41,10 @@ const filterCookie = 'souk_admin_orders'
 const filterNames = ['status', 'payment', 'open', 'q', 'user', 'from', 'to', 'sort']
 const pageLength = 50
 
-function listTabs({ payments }: AppContext): readonly (readonly [string, FormValues])[] {
+function listTabs({ node }: AppContext): readonly (readonly [string, FormValues])[] {
   return [
     ['To ship', { open: 'to-ship' }],
-    ...(payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
+    ...(node.payments.mayAwaitPayment() ? [['Awaiting payment', { open: 'awaiting-payment' }] as const] : []),
     ['On hold', { open: 'on-hold' }],
     ['Shipped', { status: 'shipped' }],
     ['Canceled', { status: 'cancelled' }],
@@ -133,10 +133,10 @@ const actions = ({ status = '', payment }: FormValues): Html =>
     ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? endButton('delete', 'Delete as spam…') : ''}
   </div>`
 
-function emptyText({ payments }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
+function emptyText({ node }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
   if (next !== null) return 'No orders found so far. The next page searches further.'
   const { open, sort: _sort, ...others } = filter
-  if (open !== 'to-ship' || !payments.mayAwaitPayment() || Object.keys(others).length > 0)
+  if (open !== 'to-ship' || !node.payments.mayAwaitPayment() || Object.keys(others).length > 0)
     return 'No orders found.'
   return html`Nothing to ship.
     <a href="${listHref(filter, { open: 'awaiting-payment' })}">View orders that await payment</a>`

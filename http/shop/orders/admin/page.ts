@@ -105,7 +105,7 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   const { id, status, shipment } = order
   if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
-  const isEarly = isFirst && shop.payments.isAwaited(order)
+  const isEarly = isFirst && shop.node.payments.isAwaited(order)
   const isHeld = isFirst && order.holds !== undefined && !isInReview(order)
   const action = isInReview(order) ? 'Record shipment' : isEarly ? 'Ship without payment' : 'Ship'
   const { carrier, tracking } = typed['status'] === 'shipped' ? typed : { ...shipment }
@@ -178,7 +178,7 @@ async function orderView(
   ]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
   const orderedCards =
-    isOpenStatus(order.status) && shop.payments.isAwaited(order) ? cards.toReversed() : cards
+    isOpenStatus(order.status) && shop.node.payments.isAwaited(order) ? cards.toReversed() : cards
   const slipLink = html`<a
     role="button"
     class="secondary outline"

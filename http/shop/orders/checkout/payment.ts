@@ -5,7 +5,7 @@ import { describeMethod } from '../../payments/actions.ts'
 import type { Checkout, Pricing } from './state.ts'
 
 function listMethods({ shop, cart }: Checkout): PaymentMethod[] {
-  return shop.payments.listMethods(shop.node.quotes.requiresShipping(cart))
+  return shop.node.payments.listMethods(shop.node.quotes.requiresShipping(cart))
 }
 
 /** Returns whether the provider is the cart's only payment method, so that the checkout has nothing to ask or explain. */

@@ -53,9 +53,9 @@ export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
 }
 
 /** Lists the address, the shipping and payment methods, the note and the date. */
-export function orderDetails({ i18n, payments }: MailContext, order: OrderRecord): Block[] {
+export function orderDetails({ i18n, node }: MailContext, order: OrderRecord): Block[] {
   const { contact, note = '', placedAt, total } = order
-  const method = total === 0 ? null : payments.getMethod(order)
+  const method = total === 0 ? null : node.payments.getMethod(order)
   const facts = table('facts', [
     { label: i18n.t('order.for'), value: addressLines(i18n, contact ?? {}).join('\n') },
     { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },

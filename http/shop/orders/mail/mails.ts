@@ -32,11 +32,11 @@ function refundDue(i18n: I18n, order: OrderRecord): Block[] {
 }
 
 const placed: Compose = (shop, order, number) => {
-  const { i18n, payments } = shop
+  const { i18n, node } = shop
   return {
     subject: i18n.t('mail.placed.subject', { number }),
     title: i18n.t('mail.placed.title'),
-    intro: i18n.t(payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
+    intro: i18n.t(node.payments.isAwaited(order) ? 'mail.placed.unpaid' : 'mail.placed.text', { number }),
     blocks: [
       ...nextSteps(shop, order),
       ...orderSummary(i18n, order),
@@ -227,7 +227,7 @@ export function describeOrderEvent(shop: MailContext, type: string, record: Orde
 
 /** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
 export function describeNewOrder(shop: MailContext, order: OrderRecord): Content {
-  const { i18n, orderLinks, payments } = shop
+  const { i18n, orderLinks, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
@@ -235,7 +235,7 @@ export function describeNewOrder(shop: MailContext, order: OrderRecord): Content
     subject: i18n.t('mail.merchant.orderSubject', values),
     title: i18n.t('mail.merchant.orderTitle', values),
     intro: i18n.t(
-      payments.isAwaited(order) ? 'mail.merchant.orderUnpaid' : 'mail.merchant.orderText',
+      node.payments.isAwaited(order) ? 'mail.merchant.orderUnpaid' : 'mail.merchant.orderText',
       values,
     ),
     blocks: [

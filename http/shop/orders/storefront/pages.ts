@@ -68,7 +68,7 @@ const paymentPollsMax = 150
 
 function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOptions): Html {
   const { viewer, paying } = options
-  const { i18n, payments } = shop
+  const { i18n, node } = shop
   const { id, status, number, contact } = order
   const name = contact?.name
   const isPending = status === 'pending'
@@ -81,7 +81,7 @@ function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOp
     ${statusNotice(shop, order)} ${paymentNotice(shop, order, paying > 0)}
     <h2>${i18n.t('order.next')}</h2>
     <ol>
-      <li>${i18n.t(payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack')}</li>
+      <li>${i18n.t(node.payments.isAwaited(order) ? 'order.nextPay' : 'order.nextPack')}</li>
       <li>${i18n.t(isMailed ? 'order.nextMail' : 'order.nextShip')}</li>
       <li>${i18n.t(viewer === 'account' ? 'order.nextList' : 'order.nextFind')}</li>
     </ol>

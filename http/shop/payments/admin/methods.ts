@@ -44,8 +44,8 @@ const methods = {
 }
 const methodNames = Object.keys(methods) as Method[]
 
-function toFormValues({ payments }: AppContext): FormValues {
-  const { value, revision } = payments.settings()
+function toFormValues({ node }: AppContext): FormValues {
+  const { value, revision } = node.payments.settings()
   const fields = methodNames.flatMap((name) => [
     ...(value[name].enabled ? [[name, 'on'] as const] : []),
     [`${name}Instructions`, value[name].instructions] as const,
@@ -106,7 +106,7 @@ function paymentsView({ shop, staff }: AdminVisit, form: SettingsForm, provider:
     ? html`<div class="toolbar"><button>Save</button></div>`
     : html`<p>Only an operator can change the payment methods.</p>`
   const body = html`${settingsHead(path)} ${form.message}
-    ${shop.payments.listMethods().length === 0 ? warning : ''}
+    ${shop.node.payments.listMethods().length === 0 ? warning : ''}
     <div class="settings-form">${provider}</div>
     <form class="settings-form" method="post" action="${path}">
       ${hidden({ revision: form.typed['revision'] })} ${methodNames.map((name) => methodSection(form, name))}
@@ -129,7 +129,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
   const revision = Number(/^\d{1,15}$/.exec(reader.typed['revision'] ?? '')?.[0] ?? 0)
   return await submit(reader, {
     save: async () => {
-      await shop.payments.configure(value, revision)
+      await shop.node.payments.configure(value, revision)
       return seeOther(shop, `${path}?done=saved`)
     },
     toInput: (at) => (at === 'bankTransfer.instructions' ? 'bankTransferInstructions' : undefined),
@@ -137,7 +137,7 @@ async function save(visit: AdminVisit): Promise<View | Response> {
     staleView: ({ typed }) => {
       const message = html`Not saved. Someone else changed the payment methods while you were editing.
         <a href="${path}" target="_blank">View their changes</a>, or save again to overwrite them.`
-      const newest = String(shop.payments.settings().revision)
+      const newest = String(shop.node.payments.settings().revision)
       return paymentsView(visit, createForm({ ...typed, revision: newest }, alert(message)), provider)
     },
   })

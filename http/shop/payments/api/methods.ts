@@ -32,7 +32,7 @@ export const paymentMethodRoutes = [
   administrator('catalog:read').get('/api/admin/payment-methods', {
     summary: 'Get the settings for bank transfer and payment on delivery',
     responses: { 200: settingsResponse },
-    handler: ({ shop }) => toResponse(shop, shop.payments.settings()),
+    handler: ({ shop }) => toResponse(shop, shop.node.payments.settings()),
   }),
   administrator('system').put('/api/admin/payment-methods', {
     ...replaceSpec,
@@ -40,6 +40,6 @@ export const paymentMethodRoutes = [
     body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
     responses: { 200: settingsResponse },
     handler: async ({ shop, context, body: value }) =>
-      toResponse(shop, { value, revision: await shop.payments.configure(value, readIfMatch(context)) }),
+      toResponse(shop, { value, revision: await shop.node.payments.configure(value, readIfMatch(context)) }),
   }),
 ]

@@ -32,7 +32,9 @@ export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that an order can choose. The first is the default',
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
-    handler: ({ shop }) => ({ methods: shop.payments.listMethods().map((id) => describeMethod(shop, id)) }),
+    handler: ({ shop }) => ({
+      methods: shop.node.payments.listMethods().map((id) => describeMethod(shop, id)),
+    }),
   }),
   anybody.get('/api/payments/{reference}', {
     summary: 'Get the payment for the `reference` that the payment page received',

@@ -27,6 +27,6 @@ export function invalidRequest(detail: string, errors: readonly FieldError[] = [
 }
 
 /** Returns the `invalid-request` error for one field. */
-export function invalidField(path: string, message: string): SoukError {
-  return invalidRequest(`${path}: ${message}`, [{ path, message }])
+export function invalidField(path: string, message: string, detail = `${path}: ${message}`): SoukError {
+  return invalidRequest(detail, [{ path, message }])
 }

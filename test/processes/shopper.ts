@@ -5,9 +5,9 @@ import type { orderResponse } from '../../http/shop/orders/schemas.ts'
 import type { ApiResponse, ApiClient, ApiRequest } from './api-client.ts'
 
 /** A cart as the API returns it. */
-export type CartBody = z.infer<typeof cartResponse>
+export type CartBody = z.input<typeof cartResponse>
 /** An order as the API returns it. */
-export type OrderBody = z.infer<typeof orderResponse>
+export type OrderBody = z.input<typeof orderResponse>
 
 /** A guest who uses the JSON API at any node, and retries with the same idempotency key. */
 export class ApiShopper {

@@ -7,7 +7,7 @@ import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { compiled } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { requireRole } from '../auth/auth.ts'
-import { rolesByPermission, type Permission, type Role } from '../auth/roles.ts'
+import { rolesByPermission, type Permission, type Role, type Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
 import { jsonSizeBytesMax } from '../limits.ts'
 import { toErrorResponse } from './error-responses.ts'
@@ -236,3 +236,6 @@ export function shopperOrAdministrator(permission: Permission) {
     return { user: null }
   })
 }
+
+/** What every handler of `administrator` receives. */
+export type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }

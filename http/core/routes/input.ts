@@ -282,9 +282,11 @@ const keyPattern = new RegExp(`^[\\x21-\\x7e]{1,${idempotencyKeyLengthMax}}$`)
 export function idempotencyKey(context: Context): string | undefined {
   const key = readHeader(context, 'idempotency-key')
   if (key === undefined || keyPattern.test(key)) return key
-  throw invalidRequest(`Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`, [
-    { path: 'Idempotency-Key', message: 'not a valid idempotency key' },
-  ])
+  throw invalidField(
+    'Idempotency-Key',
+    'not a valid idempotency key',
+    `Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`,
+  )
 }
 
 /** Parses the path parameter `name`. @throws `not-found` if it is malformed. */

@@ -1,61 +1,33 @@
-/** Amounts of money and percentages in the bodies of the admin API. */
+/** Amounts of money and percentages in the API. The node has minor units, and the codecs here convert both ways. */
 
 import { z } from '@hono/zod-openapi'
 import type { Currency } from '../../../node/util/currencies.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
+import { assert } from '../../../node/util/errors.ts'
 import { normalizePercent, currencySchema, priceAmountMax } from '../../../node/util/money.ts'
-import { responseObject } from './response-schemas.ts'
 
-/** The response schema of an amount of money. */
-export const moneyResponse = responseObject('Money', {
+const moneySchema = z.object({
   amount: z.int().describe('Minor units'),
   currency: z.string().describe('ISO 4217 code'),
   digits: z.int().describe('Decimal places: the value is `amount` / 10^`digits`. Constant for a shop'),
 })
 
-/** An amount of money in a request body. */
+/** A price in a request, not decoded. A product stores it with its currency, which the node checks. */
 export const priceBody = z.strictObject({
   amount: z.int().min(0).max(priceAmountMax),
   currency: currencySchema,
   digits: z.int().optional().describe('If present, it must equal the `digits` of the shop’s amounts'),
 })
 
-type Money = z.output<typeof moneyResponse>
 /** Returns an amount in minor units as the API shows it. */
-export function serializeMoney(amount: number, { code, digits }: Currency): Money {
+export function serializeMoney(amount: number, { code, digits }: Currency): z.output<typeof moneySchema> {
   return { amount, currency: code, digits }
 }
-
-type MoneyBody = z.output<typeof priceBody>
-
-/** An amount in a request that may be null or omitted. */
-export const optionalMoneyBody = priceBody.nullable().default(null)
-/** An amount in a response that may be null. */
-export const optionalMoneyResponse = z.union([moneyResponse, z.null()])
 
 /** A percentage in a request, as decimal text or a number. The node checks its range. */
 export const percentBody = z
   .union([z.string().trim().max(20), z.number()])
   .transform((percent) => normalizePercent(String(percent)))
   .openapi({ description: 'From 0 to 100, with at most four decimals', example: '8.875' })
-
-/** Returns an amount in minor units. @throws `invalid-request` if it is not in the shop's currency */
-export function toAmount({ amount, currency, digits }: MoneyBody, path: string, own: Currency): number {
-  if (currency !== own.code) throw invalidField(`${path}.currency`, `the shop’s currency is ${own.code}`)
-  if (digits !== undefined && digits !== own.digits)
-    throw invalidField(`${path}.digits`, `amounts in this shop have ${own.digits} digits, not ${digits}`)
-  return amount
-}
-
-/** Like `toAmount`, and passes null through. */
-export function toOptionalAmount(money: MoneyBody | null, path: string, own: Currency): number | null {
-  return money === null ? null : toAmount(money, path, own)
-}
-
-/** Like `serializeMoney`, and passes null through. */
-export function serializeOptionalMoney(amount: number | null, currency: Currency) {
-  return amount === null ? null : serializeMoney(amount, currency)
-}
 
 let activeCurrency: Currency | null = null
 
@@ -71,4 +43,46 @@ export function inCurrency<Result>(currency: Currency, run: () => Result): Resul
   } finally {
     activeCurrency = outer
   }
+}
+
+function getCurrency(): Currency {
+  assert(activeCurrency !== null, 'a money codec runs only in `inCurrency` or `encode`')
+  return activeCurrency
+}
+
+/** Returns a codec between `schema` and minor units. Decoding rejects an amount that is not in the shop's currency. */
+export function createMoneyCodec(schema: z.ZodType<z.output<typeof priceBody>, z.input<typeof priceBody>>) {
+  return z.codec(schema, z.int(), {
+    encode: (amount) => serializeMoney(amount, getCurrency()),
+    decode: ({ amount, currency, digits }, { issues }) => {
+      const own = getCurrency()
+      const fail = (field: string, message: string) =>
+        issues.push({ code: 'custom', path: [field], message, input: amount })
+      if (currency !== own.code) fail('currency', `the shop’s currency is ${own.code}`)
+      else if (digits !== undefined && digits !== own.digits)
+        fail('digits', `amounts in this shop have ${own.digits} digits, not ${digits}`)
+      return amount
+    },
+  })
+}
+
+/** An amount in a request body. The handler gets minor units. */
+export const moneyBody = createMoneyCodec(priceBody)
+/** An amount in a request that may be null or omitted. */
+export const optionalMoneyBody = moneyBody.nullable().default(null)
+/** An amount in a response, which `encode` creates from minor units. */
+export const moneyResponse = createMoneyCodec(moneySchema).openapi('Money')
+/** An amount in a response that may be null. */
+export const optionalMoneyResponse = z.union([moneyResponse, z.null()])
+
+/**
+ * Serializes a value by its response schema: converts its amounts, and drops the fields that the schema lacks. It costs
+ * several times as much as `serializeMoney`, which products, carts and orders therefore use.
+ */
+export function encode<Schema extends z.ZodType>(
+  schema: Schema,
+  value: z.output<Schema>,
+  currency: Currency,
+): z.input<Schema> {
+  return inCurrency(currency, () => z.encode(schema, value))
 }

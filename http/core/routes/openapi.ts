@@ -2,14 +2,13 @@
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
-import { cartResponse } from '../../shop/carts/schemas.ts'
+import { cartResponse, priceChangesResponse } from '../../shop/carts/schemas.ts'
 import { variantFields } from '../../shop/catalog/response-schemas.ts'
 import { orderResponse } from '../../shop/orders/schemas.ts'
 import { refusalFields } from '../../shop/quotes/schemas.ts'
 import { sessionCookie } from '../auth/auth.ts'
 import type { AppContext } from '../context.ts'
 import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
-import { moneyResponse } from './money.ts'
 import { problemKinds } from './problems.ts'
 
 const problemResponse = z
@@ -22,10 +21,7 @@ const problemResponse = z
       .array(z.object({ path: z.string(), message: z.string() }))
       .optional()
       .describe('invalid-request: the errors by field'),
-    changes: z
-      .array(z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }))
-      .optional()
-      .describe('price-changed, not-for-sale'),
+    changes: priceChangesResponse.optional().describe('price-changed, not-for-sale'),
     variants: z
       .array(z.string())
       .optional()

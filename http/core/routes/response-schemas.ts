@@ -28,3 +28,12 @@ export function staleHeaders({ stale }: Read): HeaderList {
 export function responseObject<Shape extends z.ZodRawShape>(name: string, shape: Shape) {
   return z.object(shape).openapi(name)
 }
+
+type Fields = { [name: string]: unknown }
+
+/** Copies only the fields that the schema declares, so that internal fields do not leak. */
+export function pickFields({ shape }: z.ZodObject, record: Fields): Fields {
+  const body: Fields = {}
+  for (const name in shape) if (record[name] !== undefined) body[name] = record[name]
+  return body
+}

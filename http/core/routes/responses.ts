@@ -98,3 +98,22 @@ export class ResponseFactory {
     return this.raw(JSON.stringify(body), status, all)
   }
 }
+
+type Page<Item, Cursor> = { readonly items: readonly Item[]; readonly next: Cursor | null }
+
+/**
+ * Yields `header`, and the formatted items of all pages of a list. The caller reads `first` before the download starts, so
+ * that its failure still gets an error response.
+ */
+export async function* formatPages<Item, Cursor>(
+  first: Page<Item, Cursor>,
+  read: (cursor: Cursor) => Promise<Page<Item, Cursor>>,
+  format: (item: Item) => string,
+  header = '',
+): AsyncGenerator<string> {
+  yield header
+  for (let page = first; ; page = await read(page.next)) {
+    yield page.items.map(format).join('')
+    if (page.next === null) return
+  }
+}

@@ -5,8 +5,8 @@ import { rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { Shopper } from '../../core/auth/auth.ts'
 import type { AppContext } from '../../core/context.ts'
 import { toVisibleAddress } from '../../core/routes/audience.ts'
-import { anybody, shopper } from '../../core/routes/endpoint.ts'
-import { withHomeHeader } from '../../core/routes/home-header.ts'
+import { anybody, shopper, JsonResult } from '../../core/routes/endpoint.ts'
+import { homeHeader } from '../../core/routes/home-header.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, flagSchema } from '../../core/routes/request-schemas.ts'
 import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
@@ -66,25 +66,25 @@ const logoutQuery = z.strictObject({
 })
 
 /** Issues a session token and returns it both in the body and as a cookie. */
-function respondWithSession(
-  shop: AppContext,
-  context: Context,
-  status: 200 | 201,
-  authenticated: AuthenticatedUser,
-): Response {
+function startSession(shop: AppContext, context: Context, authenticated: AuthenticatedUser): JsonResult {
   const { user, sessionsSince } = authenticated
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, issued) }
-  const response = shop.responses.json(serializeSession(shop, issued.token, authenticated), status, headers)
-  return withHomeHeader(shop, user.id, response)
+  const headers = {
+    'Set-Cookie': shop.auth.createSessionCookie(context, issued),
+    ...homeHeader(shop, user.id),
+  }
+  return new JsonResult(serializeSession(shop, issued.token, authenticated), headers)
 }
 
 /** Responds with the session that replaces the revoked ones after `change`. */
-async function respondWithRenewedSession(
-  shop: AppContext,
-  context: Context,
+async function renewSession(
+  {
+    shop,
+    context,
+    session: { byCookie },
+  }: { shop: AppContext; context: Context; session: { byCookie: boolean } },
   fresh: Shopper,
-  { change, byCookie }: { change: string; byCookie: boolean },
+  change: string,
 ): Promise<Response> {
   const described = await shop.node.users
     .describe(fresh.claims.user)
@@ -105,8 +105,7 @@ export const accountRoutes = [
     summary: 'Create a guest session',
     responses: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: async ({ shop, context }) =>
-      respondWithSession(shop, context, 201, await createGuest(shop, context)),
+    handler: async ({ shop, context }) => startSession(shop, context, await createGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
     summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
@@ -114,15 +113,14 @@ export const accountRoutes = [
     responses: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
     handler: async ({ shop, context, body }) =>
-      respondWithSession(shop, context, 201, await register(shop, context, body, idempotencyKey(context))),
+      startSession(shop, context, await register(shop, context, body, idempotencyKey(context))),
   }),
   anybody.post('/api/session', {
     summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
     body: loginBody,
     responses: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
-    handler: async ({ shop, context, body }) =>
-      respondWithSession(shop, context, 200, await logIn(shop, context, body)),
+    handler: async ({ shop, context, body }) => startSession(shop, context, await logIn(shop, context, body)),
   }),
   anybody.post('/api/password-resets', {
     summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
@@ -138,7 +136,7 @@ export const accountRoutes = [
     responses: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
     handler: async ({ shop, context, body }) =>
-      respondWithSession(shop, context, 200, await resetPassword(shop, context, body)),
+      startSession(shop, context, await resetPassword(shop, context, body)),
   }),
   shopper.get('/api/session', {
     summary: 'Get the session: user, home server and server set',
@@ -165,12 +163,10 @@ export const accountRoutes = [
     body: passwordBody,
     responses: { 200: currentSessionResponse },
     problems: accountProblems,
-    handler: async ({ shop, context, body, user, session: { byCookie } }) => {
+    handler: async (request) => {
+      const { shop, context, user, body } = request
       const fresh = await changePassword(shop, context, user, body)
-      return await respondWithRenewedSession(shop, context, fresh, {
-        change: 'the password was changed',
-        byCookie,
-      })
+      return await renewSession(request, fresh, 'the password was changed')
     },
   }),
   shopper.put('/api/account/email', {
@@ -178,12 +174,10 @@ export const accountRoutes = [
     body: emailBody,
     responses: { 200: currentSessionResponse },
     problems: ['email-taken', ...accountProblems],
-    handler: async ({ shop, context, body, user, session: { byCookie } }) => {
+    handler: async (request) => {
+      const { shop, context, user, body } = request
       const fresh = await changeEmail(shop, context, user, body)
-      return await respondWithRenewedSession(shop, context, fresh, {
-        change: 'the email was changed',
-        byCookie,
-      })
+      return await renewSession(request, fresh, 'the email was changed')
     },
   }),
   shopper.delete('/api/account', {

@@ -35,3 +35,8 @@ export const cartResponse = responseObject('Cart', {
   home: nodeResponse,
   catalogVersion: z.int(),
 })
+
+/** The response schema of the price changes for which an order or a cart change was refused. */
+export const priceChangesResponse = z.array(
+  z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }),
+)

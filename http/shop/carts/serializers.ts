@@ -3,10 +3,10 @@ import type { CartItemView, CartView } from '../../../node/shop/carts/cart.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../core/context.ts'
 import { toVisibleAddress } from '../../core/routes/audience.ts'
-import { serializeMoney } from '../../core/routes/money.ts'
+import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
 import { serializeCartQuote } from '../quotes/serializers.ts'
-import type { cartResponse } from './schemas.ts'
+import { type cartResponse, priceChangesResponse } from './schemas.ts'
 
 /** Returns whether a cart item is for sale and not sold out. */
 export function isAvailable({ node }: AppContext, { variant, forSale }: CartItemView): boolean {
@@ -14,7 +14,7 @@ export function isAvailable({ node }: AppContext, { variant, forSale }: CartItem
 }
 
 /** Serializes a cart for the API, with its estimated totals. */
-export function serializeCart(shop: AppContext, cart: CartView): z.output<typeof cartResponse> {
+export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof cartResponse> {
   const currency = shop.node.catalog.currency()
   const items = cart.items.map((item) => {
     const { variant, sku, handle, title, image, quantity, forSale, previousPrice } = item
@@ -51,11 +51,5 @@ export function serializeCart(shop: AppContext, cart: CartView): z.output<typeof
 
 /** Serializes the price changes for which an order or a cart change was refused. */
 export function serializePriceChanges({ node }: AppContext, changes: OrderRecord['changes'] = []): object[] {
-  const currency = node.catalog.currency()
-  return changes.map((change) => ({
-    variant: change.variant,
-    sku: change.sku,
-    old: serializeMoney(change.old, currency),
-    new: change.new === null ? null : serializeMoney(change.new, currency),
-  }))
+  return encode(priceChangesResponse, changes, node.catalog.currency())
 }

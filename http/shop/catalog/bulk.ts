@@ -6,7 +6,7 @@ import { z } from '@hono/zod-openapi'
 import { productStatusSchema, type Product, type ProductChange } from '../../../node/shop/catalog/product.ts'
 import { describeVariant, type Variant } from '../../../node/shop/catalog/variant.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
 import type { Handle } from '../../../node/util/ids.ts'
 import { priceAmountMax } from '../../../node/util/money.ts'
 import type { AppContext } from '../../core/context.ts'
@@ -20,15 +20,7 @@ import { handleField, filterText, filterName, taxClassField } from './schemas.ts
 
 /** The response schema of a bulk edit. */
 export const bulkResponse = importResponse
-  .omit({
-    rejected: true,
-    variantsKept: true,
-    variantsDeleted: true,
-    stockUpdated: true,
-    ignoredColumns: true,
-    ignoredValues: true,
-    warnings: true,
-  })
+  .pick({ created: true, updated: true, unchanged: true, catalogVersion: true, diff: true })
   .extend({
     matched: z.int().describe('Products that match the filter or the handles'),
     rejected: z.array(z.object({ handle: z.string(), reason: z.string() })),
@@ -176,9 +168,11 @@ export async function applyBulkChange(
   const { change, catalogVersion: seen = shop.node.catalog.version() } = body
   const changesPrices = change.kind !== 'status' && change.kind !== 'tax-class'
   if (body.catalogVersion === undefined && changesPrices && !options.dryRun)
-    throw invalidRequest('catalogVersion: required; send the version that a dry run returned', [
-      { path: 'catalogVersion', message: 'missing' },
-    ])
+    throw invalidField(
+      'catalogVersion',
+      'missing',
+      'catalogVersion: required; send the version that a dry run returned',
+    )
   await requireVersion(shop, seen)
   const handles = await matchedHandles(shop, body)
   const tally = new ImportTally(seen)

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { productStatusSchema } from '../../../node/shop/catalog/product.ts'
 import { unitNames } from '../../../node/shop/catalog/unit-price.ts'
-import { moneyResponse } from '../../core/routes/money.ts'
+import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { measurementField } from './unit-price.ts'
 
@@ -39,7 +39,7 @@ export const productResponse = responseObject('Product', {
       available: z.boolean().describe('False if it is sold out. It follows the stock within a second'),
       options: z.record(z.string(), z.string()),
       price: moneyResponse,
-      compareAtPrice: z.union([moneyResponse, z.null()]).describe('The former price'),
+      compareAtPrice: optionalMoneyResponse.describe('The former price'),
       image: z.string().nullable().describe('The URL of its own image'),
       barcode: z.string().nullable(),
       weightGrams: z.int().nullable(),

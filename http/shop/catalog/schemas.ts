@@ -119,47 +119,39 @@ const imagesField = z
   .array(z.strictObject({ src: z.string().trim().min(1).max(2_000), alt: z.string().max(500).default('') }))
   .max(250)
 
-const bodyFields = {
+const optionsField = z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10)
+
+/** The body that replaces a product (PUT). An absent field gets its default. */
+export const productBody = requestObject('ProductBody', {
   handle: handleField.optional(),
   title: fields.title,
-  description: fields.description,
-  vendor: trimmed,
-  category: trimmed,
-  tags: tagsField,
-  images: imagesField,
-  status: fields.status,
-  options: z.array(z.strictObject({ name, values: z.array(name).max(variantsMax) })).max(10),
+  description: fields.description.default(''),
+  vendor: trimmed.default(''),
+  category: trimmed.default(''),
+  tags: tagsField.default([]),
+  images: imagesField.default([]),
+  status: fields.status.default('active'),
+  options: optionsField.optional(),
   variants: z.array(variantBody).min(1).max(variantsMax),
   seoTitle: fields.seoTitle.optional(),
   seoDescription: fields.seoDescription.optional(),
   catalogVersion: readOnlyField,
   updatedAt: readOnlyField,
-}
-/** The body that replaces a product (PUT). An absent field gets its default. */
-export const productBody = requestObject('ProductBody', {
-  ...bodyFields,
-  description: bodyFields.description.default(''),
-  vendor: bodyFields.vendor.default(''),
-  category: bodyFields.category.default(''),
-  tags: tagsField.default([]),
-  images: imagesField.default([]),
-  status: bodyFields.status.default('active'),
-  options: bodyFields.options.optional(),
 })
 /** A validated `productBody`. */
 export type ProductBody = z.output<typeof productBody>
 
 /** The body that patches a product (JSON Merge Patch, RFC 7396). `null` resets a field that has a default. */
 export const productPatchBody = requestObject('ProductPatch', {
-  handle: bodyFields.handle,
-  title: bodyFields.title.optional(),
-  description: bodyFields.description.nullable().optional(),
-  vendor: bodyFields.vendor.nullable().optional(),
-  category: bodyFields.category.nullable().optional(),
+  handle: handleField.optional(),
+  title: fields.title.optional(),
+  description: fields.description.nullable().optional(),
+  vendor: trimmed.nullable().optional(),
+  category: trimmed.nullable().optional(),
   tags: tagsField.nullable().optional(),
   images: imagesField.nullable().optional(),
-  status: bodyFields.status.nullable().optional(),
-  options: bodyFields.options.nullable().optional(),
+  status: fields.status.nullable().optional(),
+  options: optionsField.nullable().optional(),
   variants: z
     .array(variantPatchBody)
     .min(1)

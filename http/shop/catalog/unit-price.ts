@@ -10,6 +10,7 @@ import {
   type Unit,
 } from '../../../node/shop/catalog/unit-price.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import { serializeMoney } from '../../core/routes/money.ts'
 
 const symbols: { readonly [unit in Unit]?: string } = { m2: 'm²', m3: 'm³', ft2: 'ft²', floz: 'fl oz' }
 
@@ -50,13 +51,9 @@ export const measurementField = z
   .describe('How much the variant contains, and the amount for which its unit price is shown')
 
 /** Serializes the unit price of something that costs `amount`. Returns undefined without a measurement. */
-export function serializePricePerUnit(
-  amount: number,
-  measurement: Measurement | null,
-  { code, digits }: Currency,
-) {
+export function serializePricePerUnit(amount: number, measurement: Measurement | null, currency: Currency) {
   if (measurement === null) return undefined
   const { referenceValue, referenceUnit } = measurement
-  const price = { amount: computeUnitPrice(amount, measurement), currency: code, digits }
+  const price = serializeMoney(computeUnitPrice(amount, measurement), currency)
   return { price, referenceValue, referenceUnit }
 }

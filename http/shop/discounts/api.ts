@@ -11,18 +11,15 @@ import {
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
+import { administrator, writeProblems, JsonResult } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
   percentBody,
-  serializeOptionalMoney,
-  toAmount,
-  toOptionalAmount,
-  priceBody,
   moneyResponse,
-  serializeMoney,
+  moneyBody,
+  encode,
 } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
@@ -40,13 +37,12 @@ const instantField = z.iso
   .transform((time) => new Date(time).toISOString())
   .nullable()
   .default(null)
-const amountMeaning = 'It includes tax if prices do'
 
 const discountBody = z.strictObject({
   code: codeField.optional(),
   value: z.discriminatedUnion('type', [
     z.strictObject({ type: z.literal('percent'), percent: percentBody }),
-    z.strictObject({ type: z.literal('amount'), amount: priceBody.describe(amountMeaning) }),
+    z.strictObject({ type: z.literal('amount'), amount: moneyBody.describe('It includes tax if prices do') }),
     z.strictObject({ type: z.literal('free-shipping') }),
   ]),
   enabled: z.boolean().default(true),
@@ -80,53 +76,23 @@ export const discountResponse = responseObject('Discount', {
 })
 
 /** Serializes a discount for the API and the feed, with its status at the instant `at`. */
-export function serializeDiscount(
-  discount: Discount,
-  currency: Currency,
-  at: string,
-): z.output<typeof discountResponse> {
-  const { code, value, startsAt, endsAt, usesMax, uses } = discount
-  return {
-    code,
-    value: value.type === 'amount' ? { ...value, amount: serializeMoney(value.amount, currency) } : value,
-    enabled: discount.isEnabled,
-    subtotalMin: serializeOptionalMoney(discount.subtotalMin, currency),
-    startsAt,
-    endsAt,
-    usesMax,
-    oncePerCustomer: discount.isOncePerCustomer,
-    uses,
-    status: getDiscountStatus(discount, at),
-  }
+export function serializeDiscount(discount: Discount, currency: Currency, at: string) {
+  const { isEnabled: enabled, isOncePerCustomer: oncePerCustomer } = discount
+  const status = getDiscountStatus(discount, at)
+  return encode(discountResponse, { ...discount, enabled, oncePerCustomer, status }, currency)
+}
+
+function toResult(shop: AppContext, discount: Discount, headers: HeaderList = {}): JsonResult {
+  return new JsonResult(serializeNow(shop, discount), { ...headers, ...toEtagHeader(discount.revision) })
+}
+
+function toFields(code: string, body: z.output<typeof discountBody>): DiscountFields {
+  const { enabled, oncePerCustomer, uses: _uses, status: _status, ...fields } = body
+  return { ...fields, code, isEnabled: enabled, isOncePerCustomer: oncePerCustomer }
 }
 
 function serializeNow({ node, now }: AppContext, discount: Discount): object {
   return serializeDiscount(discount, node.catalog.currency(), new Date(now()).toISOString())
-}
-
-function toResponse(shop: AppContext, discount: Discount, status = 200, headers: HeaderList = {}): Response {
-  return shop.responses.json(serializeNow(shop, discount), status, {
-    ...headers,
-    ...toEtagHeader(discount.revision),
-  })
-}
-
-function toFields({ node }: AppContext, code: string, body: z.output<typeof discountBody>): DiscountFields {
-  const { value, startsAt, endsAt, usesMax } = body
-  const currency = node.catalog.currency()
-  return {
-    code,
-    value:
-      value.type === 'amount'
-        ? { ...value, amount: toAmount(value.amount, 'value.amount', currency) }
-        : value,
-    isEnabled: body.enabled,
-    subtotalMin: toOptionalAmount(body.subtotalMin, 'subtotalMin', currency),
-    startsAt,
-    endsAt,
-    usesMax,
-    isOncePerCustomer: body.oncePerCustomer,
-  }
 }
 
 /** Returns the revision that If-Match requires. `"0"` must not match, because to the node it means a new code. */
@@ -165,15 +131,15 @@ export const discountRoutes = [
     body: discountBody.extend({ code: codeField }),
     responses: { 201: discountResponse },
     handler: async ({ shop, body }) => {
-      const discount = await shop.node.discounts.put(toFields(shop, body.code, body), 0)
-      return toResponse(shop, discount, 201, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
+      const discount = await shop.node.discounts.put(toFields(body.code, body), 0)
+      return toResult(shop, discount, { Location: `${listPath}/${encodeURIComponent(discount.code)}` })
     },
   }),
   administrator('catalog:read').get(`${listPath}/{code}`, {
     summary: 'Get a discount code',
     responses: { 200: discountResponse },
     problems: ['not-found', 'no-primary'],
-    handler: async ({ shop, context }) => toResponse(shop, await requireDiscount(shop, context)),
+    handler: async ({ shop, context }) => toResult(shop, await requireDiscount(shop, context)),
   }),
   administrator('catalog:write').put(`${listPath}/{code}`, {
     ...replaceSpec,
@@ -183,7 +149,7 @@ export const discountRoutes = [
     handler: async ({ shop, context, body }) => {
       const code = pathCode(context)
       requireSameAsPath('code', code, body.code)
-      return toResponse(shop, await replace(shop, context, toFields(shop, code, body)))
+      return toResult(shop, await replace(shop, context, toFields(code, body)))
     },
   }),
   administrator('catalog:write').delete(`${listPath}/{code}`, {

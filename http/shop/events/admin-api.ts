@@ -8,13 +8,8 @@ import type { EventStream } from '../../core/routes/event-streams.ts'
 import { check } from '../../core/routes/input.ts'
 import { createLimitSchema } from '../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../core/routes/streams.ts'
-import {
-  eventResponse,
-  serializeEvent,
-  parseFeedCursor,
-  feedCursorSchema,
-  eventTypeFilter,
-} from './event-serializer.ts'
+import { eventResponse, serializeEvent } from './event-serializer.ts'
+import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
 const eventsPageMax = 1_000

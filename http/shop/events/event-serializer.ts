@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { eventTypes, type ShopEvent } from '../../../node/api.ts'
 import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import type { PasswordLinks } from '../accounts/password-links.ts'
 import { productResponse } from '../catalog/response-schemas.ts'
@@ -10,31 +11,9 @@ import { discountResponse, serializeDiscount } from '../discounts/api.ts'
 import { invoiceResponse, serializeInvoice } from '../invoices/schemas.ts'
 import { orderResponse } from '../orders/schemas.ts'
 import { serializeOrder } from '../orders/serializers.ts'
-import { checkoutSettingsResponse, serializeCheckoutSettings } from '../quotes/admin-api.ts'
+import { checkoutSettingsResponse } from '../quotes/admin-api.ts'
 import { serializeStock, stockResponse } from '../stock/api.ts'
 import { serializeWithdrawal, withdrawalResponse } from '../withdrawals/schemas.ts'
-
-const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
-const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
-
-/**
- * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a typo would
- * silently match nothing.
- */
-export const eventTypeFilter = z
-  .string()
-  .refine((type) => knownTypes.has(type), `not one of ${[...knownTypes].join(', ')}`)
-
-/** A cursor into the event feed: an event id, `oldest` or `latest`. */
-export const feedCursorSchema = z
-  .string()
-  .regex(/^(\d{1,15}|oldest|latest)$/, 'the `id` of an event, `oldest`, or `latest`')
-
-/** Converts a validated cursor to the feed's `after` argument. `oldest` becomes null. */
-export function parseFeedCursor(text: string): number | 'latest' | null {
-  if (text === 'latest') return text
-  return text === 'oldest' ? null : Number(text)
-}
 
 /** The schema of an event, as the feed and webhooks deliver it. */
 export const eventResponse = responseObject('ShopEvent', {
@@ -109,7 +88,7 @@ function serializeEventData(event: ShopEvent, currency: Currency, links: Passwor
     return { discount: { code: subject, now } }
   }
   if (event.checkoutSettings !== undefined)
-    return { checkoutSettings: serializeCheckoutSettings(event.checkoutSettings, currency) }
+    return { checkoutSettings: encode(checkoutSettingsResponse, event.checkoutSettings, currency) }
   if (!type.startsWith('product.')) return {}
   const soldOut = new Set(event.soldOut)
   const now: unknown =

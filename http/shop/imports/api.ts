@@ -38,14 +38,17 @@ export const importRoutes = [
     handler: async ({ shop, context, staff, query }) => {
       await requireBody(context)
       const type = requireType(context, importTypes)
-      const key = idempotencyKey(context)
-      const [dryRun, deletesVariants] = [query.dryRun === true, query.deleteVariants === true]
+      const {
+        dryRun = false,
+        deleteVariants: deletesVariants = false,
+        copyImages: copiesImages = true,
+      } = query
       const options = {
         type,
-        key,
+        key: idempotencyKey(context),
         dryRun,
         deletesVariants,
-        copiesImages: query.copyImages !== false,
+        copiesImages,
         by: staff.name,
       }
       const { id, ended } = await shop.imports.start(() =>

@@ -4,6 +4,7 @@ import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
+import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
@@ -68,12 +69,7 @@ export async function exportInvoices(
     format === 'csv'
       ? formatRows(columns, toRows(invoice, catalog.currency().digits), decimalMark)
       : `${JSON.stringify(serializeInvoiceForStaff(shop, invoice))}\n`
-  const texts = async function* (): AsyncGenerator<string> {
-    if (format === 'csv') yield formatHeader(columns, decimalMark)
-    for (let page = first; ; page = await invoices.list({ ...filter, cursor: page.next })) {
-      yield page.items.map(toText).join('')
-      if (page.next === null) return
-    }
-  }
-  return shop.responses.file(context, 'invoices', format, texts())
+  const header = format === 'csv' ? formatHeader(columns, decimalMark) : ''
+  const texts = formatPages(first, (cursor) => invoices.list({ ...filter, cursor }), toText, header)
+  return shop.responses.file(context, 'invoices', format, texts)
 }

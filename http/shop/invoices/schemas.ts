@@ -14,7 +14,7 @@ import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import { addressSchema } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
-import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
+import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { resolvePeriod } from '../../core/ui/i18n/days.ts'
@@ -111,42 +111,9 @@ export function sumLines({ lines }: Invoice): { subtotal: number; discount: numb
 }
 
 /** Serializes a document with whatever buyer it has. */
-export function serializeInvoice(invoice: Invoice, currency: Currency): z.output<typeof invoiceResponse> {
-  const money = (amount: number) => serializeMoney(amount, currency)
-  const { number, kind, corrects, order, orderNumber, orderedAt, shippedAt, paidAt, issuedAt } = invoice
-  const { timeZone, locale, seller, buyer, pricesIncludeTax, discountCode, shipping, taxes } = invoice
-  const { subtotal, discount } = sumLines(invoice)
-  return {
-    number,
-    kind,
-    corrects,
-    order,
-    orderNumber,
-    orderedAt,
-    shippedAt,
-    paidAt,
-    ...omitUndefined({ payment: invoice.payment }),
-    issuedAt,
-    timeZone,
-    locale,
-    seller,
-    buyer,
-    lines: invoice.lines.map((line) => ({
-      ...line,
-      unitPrice: money(line.unitPrice),
-      amount: money(line.amount),
-    })),
-    pricesIncludeTax,
-    subtotal: money(subtotal),
-    discount: money(discount),
-    discountCode,
-    shipping: shipping && { name: shipping.name, amount: money(shipping.amount) },
-    ...(invoice.fee === undefined ? {} : { fee: money(invoice.fee) }),
-    adjustment: money(invoice.adjustment),
-    taxes: taxes.map(({ rate, net, tax }) => ({ rate, net: money(net), tax: money(tax) })),
-    tax: money(sum(taxes.map(({ tax }) => tax))),
-    total: money(invoice.total),
-  }
+export function serializeInvoice(invoice: Invoice, currency: Currency) {
+  const tax = sum(invoice.taxes.map((line) => line.tax))
+  return encode(invoiceResponse, { ...invoice, ...sumLines(invoice), tax }, currency)
 }
 
 /** Returns the last day on which a document keeps its erased buyer, or null if the buyer was not erased. */

@@ -1,10 +1,11 @@
 import { z } from '@hono/zod-openapi'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
-import { mailProblems, type MailDelivery } from '../../../node/shop/mail/status.ts'
+import { mailProblems } from '../../../node/shop/mail/status.ts'
 import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
+import { responseObject, createListSchema } from '../../core/routes/response-schemas.ts'
 import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
+import { serializeDelivery } from '../events/schemas.ts'
 import {
   audienceField,
   type Preview,
@@ -72,10 +73,6 @@ function serializeSummary({ event, audience, mail }: Preview): z.input<typeof su
   return { event: String(number), audience, type, at, to: mail.to, subject: mail.subject }
 }
 
-function serializeDelivery(delivery: MailDelivery): z.input<typeof deliveryResponse> {
-  return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
-}
-
 /** The endpoints that configure e-mail, and show and resend e-mails. */
 export const mailRoutes = [
   administrator('orders:read').get('/api/admin/mail', {
@@ -127,7 +124,7 @@ export const mailRoutes = [
   administrator('orders:read').get('/api/admin/mail/messages', {
     summary: 'List the emails of past events, newest first, whether or not they were sent',
     query: z.object({ cursor: eventIdField.optional().describe('`next` of the previous page') }),
-    responses: { 200: z.object({ items: z.array(summaryResponse), next: z.string().nullable() }) },
+    responses: { 200: createListSchema(summaryResponse) },
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor } }) => {
       const { items, next } = await shop.node.mail.previews.list(

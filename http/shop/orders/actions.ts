@@ -2,30 +2,48 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { serializeMoney } from '../../core/routes/money.ts'
+import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { serializeCart, serializePriceChanges } from '../carts/serializers.ts'
 import { requireOfferedMethod } from '../payments/actions.ts'
 import { explainNotShippable } from '../quotes/actions.ts'
-import { serializeDiscountRefusal } from '../quotes/serializers.ts'
+import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { requireRecipient } from './order-contact.ts'
 import { orderBody } from './schemas.ts'
 import { serializeOrderForShopper } from './serializers.ts'
 
 type OrderBody = z.output<typeof orderBody>
 
-function outOfStock(shortages: readonly Shortage[] = []): SoukError {
-  return new SoukError('out-of-stock', 'too few of some items are left', { shortages })
+function outOfStock(shortages: readonly Shortage[]): SoukError {
+  return new SoukError('out-of-stock', refusalMessages['out-of-stock'], { shortages })
 }
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {
   return z.array(shortageSchema).safeParse(data['shortages']).data ?? []
 }
+
+const refusalMessages = {
+  'price-changed': 'prices have changed',
+  'not-for-sale': 'some items are not for sale',
+  'cart-changed': 'the cart has changed',
+  'already-sold': 'another order already contains these items',
+  'empty-cart': 'the cart is empty',
+  'out-of-stock': 'too few of some items are left',
+  'unpaid-limit': 'the unpaid orders from this IP address would reserve more than the shop allows',
+  'total-changed': 'the total has changed',
+  'discount-invalid': 'the discount code does not apply',
+  'not-shippable': 'no shipping rate covers this order',
+  conflict: 'the order was canceled before it was placed',
+}
+type Refusal = keyof typeof refusalMessages
+
+/** The problems with which an order is refused. */
+export const refusalProblems = Object.keys(refusalMessages) as Refusal[]
 
 /** Returns the error that explains why the order was refused. */
 async function toRefusalError(
@@ -34,57 +52,26 @@ async function toRefusalError(
   body: OrderBody,
   { order, cart }: PlaceOrderResult,
 ): Promise<SoukError> {
+  const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
   const currency = shop.node.catalog.currency()
   const changes = serializePriceChanges(shop, order.changes)
-  switch (order.reason) {
-    case 'price-changed':
-      return new SoukError('price-changed', 'prices have changed', { changes })
-    case 'not-for-sale':
-      return new SoukError('not-for-sale', 'some items are not for sale', { changes })
-    case 'cart-changed':
-      return new SoukError('cart-changed', 'the cart has changed', {
-        cart: serializeCart(shop, cart ?? (await shop.node.carts.view(user))),
-      })
-    case 'already-sold':
-      return new SoukError('already-sold', 'another order already contains these items', {
-        order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null,
-      })
-    case 'out-of-stock':
-      return outOfStock(order.shortages)
-    case 'unpaid-limit':
-      return new SoukError(
-        'unpaid-limit',
-        'the unpaid orders from this IP address would reserve more than the shop allows',
-        { ...order.unpaidLimit },
-      )
-    case 'discount-invalid':
-      return new SoukError(
-        'discount-invalid',
-        'the discount code does not apply',
-        serializeDiscountRefusal(order.discountRefusal ?? { reason: 'unknown' }, currency),
-      )
-    case 'not-shippable':
-      return new SoukError(
-        'not-shippable',
-        'no shipping rate covers this order',
-        await explainNotShippable(shop, await shop.node.carts.view(user), body),
-      )
-    case 'total-changed':
-      return new SoukError('total-changed', 'the total has changed', {
-        old: serializeMoney(order.total, currency),
-        new: serializeMoney(order.newTotal ?? order.total, currency),
-      })
-    case 'empty-cart':
-      return new SoukError('empty-cart', 'the cart is empty')
-    case undefined:
-      return new SoukError('conflict', 'the order was canceled before it was placed', {
-        order: serializeOrderForShopper(order, currency),
-      })
-    default: {
-      const never: never = order.reason
-      throw new Error(`unknown reason ${String(never)}`)
-    }
+  const explain: Record<Refusal, () => ErrorData | Promise<ErrorData>> = {
+    'price-changed': () => ({ changes }),
+    'not-for-sale': () => ({ changes }),
+    'cart-changed': async () => ({ cart: serializeCart(shop, cart ?? (await shop.node.carts.view(user))) }),
+    'already-sold': () => ({ order: order.soldTo ?? Object.values(order.soldTags ?? {})[0] ?? null }),
+    'empty-cart': () => ({}),
+    'out-of-stock': () => ({ shortages: order.shortages ?? [] }),
+    'unpaid-limit': () => ({ ...order.unpaidLimit }),
+    'total-changed': () => ({
+      old: serializeMoney(total, currency),
+      new: serializeMoney(newTotal, currency),
+    }),
+    'discount-invalid': () => encode(discountRefusalResponse, discountRefusal, currency),
+    'not-shippable': async () => await explainNotShippable(shop, await shop.node.carts.view(user), body),
+    conflict: () => ({ order: serializeOrderForShopper(order, currency) }),
   }
+  return new SoukError(reason, refusalMessages[reason], await explain[reason]())
 }
 
 /**

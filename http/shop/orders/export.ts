@@ -9,6 +9,7 @@ import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
+import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
@@ -142,16 +143,13 @@ export async function exportOrders(
     format === 'csv'
       ? formatRows(columns, toRows(order, currency, shop.i18n.timeZone), decimalMark)
       : `${JSON.stringify(serializeOrder(order, currency))}\n`
-  const texts = async function* (): AsyncGenerator<string> {
-    if (format === 'csv') yield formatHeader(columns, decimalMark)
-    for (let page: OrderPage = first; ;) {
-      yield page.items.map(toText).join('')
-      if (page.next === null) return
-      page = await shop.node.orders.list({ ...filter, cursor: page.next })
-      // Abort the download if a later page is stale, because the headers that would mark it so are already sent.
-      if (page.stale && !first.stale)
-        throw new SoukError('no-primary', 'the quorum was lost during the export')
-    }
+  const read = async (cursor: string): Promise<OrderPage> => {
+    const page = await shop.node.orders.list({ ...filter, cursor })
+    // Abort the download if a later page is stale, because the headers that would mark it so are already sent.
+    if (page.stale && !first.stale) throw new SoukError('no-primary', 'the quorum was lost during the export')
+    return page
   }
-  return shop.responses.file(context, 'orders', format, texts(), staleHeaders(first))
+  const header = format === 'csv' ? formatHeader(columns, decimalMark) : ''
+  const texts = formatPages(first, read, toText, header)
+  return shop.responses.file(context, 'orders', format, texts, staleHeaders(first))
 }

@@ -14,7 +14,7 @@ import { idSchema } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
-import { moneyResponse } from '../../core/routes/money.ts'
+import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
 import { exportQuery, pageQuery, flagSchema, requestObject } from '../../core/routes/request-schemas.ts'
 import { timeField, createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
 import { addressShape } from '../addresses/schemas.ts'
@@ -96,7 +96,7 @@ export const creditResponse = responseObject('Credit', {
   lines: z.array(
     z.object({ line: z.int().describe('An index into `lines`'), quantity: z.int(), amount: moneyResponse }),
   ),
-  shipping: z.union([moneyResponse, z.null()]),
+  shipping: optionalMoneyResponse,
   fee: moneyResponse.optional().describe('The restocking fee that was deducted'),
   taxes: taxesResponse,
   total: moneyResponse,

@@ -1,16 +1,15 @@
-import type { z } from 'zod'
 import { countReturned, getLedger, getQuote } from '../../../node/shop/orders/ledger.ts'
 import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop/orders/order.ts'
-import { allocateTaxes, type Credit } from '../../../node/shop/quotes/totals.ts'
+import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
-import { serializeMoney } from '../../core/routes/money.ts'
-import { type Read, staleHeaders } from '../../core/routes/response-schemas.ts'
+import { serializeMoney, encode } from '../../core/routes/money.ts'
+import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
-import { serializeTaxes, serializeTotals } from '../quotes/serializers.ts'
+import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
-import { orderResponse } from './schemas.ts'
+import { orderResponse, creditResponse } from './schemas.ts'
 
 /**
  * Returns an order's revision as clients see it: the length of its history, plus an offset that changes with every restore
@@ -27,34 +26,16 @@ export function parseRevision({ node }: AppContext, shown: number | null | undef
   return revision < 0 ? unmatchedRevision : revision
 }
 
-/** Copies only the fields that the schema declares, so that internal fields do not leak. */
-function pick({ shape }: z.ZodObject, record: { readonly [name: string]: unknown }): object {
-  const body: { [name: string]: unknown } = {}
-  for (const name in shape) if (record[name] !== undefined) body[name] = record[name]
-  return body
-}
-
-/** Serializes a credit. */
-export function serializeCredit({ lines, shipping, fee, taxes, total }: Credit, currency: Currency): object {
-  return {
-    lines: lines.map((line) => ({ ...line, amount: serializeMoney(line.amount, currency) })),
-    shipping: shipping === null ? null : serializeMoney(shipping, currency),
-    ...(fee === undefined ? {} : { fee: serializeMoney(fee, currency) }),
-    taxes: serializeTaxes(taxes, currency),
-    total: serializeMoney(total, currency),
-  }
-}
-
 function serializeHistory({ history }: OrderRecord, currency: Currency): object[] {
   return history.map(({ amount, credit, wasPending: _wasPending, ...entry }) => ({
     ...entry,
     ...(amount === undefined ? {} : { amount: serializeMoney(amount, currency) }),
-    ...(credit === undefined ? {} : { credit: serializeCredit(credit, currency) }),
+    ...(credit === undefined ? {} : { credit: encode(creditResponse, credit, currency) }),
   }))
 }
 
 /** Serializes an order for staff and integrations. */
-export function serializeOrder(order: OrderRecord, currency: Currency): object {
+export function serializeOrder(order: OrderRecord, currency: Currency) {
   const quote = getQuote(order)
   const [taxes, returned] = [allocateTaxes(quote).lines, countReturned(order)]
   const lines = order.lines.map((line, index) => ({
@@ -72,7 +53,7 @@ export function serializeOrder(order: OrderRecord, currency: Currency): object {
   const url = trackingUrl(order.shipment ?? {})
   const shipment = url === null ? order.shipment : { ...order.shipment, url }
   const { paid, refunded, refunding, credited, balance } = getLedger(order)
-  return pick(orderResponse, {
+  return pickFields(orderResponse, {
     ...order,
     lines,
     shipment,
@@ -117,7 +98,7 @@ function markStale(shop: AppContext, body: object, found: Read, headers: HeaderL
   return shop.responses.json(marked, 200, { ...headers, ...staleHeaders(found) })
 }
 
-type OrderSerializer = typeof serializeOrder
+type OrderSerializer = typeof serializeOrderForShopper
 
 /** Returns the response for one order, with its ETag, payment URL and stale marker. */
 export function toOrderResponse(

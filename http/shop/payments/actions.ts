@@ -3,7 +3,7 @@ import type { Context } from 'hono'
 import { paymentMethodSchema, type PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
 import { stripeIdSchema } from '../../../node/shop/payments/payment.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { type FieldError, invalidRequest } from '../../../node/util/field-errors.ts'
+import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
@@ -49,7 +49,7 @@ export async function requireOfferedMethod(
   const message = node.payments.listMethods().includes(method)
     ? 'needs an item that is shipped'
     : 'must be one of GET /api/payment-methods'
-  throw invalidRequest('the shop does not offer this payment method', [{ path: 'paymentMethod', message }])
+  throw invalidField('paymentMethod', message, 'the shop does not offer this payment method')
 }
 
 /** Returns whether an error rejects an order's payment method. */

@@ -5,10 +5,8 @@ import {
   taxRateSchema,
   taxRatesMax,
   type CheckoutSettings,
-  type ShippingRate,
 } from '../../../node/shop/quotes/checkout-settings.ts'
 import type { SettingValue } from '../../../node/shop/settings/setting.ts'
-import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
@@ -16,12 +14,9 @@ import {
   optionalMoneyBody,
   optionalMoneyResponse,
   percentBody,
-  serializeOptionalMoney,
-  toAmount,
-  toOptionalAmount,
-  priceBody,
   moneyResponse,
-  serializeMoney,
+  moneyBody,
+  encode,
 } from '../../core/routes/money.ts'
 import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
@@ -37,7 +32,7 @@ const shippingRateBody = z.strictObject({
     .array(trimmed)
     .max(300)
     .describe('ISO 3166-1 alpha-2 codes. `*` stands for every country that no rate names'),
-  price: priceBody,
+  price: moneyBody,
   freeFrom: optionalMoneyBody.describe('The subtotal, after the discount, from which the rate is free'),
   weightGramsOver: optionalInteger.describe('The rate covers only heavier orders'),
   weightGramsMax: optionalInteger.describe('The rate covers orders up to and including this weight'),
@@ -138,38 +133,12 @@ export const checkoutSettingsResponse = requireAll(settingsBody, {
   ),
 }).openapi('CheckoutSettings')
 
-function toShippingRate(
-  body: z.output<typeof shippingRateBody>,
-  path: string,
-  currency: Currency,
-): ShippingRate {
-  return {
-    ...body,
-    price: toAmount(body.price, `${path}.price`, currency),
-    freeFrom: toOptionalAmount(body.freeFrom, `${path}.freeFrom`, currency),
-    subtotalMin: toOptionalAmount(body.subtotalMin, `${path}.subtotalMin`, currency),
-    subtotalBelow: toOptionalAmount(body.subtotalBelow, `${path}.subtotalBelow`, currency),
-  }
-}
-
-/** Serializes the checkout settings for the API and the feed. */
-export function serializeCheckoutSettings(settings: CheckoutSettings, currency: Currency): object {
-  const shippingRates = settings.shippingRates.map((rate) => ({
-    ...rate,
-    price: serializeMoney(rate.price, currency),
-    freeFrom: serializeOptionalMoney(rate.freeFrom, currency),
-    subtotalMin: serializeOptionalMoney(rate.subtotalMin, currency),
-    subtotalBelow: serializeOptionalMoney(rate.subtotalBelow, currency),
-  }))
-  return { ...settings, shippingRates }
-}
-
 function toResponse(
   { node, responses }: AppContext,
   { value, revision }: SettingValue<CheckoutSettings>,
 ): Response {
   return responses.json(
-    serializeCheckoutSettings(value, node.catalog.currency()),
+    encode(checkoutSettingsResponse, value, node.catalog.currency()),
     200,
     toEtagHeader(revision),
   )
@@ -189,11 +158,7 @@ export const checkoutSettingsRoutes = [
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: checkoutSettingsResponse },
     handler: async ({ shop, context, body }) => {
-      const currency = shop.node.catalog.currency()
-      const shippingRates = body.shippingRates.map((rate, index) =>
-        toShippingRate(rate, `shippingRates.${index}`, currency),
-      )
-      const value = prepareSettings({ ...body, shippingRates })
+      const value = prepareSettings(body)
       const revision = await shop.node.quotes.configure(value, readIfMatch(context) ?? undefined)
       return toResponse(shop, { value, revision })
     },

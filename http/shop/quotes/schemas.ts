@@ -9,7 +9,7 @@ import {
 import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
-import { moneyResponse } from '../../core/routes/money.ts'
+import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
 import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 
@@ -36,11 +36,9 @@ export const totalsFields = {
 }
 
 /** The response field that says how far a cart is from free shipping. */
-export const missingForFreeShippingField = z
-  .union([moneyResponse, z.null()])
-  .describe(
-    'By how much the subtotal must grow for free shipping. Null if it is free already, or will not be',
-  )
+export const missingForFreeShippingField = optionalMoneyResponse.describe(
+  'By how much the subtotal must grow for free shipping. Null if it is free already, or will not be',
+)
 
 /** The request fields that a quote and an order share, besides the contact. */
 export const choiceFields = {

@@ -1,4 +1,3 @@
-import type { DiscountRefusal } from '../../../node/shop/discounts/discount.ts'
 import type { Quote, ShippingOption } from '../../../node/shop/quotes/quote.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
@@ -45,11 +44,4 @@ export function serializeCartQuote(
 ) {
   const missingForFreeShipping = missing === null ? null : serializeMoney(missing, currency)
   return Object.assign(serializeTotals(quote, currency), { missingForFreeShipping, hash })
-}
-
-/** Serializes the reason why a code does not apply. */
-export function serializeDiscountRefusal({ subtotalMin, ...refusal }: DiscountRefusal, currency: Currency) {
-  return subtotalMin === undefined
-    ? refusal
-    : { ...refusal, subtotalMin: serializeMoney(subtotalMin, currency) }
 }

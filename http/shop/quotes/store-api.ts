@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { listShippingCountries } from '../../../node/shop/quotes/checkout-settings.ts'
 import { countryCodes } from '../../../node/util/countries.ts'
 import { anybody, shopper } from '../../core/routes/endpoint.ts'
+import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
 import { readContact } from '../orders/order-contact.ts'
@@ -13,7 +14,7 @@ import {
   discountRefusalResponse,
   shippingRefusalResponse,
 } from './schemas.ts'
-import { serializeCartQuote, serializeShippingOption, serializeDiscountRefusal } from './serializers.ts'
+import { serializeCartQuote, serializeShippingOption } from './serializers.ts'
 
 const quoteResponse = responseObject('Quote', {
   ...totalsFields,
@@ -53,7 +54,7 @@ export const quoteRoutes = [
         ...serializeCartQuote(quoted, currency),
         shippingOptions: shippingOptions.map((option) => serializeShippingOption(option, currency)),
         shippingRefusal: findShippingRefusal(shop, quoted, contact.country),
-        discountRefusal: discountRefusal && serializeDiscountRefusal(discountRefusal, currency),
+        discountRefusal: discountRefusal && encode(discountRefusalResponse, discountRefusal, currency),
       } satisfies z.input<typeof quoteResponse>
     },
   }),

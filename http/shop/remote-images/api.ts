@@ -1,5 +1,5 @@
 import { copyStatusSchema } from '../../../node/shop/remote-images/status.ts'
-import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { failuresQuery } from './schemas.ts'
 
@@ -10,7 +10,6 @@ function startRoute(action: string, scope: 'catalog' | 'failures', summary: stri
   return administrator('catalog:write').post(`${path}/${action}`, {
     summary,
     responses: { 202: statusResponse },
-    problems: writeProblems,
     handler: async ({ shop }) => {
       await shop.node.remoteImages.copy(scope)
       return shop.responses.json(await shop.node.remoteImages.status(), 202, { Location: path })

@@ -1,6 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import type { AppContext } from '../../core/context.ts'
-import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { readChecklist, setSkipped, stepIds } from './checklist.ts'
@@ -38,48 +38,45 @@ const selectionBody = requestObject('SampleSelection', {
 })
 const parts = z.array(z.enum(sampleParts)).min(1).max(sampleParts.length)
 
-const common = {
-  responses: { 200: checklistResponse },
-  problems: writeProblems,
-} as const
+const responses = { 200: checklistResponse }
 
-async function respondAfter(shop: AppContext, write: Promise<void>): Promise<Response> {
+async function respondAfter(shop: AppContext, write: Promise<void>): Promise<object> {
   await write
-  return shop.responses.json(await readChecklist(shop))
+  return await readChecklist(shop)
 }
 
 /** The endpoints of the setup checklist and the sample shop. */
 export const setupRoutes = [
   administrator('catalog:read').get('/api/admin/setup', {
     summary: 'Get the setup checklist',
-    responses: common.responses,
+    responses,
     handler: ({ shop }) => readChecklist(shop),
   }),
   administrator('system').post('/api/admin/setup/skip', {
-    ...common,
     summary: 'Skip a step of the checklist, or take that back',
     body: skipBody,
+    responses,
     handler: ({ shop, body }) => respondAfter(shop, setSkipped(shop, body.step, body.skipped)),
   }),
   administrator('system').post('/api/admin/sample', {
-    ...common,
     summary: 'Record items, as they are now, as sample content. The launcher does this',
     body: selectionBody,
+    responses,
     handler: ({ shop, body }) => respondAfter(shop, markSample(shop, body)),
   }),
   administrator('system').post('/api/admin/sample/remove', {
-    ...common,
     summary: 'Remove the sample content that nobody has edited. Idempotent',
     body: z.strictObject({
       parts: parts.optional().describe('By default all but the shipping and tax rates'),
     }),
+    responses,
     handler: ({ shop, staff, body }) =>
       respondAfter(shop, removeSample(shop, body.parts ?? partsExceptRates, staff.name)),
   }),
   administrator('system').post('/api/admin/sample/keep', {
-    ...common,
     summary: 'Keep parts of the sample as the shop’s own',
     body: z.strictObject({ parts }),
+    responses,
     handler: ({ shop, body }) => respondAfter(shop, keepSample(shop, body.parts)),
   }),
 ]

@@ -41,24 +41,10 @@ export const stockResponse = responseObject('Stock', {
 })
 
 /** Serializes a variant's stock. */
-export function serializeStock({
-  variant,
-  sku,
-  handle,
-  title,
-  level,
-}: StockItem): z.output<typeof stockResponse> {
+export function serializeStock({ level, ...item }: StockItem): z.output<typeof stockResponse> {
   const { quantity = null, allowsOversell = false } = level ?? {}
-  return {
-    variant,
-    sku,
-    handle,
-    title,
-    tracked: level !== null,
-    quantity,
-    allowsOversell,
-    available: canSell(level),
-  }
+  const tracked = level !== null
+  return stockResponse.encode({ ...item, tracked, quantity, allowsOversell, available: canSell(level) })
 }
 
 const units = z.int().min(-stockQuantityMax).max(stockQuantityMax)

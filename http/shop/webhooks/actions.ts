@@ -10,7 +10,7 @@ import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { pathField, readOnlyField, requestObject } from '../../core/routes/request-schemas.ts'
-import { eventTypeFilter } from '../events/event-serializer.ts'
+import { eventTypeFilter } from '../events/schemas.ts'
 
 /** The request body that creates or updates a webhook. */
 export const webhookBody = requestObject('NewWebhook', {

@@ -14,7 +14,7 @@ import { breadcrumb, renderWithError, relativeTime } from '../../core/ui/admin-c
 import { alert, hidden, table } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../events/deliveries.ts'
-import { parseFeedCursor, feedCursorSchema } from '../events/event-serializer.ts'
+import { parseFeedCursor, feedCursorSchema } from '../events/schemas.ts'
 import { requireWebhook, unknownWebhook, webhookBody, webhookName } from './actions.ts'
 
 const subjects = { order: 'Orders', account: 'Accounts', product: 'Products', shop: 'Shop' } as const

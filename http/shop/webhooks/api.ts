@@ -1,11 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import type { Delivery } from '../../../node/shop/events/delivery/delivery.ts'
 import type { WebhookView } from '../../../node/shop/webhooks/webhook.ts'
 import { administrator, writeProblems } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import { parseFeedCursor, feedCursorSchema } from '../events/event-serializer.ts'
+import { parseFeedCursor, feedCursorSchema, serializeDelivery } from '../events/schemas.ts'
 import { requireWebhook, webhookName, webhookBody } from './actions.ts'
 
 const timestamp = z.iso.datetime()
@@ -59,10 +58,6 @@ function serializeWebhook(view: WebhookView): z.input<typeof webhookResponseSche
   const { waiting, oldestAt, failingSince } = state
   const givenUp = state.givenUp.map(({ event, at }) => ({ event: String(event), at }))
   return { ...webhook, state: { waiting, oldestAt, failingSince, givenUp } }
-}
-
-function serializeDelivery(delivery: Delivery): z.input<typeof deliveryResponseSchema> {
-  return { ...delivery, event: delivery.event === null ? null : String(delivery.event) }
 }
 
 /** The endpoints that manage, test and replay webhooks. */

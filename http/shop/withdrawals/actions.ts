@@ -3,15 +3,12 @@ import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderNumber } from '../../../node/shop/orders/order-number.ts'
-import {
-  type Statement,
-  withdrawalsPerPageMax,
-  type Withdrawal,
-} from '../../../node/shop/withdrawals/withdrawal.ts'
+import { type Statement, withdrawalsPerPageMax } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type OrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
+import { formatPages } from '../../core/routes/responses.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
 import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
 
@@ -78,21 +75,8 @@ export async function changeWithdrawal(
 }
 
 /** Streams all withdrawals as JSON Lines, newest first. */
-export async function exportWithdrawals(
-  { node, responses }: AppContext,
-  context: Context,
-): Promise<Response> {
-  const limit = withdrawalsPerPageMax
-  const toLines = (items: readonly Withdrawal[]): string =>
-    items.map((item) => `${JSON.stringify(serializeWithdrawal(item))}\n`).join('')
-  // Read the first page before streaming starts, so that a failure can still be sent as an error response.
-  let page = await node.withdrawals.list({ limit })
-  const texts = async function* (): AsyncGenerator<string> {
-    yield toLines(page.items)
-    while (page.next !== null) {
-      page = await node.withdrawals.list({ limit, cursor: page.next })
-      yield toLines(page.items)
-    }
-  }
-  return responses.file(context, 'withdrawals', 'jsonl', texts())
+export async function exportWithdrawals(shop: AppContext, context: Context): Promise<Response> {
+  const read = (cursor?: string) => shop.node.withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
+  const texts = formatPages(await read(), read, (item) => `${JSON.stringify(serializeWithdrawal(item))}\n`)
+  return shop.responses.file(context, 'withdrawals', 'jsonl', texts)
 }

@@ -4,6 +4,7 @@ import { parseOrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { requestObject } from '../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
@@ -50,7 +51,7 @@ export const adminWithdrawalRoutes = [
   administrator('orders:read').get('/api/admin/withdrawals', {
     summary: 'List withdrawals, newest first',
     query: withdrawalsQuery,
-    responses: { 200: z.object({ items: z.array(withdrawalResponse), next: z.string().nullable() }) },
+    responses: { 200: createListSchema(withdrawalResponse) },
     problems: ['no-primary'],
     handler: async ({ shop, query: { order, ...query } }) => {
       const { items, next } = await shop.node.withdrawals.list({

@@ -1,13 +1,10 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
-import type { Staff } from '../../../core/auth/roles.ts'
-import type { AppContext } from '../../../core/context.ts'
 import { productSizeBytesMax } from '../../../core/limits.ts'
-import { administrator } from '../../../core/routes/endpoint.ts'
+import { administrator, type AdminRequest } from '../../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../../core/routes/input.ts'
 import { changeHeaders } from '../../../core/routes/request-schemas.ts'
 import { type AppliedChange, commitProductChange } from '../actions.ts'
@@ -21,8 +18,6 @@ import {
   productPatchBody,
 } from '../schemas.ts'
 import { serializeProductList, toProductResponse } from '../serializers.ts'
-
-type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
 
 /** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */
 function parseEtag(tag: string): number | null {

@@ -9,7 +9,7 @@ import {
   type OrderStep,
 } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -83,9 +83,7 @@ type Body = z.output<typeof orderStatusBody>
  */
 function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds }: Body): OrderChange {
   if (reference === undefined && (to === 'paid' || to === 'refunded'))
-    throw invalidRequest(`${to} needs the reference of the payment or refund`, [
-      { path: 'reference', message: 'missing' },
-    ])
+    throw invalidField('reference', 'missing', `${to} needs the reference of the payment or refund`)
   return { to, ...omitUndefined({ reference, ignoreHolds, shipment: shipment && omitUndefined(shipment) }) }
 }
 

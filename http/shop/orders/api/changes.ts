@@ -1,7 +1,6 @@
 /** The admin endpoints for an order's payments, refunds, credits, cancellation and contact. */
 
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
 import { transitionBody, type OrderChange } from '../../../../node/shop/orders/order-change.ts'
@@ -10,19 +9,18 @@ import { planTransition, toErrorData } from '../../../../node/shop/orders/state-
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { administrator, JsonResult } from '../../../core/routes/endpoint.ts'
-import { toAmount, priceBody, moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
+import { administrator, JsonResult, type AdminRequest } from '../../../core/routes/endpoint.ts'
+import { priceBody, moneyResponse, createMoneyCodec, encode } from '../../../core/routes/money.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
 import { pathOrder, orderBody, creditResponse, orderResponse } from '../schemas.ts'
-import { orderHeaders, serializeCredit, parseRevision } from '../serializers.ts'
+import { orderHeaders, parseRevision } from '../serializers.ts'
 import { orderChangeSpec, respondWithOrder } from './admin.ts'
 
 // An order may cost more than the highest price.
-const amountField = priceBody.extend({ amount: z.int().min(1) })
+const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))
 const referenceField = z.string().trim().min(1).max(referenceLengthMax)
 const restockField = z
   .boolean()
@@ -84,32 +82,23 @@ const previewResponse = responseObject('RefundPreview', {
   refundable: moneyResponse.describe('What was paid and not yet refunded'),
 })
 
-type Visit = {
-  readonly shop: AppContext
-  readonly context: Context
-  readonly staff: { readonly name: string }
-}
-
-/** @throws `invalid-request` for another currency, or for a body that names nothing */
-function toChange(shop: AppContext, to: OrderChange['to'], body: z.output<typeof previewBody>): OrderChange {
-  const { amount, fee, manual: _manual, ...rest } = body
-  if (amount === undefined && (body.lines ?? []).length === 0 && body.shipping !== true)
+/** @throws `invalid-request` for a body that names nothing */
+function toChange(
+  to: OrderChange['to'],
+  { manual: _manual, ...body }: z.output<typeof previewBody>,
+): OrderChange {
+  if (body.amount === undefined && (body.lines ?? []).length === 0 && body.shipping !== true)
     throw invalidField('amount', 'name an amount, lines or shipping')
-  const currency = shop.node.catalog.currency()
-  const amounts = {
-    amount: amount && toAmount(amount, 'amount', currency),
-    fee: fee && toAmount(fee, 'fee', currency),
-  }
-  return { to, ...omitUndefined({ ...rest, ...amounts }) }
+  return { to, ...omitUndefined(body) }
 }
 
-function readAuthorship({ shop, context, staff }: Visit): Pick<OrderChange, 'by' | 'revision'> {
+function readAuthorship({ shop, context, staff }: AdminRequest): Pick<OrderChange, 'by' | 'revision'> {
   return { by: staff.name, ...omitUndefined({ revision: parseRevision(shop, readIfMatch(context)) }) }
 }
 
-async function commit(visit: Visit, change: OrderChange): Promise<Response> {
-  const { shop, context } = visit
-  const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(visit) })
+async function commit(request: AdminRequest, change: OrderChange): Promise<Response> {
+  const { shop, context } = request
+  const order = await shop.node.orders.change(pathOrder(context), { ...change, ...readAuthorship(request) })
   return respondWithOrder(shop, order)
 }
 
@@ -119,7 +108,7 @@ export const orderChangeRoutes = [
     ...orderChangeSpec,
     summary: 'Record a payment of any amount',
     body: paymentBody,
-    handler: (request) => commit(request, toChange(request.shop, 'paid', request.body)),
+    handler: (request) => commit(request, toChange('paid', request.body)),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/refunds', {
     ...orderChangeSpec,
@@ -129,7 +118,7 @@ export const orderChangeRoutes = [
     responses: { 200: orderResponse, 202: orderResponse },
     handler: async (request) => {
       const { shop, context, body } = request
-      const change = { ...toChange(shop, 'refunded', body), ...readAuthorship(request) }
+      const change = { ...toChange('refunded', body), ...readAuthorship(request) }
       const isManual = body.manual === true
       const order = await shop.node.stripe.refund(pathOrder(context), change, isManual)
       return respondWithOrder(shop, order, !isManual && getLedger(order).refunding > 0 ? 202 : 200)
@@ -141,17 +130,13 @@ export const orderChangeRoutes = [
     responses: { 200: previewResponse },
     problems: ['not-found', 'conflict', 'no-primary'],
     handler: async ({ shop, context, body }) => {
-      const change = toChange(shop, 'refunded', { ...body, reference: '' })
+      const change = toChange('refunded', { ...body, reference: '' })
       const { order } = await shop.node.orders.get(pathOrder(context))
       const plan = planTransition(change, order)
       if ('problem' in plan) throw new SoukError('conflict', plan.problem, toErrorData(plan, order.status))
-      const currency = shop.node.catalog.currency()
       const { paid, refunded } = getExpectedLedger(order)
-      const preview = {
-        amount: serializeMoney(plan.amount ?? 0, currency),
-        credit: plan.credit === undefined ? null : serializeCredit(plan.credit, currency),
-        refundable: serializeMoney(paid - refunded, currency),
-      }
+      const amounts = { amount: plan.amount ?? 0, credit: plan.credit ?? null, refundable: paid - refunded }
+      const preview = encode(previewResponse, amounts, shop.node.catalog.currency())
       return new JsonResult(preview, orderHeaders(shop, order))
     },
   }),
@@ -159,7 +144,7 @@ export const orderChangeRoutes = [
     ...orderChangeSpec,
     summary: 'Lower what is owed without a refund, as for the return of an unpaid order',
     body: creditBody,
-    handler: (request) => commit(request, toChange(request.shop, 'credited', request.body)),
+    handler: (request) => commit(request, toChange('credited', request.body)),
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/cancel', {
     ...orderChangeSpec,

@@ -1,10 +1,10 @@
-import { invalidRequest } from '../../../../node/util/field-errors.ts'
+import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../../core/routes/input.ts'
 import { keyHeader } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
-import { placeOrder, requireOrder } from '../actions.ts'
+import { placeOrder, requireOrder, refusalProblems } from '../actions.ts'
 import { requireContact } from '../order-contact.ts'
 import {
   pathOrder,
@@ -33,17 +33,7 @@ export const orderRoutes = [
       'no-home',
       'no-primary',
       'outcome-unknown',
-      'price-changed',
-      'not-for-sale',
-      'cart-changed',
-      'already-sold',
-      'empty-cart',
-      'out-of-stock',
-      'unpaid-limit',
-      'total-changed',
-      'discount-invalid',
-      'not-shippable',
-      'conflict',
+      ...refusalProblems,
       'key-reused',
       'overloaded',
       'disk-full',
@@ -51,9 +41,7 @@ export const orderRoutes = [
     handler: async ({ shop, context, user, body }) => {
       const key = idempotencyKey(context)
       if (key === undefined)
-        throw invalidRequest('an order needs an Idempotency-Key', [
-          { path: 'Idempotency-Key', message: 'missing' },
-        ])
+        throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
       const contact = body.contact && (await requireContact(shop, { user, key }, body.contact))
       const order = await placeOrder(shop, context, user, key, { ...body, contact })
       const status = order.status === 'pending' ? 202 : 201

@@ -3,6 +3,7 @@ import { getAmountDue } from '../../../../node/shop/orders/ledger.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { anybody } from '../../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
+import { pickFields } from '../../../core/routes/response-schemas.ts'
 import { isCurrentLink } from '../../orders/order-links.ts'
 import { orderResponse } from '../../orders/schemas.ts'
 import { serializeOrder } from '../../orders/serializers.ts'
@@ -48,7 +49,7 @@ export const paymentRoutes = [
         throw new SoukError('not-found', 'this payment reference is invalid or has expired')
       const currency = node.catalog.currency()
       return {
-        ...visibleOrderSchema.parse(serializeOrder(order, currency)),
+        ...pickFields(visibleOrderSchema, serializeOrder(order, currency)),
         order: order.id,
         due: serializeMoney(getAmountDue(order), currency),
         ...orderLinks.returnUrls(order),

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { connectionSchema } from '../../../../node/shop/payments/payment.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
-import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
+import { moneyResponse, encode } from '../../../core/routes/money.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { orderChangeSpec, respondWithOrder } from '../../orders/api/admin.ts'
 import { pathOrder } from '../../orders/schemas.ts'
@@ -73,19 +73,10 @@ export const stripeRoutes = [
     responses: { 200: statusResponse },
     handler: async ({ shop }) => {
       const { nodes, backlog } = await shop.node.stripe.status()
-      const currency = shop.node.catalog.currency()
-      const serialize = <Item extends { amount: number }>(orders: readonly Item[]) =>
-        orders.map((order) => ({ ...order, amount: serializeMoney(order.amount, currency) }))
       const unmatchedPayments = backlog?.unmatchedPayments.map(({ payment }) => payment) ?? []
       return {
         nodes: nodes.map((node) => ({ ...node, unmatchedPayments })),
-        backlog: backlog && {
-          openOrders: backlog.openOrders,
-          pendingRefunds: serialize(backlog.pendingRefunds),
-          failedRefunds: serialize(backlog.failedRefunds),
-          openDisputes: serialize(backlog.openDisputes),
-          unmatchedPayments: serialize(backlog.unmatchedPayments),
-        },
+        backlog: encode(statusResponse.shape.backlog, backlog, shop.node.catalog.currency()),
       }
     },
   }),
@@ -96,24 +87,8 @@ export const stripeRoutes = [
     handler: async ({ shop, context }) => {
       const { order } = await shop.node.orders.get(pathOrder(context))
       const { sessions = [], refunds = [], disputes = [] } = (await shop.node.stripe.find(order.id)) ?? {}
-      const money = (amount: number) => serializeMoney(amount, shop.node.catalog.currency())
-      return {
-        sessions: sessions.map(({ id, amount, isLive, status, payment }) => ({
-          id,
-          amount: money(amount),
-          isLive,
-          status,
-          payment,
-        })),
-        refunds: refunds.map(
-          ({ amount, recorded, request: _request, token: _token, isSent: _isSent, ...refund }) => ({
-            ...refund,
-            amount: money(amount),
-            isRecorded: recorded !== null,
-          }),
-        ),
-        disputes: disputes.map((dispute) => ({ ...dispute, amount: money(dispute.amount) })),
-      }
+      const marked = refunds.map((refund) => ({ ...refund, isRecorded: refund.recorded !== null }))
+      return encode(recordResponse, { sessions, refunds: marked, disputes }, shop.node.catalog.currency())
     },
   }),
   administrator('orders:write').post('/api/admin/orders/{id}/refunds/withdraw', {

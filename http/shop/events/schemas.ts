@@ -1,0 +1,29 @@
+import { z } from '@hono/zod-openapi'
+import { eventTypes } from '../../../node/api.ts'
+
+/** Serializes an attempt to deliver an event, or an event that was given up. The API has event numbers as text. */
+export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
+  return { event: event === null ? null : String(event), ...delivery }
+}
+
+const subjects = new Set(eventTypes.map((type) => type.split('.')[0] as string))
+const knownTypes: ReadonlySet<string> = new Set([...eventTypes, ...subjects])
+
+/**
+ * An event type (`order.placed`) or its prefix (`order`) to filter by. Unknown names are rejected, because a typo would
+ * silently match nothing.
+ */
+export const eventTypeFilter = z
+  .string()
+  .refine((type) => knownTypes.has(type), `not one of ${[...knownTypes].join(', ')}`)
+
+/** A cursor into the event feed: an event id, `oldest` or `latest`. */
+export const feedCursorSchema = z
+  .string()
+  .regex(/^(\d{1,15}|oldest|latest)$/, 'the `id` of an event, `oldest`, or `latest`')
+
+/** Converts a validated cursor to the feed's `after` argument. `oldest` becomes null. */
+export function parseFeedCursor(text: string): number | 'latest' | null {
+  if (text === 'latest') return text
+  return text === 'oldest' ? null : Number(text)
+}

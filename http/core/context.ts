@@ -2,7 +2,6 @@ import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
-import type { PasswordLinks } from '../shop/accounts/password-links.ts'
 import { ImageUploader } from '../shop/images/uploads.ts'
 import { ImportJobs } from '../shop/imports/jobs.ts'
 import { OrderLimiter } from '../shop/orders/order-limiter.ts'
@@ -30,6 +29,7 @@ import { TimeSlicer } from './server/time-slicer.ts'
 import { Assets } from './ui/assets/assets.ts'
 import type { I18n } from './ui/i18n/messages.ts'
 import { Branding } from './ui/theme/branding.ts'
+import type { PasswordLinks } from './auth/password-links.ts'
 
 /** The dependencies and configuration of `createHttp`. */
 export type HttpOptions = {

@@ -4,7 +4,6 @@ import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import type { PasswordLinks } from '../accounts/password-links.ts'
 import { productResponse } from '../catalog/response-schemas.ts'
 import { serializeProduct } from '../catalog/serializers.ts'
 import { discountResponse, serializeDiscount } from '../discounts/api.ts'
@@ -14,6 +13,7 @@ import { serializeOrder } from '../orders/serializers.ts'
 import { checkoutSettingsResponse } from '../quotes/admin-api.ts'
 import { serializeStock, stockResponse } from '../stock/api.ts'
 import { serializeWithdrawal, withdrawalResponse } from '../withdrawals/schemas.ts'
+import type { PasswordLinks } from '../../core/auth/password-links.ts'
 
 /** The schema of an event, as the feed and webhooks deliver it. */
 export const eventResponse = responseObject('ShopEvent', {

@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { isSoukError } from '../../../../node/util/errors.ts'
+import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkForm } from '../../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
@@ -12,7 +13,6 @@ import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors } from '../../../core/ui/problem-view.ts'
 import { requestPasswordReset, resetPassword } from '../actions.ts'
-import type { PasswordClaims } from '../password-links.ts'
 import { resetRequestBody, resetBody } from '../schemas.ts'
 import {
   loginCookies,

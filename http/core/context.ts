@@ -2,8 +2,6 @@ import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
-import { ImageUploader } from '../shop/images/uploads.ts'
-import { ImportJobs } from '../shop/imports/jobs.ts'
 import { OrderLimiter } from '../shop/orders/order-limiter.ts'
 import { OrderLinks } from '../shop/orders/order-links.ts'
 import { Payments } from '../shop/payments/payments.ts'
@@ -11,9 +9,11 @@ import { createPaymentPage } from '../shop/payments/provider.ts'
 import { createStripeProvider } from '../shop/payments/stripe.ts'
 import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
+import type { PasswordLinks } from './auth/password-links.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { defaultTimeouts, type Timeouts } from './limits.ts'
 import { ChannelRegistry, StreamRegistry } from './routes/event-streams.ts'
+import type { ServedRoute } from './routes/facts.ts'
 import { ResponseFactory } from './routes/responses.ts'
 import { BodyBuffer } from './server/body-buffer.ts'
 import { ClientIpResolver } from './server/client-ip.ts'
@@ -27,9 +27,10 @@ import { computeIpLimits } from './server/rate-limits/ip-limits.ts'
 import { RateLimiter } from './server/rate-limits/rate-limiter.ts'
 import { TimeSlicer } from './server/time-slicer.ts'
 import { Assets } from './ui/assets/assets.ts'
+import type { AssetSource } from './ui/assets/sources.ts'
 import type { I18n } from './ui/i18n/messages.ts'
+import type { Menu, StorefrontParts } from './ui/layouts/parts.ts'
 import { Branding } from './ui/theme/branding.ts'
-import type { PasswordLinks } from './auth/password-links.ts'
 
 /** The dependencies and configuration of `createHttp`. */
 export type HttpOptions = {
@@ -80,14 +81,36 @@ export type AppContext = Services & {
   /** Null except at the `--https` port. */
   readonly publicAccess: PublicAccess | null
   readonly app: OpenAPIHono
+  readonly routes: ServedRoute[]
+  readonly menu: Menu
+  readonly listStorefrontParts: (menuPath?: string) => StorefrontParts[]
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object
 }
 
+/** Adds `i18n` to a context. It is a getter, because it changes with the settings. */
+export function withI18n(shop: Omit<AppContext, 'i18n'>): AppContext {
+  return {
+    ...shop,
+    get i18n() {
+      return shop.branding.i18n
+    },
+  }
+}
+
+/** Defines a feature's service, and returns its getter. The first call creates the one instance that all ports share. */
+export function defineService<Service>(create: (shop: Services) => Service): (shop: Services) => Service {
+  return (shop) => shop.instances.getOrInsertComputed(create, () => create(shop)) as Service
+}
+
 /** Creates the services. `corsPaths` are the endpoints that `corsOrigins` may call. */
-export function createServices(options: HttpOptions, corsPaths: readonly string[]) {
+export function createServices(
+  options: HttpOptions,
+  corsPaths: readonly string[],
+  assets: readonly AssetSource[],
+) {
   const { node, signer, adminToken, logger, version, publicUrl, trustedProxies } = options
   const { timeouts = defaultTimeouts, paymentUrl = null } = options
   const now = (): number => node.clusterTime.calendarMs()
@@ -124,13 +147,11 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     cors: new Cors(options.corsOrigins, corsPaths),
     responses: new ResponseFactory(node),
     branding,
-    assets: new Assets(branding),
+    assets: new Assets(branding, assets),
     auth: new Authenticator({ node, tokens, apiKeys, clientIps, publicUrl, logger }, adminToken),
     passwordLinks: options.passwordLinks,
     streams: new StreamRegistry(limits),
     channels: new ChannelRegistry(() => performance.now()),
-    uploads: new ImageUploader(node.images),
-    imports: new ImportJobs(node.imports, logger, options.now),
     connections: new ConnectionLimiter({ clientIps, logger }, limits.connections, timeouts),
     bodies: new BodyBuffer({ node, metrics, clientIps, logger }, limits.bodies, timeouts),
     attempts: new AttemptLimiter(limits),
@@ -141,5 +162,7 @@ export function createServices(options: HttpOptions, corsPaths: readonly string[
     metrics,
     loadShedder: new LoadShedder(node, metrics, logger),
     timeouts,
+    /** The services of features, by the function that creates them. */
+    instances: new Map<object, unknown>(),
   }
 }

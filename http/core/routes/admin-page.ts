@@ -19,7 +19,8 @@ import { findLandingPath, adminLayout } from '../ui/layouts/admin-layout.ts'
 import { render, type View } from '../ui/layouts/layout.ts'
 import { staffProblemView } from '../ui/problem-view.ts'
 import { reportError } from './error-responses.ts'
-import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult } from './page.ts'
+import type { RouteFacts } from './facts.ts'
+import { createPageBuilder, seeOther, wantsPage, type Page, type PageResult, asPage } from './page.ts'
 import { waitForVersion } from './versions.ts'
 
 /** The cookie that holds the name given with the admin token. */
@@ -37,14 +38,16 @@ export type AdminVisit = { readonly shop: AppContext; readonly context: Context;
 
 /** Defines admin pages. Each checks the origin (CSRF), the API key and `permission`, then renders in the admin layout. */
 export function adminPage(permission: Permission) {
-  return createPageBuilder<AdminVisit>(async (shop, context, handler) => {
+  const shared = { permission }
+  return createPageBuilder<AdminVisit, [RouteFacts] | []>(async (shop, context, handler) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)
     const token = getCookie(context, adminCookie)
     const staff = token === undefined ? null : authenticateStaff({ shop, context }, token)
     if (staff === null) return redirectToLogin(shop, context, token !== undefined)
     // Redirect roles that may not open the dashboard to their first menu item.
-    if (path === '/admin' && !hasPermission(staff, permission)) return seeOther(shop, findLandingPath(staff))
+    if (path === '/admin' && !hasPermission(staff, permission))
+      return seeOther(shop, findLandingPath(shop, staff))
     // Read-your-writes: if the browser has seen a newer catalog version on another node, wait for that version.
     const seen = Number(getCookie(context, versionCookie))
     if (seen > shop.node.catalog.version()) await waitForVersion(shop, seen)
@@ -59,7 +62,7 @@ export function adminPage(permission: Permission) {
       shop.auth.createAdminCookie(context, versionCookie, version, versionMaxAgeSeconds),
     )
     return response
-  }, permission)
+  }, shared)
 }
 
 /** Returns `page` for staff only. A browser that is not logged in is sent to the login page, if this port has one. */
@@ -74,7 +77,7 @@ export function restrictPage(page: Page): Page {
     }
     return await page.respond(shop, context)
   }
-  return { ...page, respond }
+  return { ...page, respond: asPage(respond) }
 }
 
 function forbiddenView({ role }: Staff, allowed: readonly Role[]): View {

@@ -7,10 +7,10 @@ import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { compiled } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
 import { requireRole } from '../auth/auth.ts'
-import { rolesByPermission, type Permission, type Role, type Staff } from '../auth/roles.ts'
+import { rolesByPermission, type Permission, type Staff } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
-import { jsonSizeBytesMax } from '../limits.ts'
 import { toErrorResponse } from './error-responses.ts'
+import type { PublicFacts, RouteFacts } from './facts.ts'
 import { homeHeader, withHomeHeader } from './home-header.ts'
 import {
   readHeader,
@@ -23,6 +23,7 @@ import {
 } from './input.ts'
 import { inCurrency } from './money.ts'
 import type { HeaderList } from './responses.ts'
+import type { Route } from './serve.ts'
 
 /**
  * A JSON body with headers, and optionally a status. For a shopper it is cheaper than a Response: adding Souk-Home to a
@@ -50,10 +51,9 @@ export type EndpointSpec = {
   readonly headers?: z.ZodObject
   /** The accepted media types of the request body. Defaults to `application/json`. */
   readonly bodyTypes?: readonly string[]
-  readonly bodySizeBytesMax?: number
   readonly isBodyOptional?: boolean
-  /** The handler reads the body itself, as a stream. */
-  readonly isUpload?: boolean
+  /** The handler reads the body itself, as it does in a route with `uploadSizeBytesMax`. */
+  readonly isBodyRaw?: boolean
   /** The successful responses by status. A string describes a response without a body. */
   readonly responses: { readonly [status: number]: z.ZodType | Media | string }
   readonly responseHeaders?: z.ZodObject
@@ -62,16 +62,30 @@ export type EndpointSpec = {
 }
 
 /** An API endpoint: its OpenAPI description and its handler. */
-export type Endpoint = EndpointSpec & {
-  readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
-  /** OpenAPI form: `/api/products/{handle}`. */
-  readonly path: string
-  readonly caller: 'anybody' | 'shopper' | 'administrator' | 'shopper or administrator'
-  /** The staff roles that may call the endpoint. */
-  readonly roles: readonly Role[]
-  readonly query?: z.ZodObject
-  readonly body?: z.ZodType
-  readonly respond: (shop: AppContext, context: Context) => HandlerResult
+export type Endpoint = Route &
+  EndpointSpec & {
+    readonly caller: 'anybody' | 'shopper' | 'administrator' | 'shopper or administrator'
+    readonly query?: z.ZodObject
+    readonly body?: z.ZodType
+  }
+
+/** The sections of the API reference, in order. */
+export const tags = [
+  'catalog',
+  'users',
+  'cart',
+  'orders',
+  'events',
+  'administration',
+  'cluster',
+  'system',
+] as const
+/** An endpoint with its section of the API reference. */
+export type TaggedEndpoint = Endpoint & { readonly tag: (typeof tags)[number] }
+
+/** Puts endpoints into a section of the API reference. Those for staff are in `administration` by default. */
+export function tagged(tag: TaggedEndpoint['tag'], ...lists: (readonly Endpoint[])[]): TaggedEndpoint[] {
+  return lists.flat().map((endpoint) => ({ ...endpoint, tag }))
 }
 
 type Caller = { readonly user: UserId | null }
@@ -86,14 +100,11 @@ type Request<Identity, Query extends z.ZodType, Body extends z.ZodType> = Identi
 function createBodyReader(
   endpoint: Omit<Endpoint, 'respond'>,
 ): (context: Context, shop: AppContext) => Promise<unknown> {
-  const { body, isUpload = false, isBodyOptional = false } = endpoint
-  if (isUpload) return () => Promise.resolve()
+  const { body, bodyTypes: types = ['application/json'], isBodyOptional: isOptional = false } = endpoint
+  if (endpoint.isBodyRaw === true || endpoint.uploadSizeBytesMax !== undefined) return () => Promise.resolve()
   if (body === undefined) return requireNoBody
-  const { bodyTypes: types = ['application/json'], bodySizeBytesMax: sizeBytesMax = jsonSizeBytesMax } =
-    endpoint
-  const options = { types, sizeBytesMax, isOptional: isBodyOptional }
   return (context, { node }) =>
-    readJson(context, options, (json) =>
+    readJson(context, { types, isOptional }, (json) =>
       inCurrency(node.catalog.currency(), () => check(compiled(body), json, 'body')),
     )
 }
@@ -104,6 +115,7 @@ type EndpointDefinition<
   Body extends z.ZodType,
   Responses,
 > = EndpointSpec & {
+  readonly cached?: NonNullable<Route['cached']>
   readonly query?: Query
   readonly body?: Body
   readonly responses: Responses
@@ -136,26 +148,22 @@ function toResponse(
   return status === 204 ? responses.empty(status, headers) : responses.json(result, status, headers)
 }
 
-function createEndpointBuilder<Identity extends Caller>(
-  caller: Endpoint['caller'],
-  roles: readonly Role[],
+/** Returns the functions that define endpoints with the `shared` fields. Unless those have a cost, each endpoint needs one. */
+function createEndpointBuilder<Identity extends Caller, const Shared extends Pick<Endpoint, 'caller'>>(
+  shared: Shared,
   authenticate: (shop: AppContext, context: Context) => Identity,
 ) {
+  type Facts = Shared extends PublicFacts ? RouteFacts : PublicFacts
   const method =
     (name: Endpoint['method']) =>
     <Responses, Query extends z.ZodObject = z.ZodObject<{}>, Body extends z.ZodType = z.ZodUndefined>(
       path: string,
-      { handler, ...spec }: EndpointDefinition<Identity, Query, Body, Responses>,
-    ): Endpoint => {
+      definition: EndpointDefinition<Identity, Query, Body, Responses> & Facts,
+    ): Endpoint & Shared => {
+      const { handler, ...spec }: EndpointDefinition<Identity, Query, Body, Responses> = definition
       const status = Number(Object.keys(spec.responses)[0])
-      const endpoint = {
-        problems: listDefaultProblems(name, path),
-        ...spec,
-        method: name,
-        path,
-        caller,
-        roles,
-      }
+      const problems = listDefaultProblems(name, path)
+      const endpoint = { cost: 'free' as const, problems, ...spec, ...shared, method: name, path }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.
@@ -209,10 +217,10 @@ async function runForShopper(
 }
 
 /** Defines endpoints that need no authentication. */
-export const anybody = createEndpointBuilder('anybody', [], () => ({ user: null }))
+export const anybody = createEndpointBuilder({ caller: 'anybody' }, () => ({ user: null }))
 
 /** Defines endpoints that need a shopper's session. */
-export const shopper = createEndpointBuilder('shopper', [], (shop, context) => {
+export const shopper = createEndpointBuilder({ caller: 'shopper' }, (shop, context) => {
   const session = shop.auth.requireShopper(context)
   return { user: session.claims.user, session }
 })
@@ -220,7 +228,8 @@ export const shopper = createEndpointBuilder('shopper', [], (shop, context) => {
 /** Defines endpoints that need an API key with `permission`, or the admin token. */
 export function administrator(permission: Permission) {
   const roles = rolesByPermission[permission]
-  return createEndpointBuilder('administrator', roles, (shop, context) => ({
+  const shared = { caller: 'administrator', permission, cost: 'free', tag: 'administration' } as const
+  return createEndpointBuilder(shared, (shop, context) => ({
     user: null,
     staff: shop.auth.requireStaff(context, roles),
   }))
@@ -229,7 +238,8 @@ export function administrator(permission: Permission) {
 /** Defines endpoints for shoppers, and for staff with `permission`. The handler's `user` is null for staff. */
 export function shopperOrAdministrator(permission: Permission) {
   const roles = rolesByPermission[permission]
-  return createEndpointBuilder('shopper or administrator', roles, (shop, context): Caller => {
+  const shared = { caller: 'shopper or administrator', permission } as const
+  return createEndpointBuilder(shared, (shop, context): Caller => {
     const credentials = shop.auth.authenticate(context)
     if (credentials.kind !== 'staff') return { user: shop.auth.requireShopper(context).claims.user }
     requireRole(credentials.staff, roles)

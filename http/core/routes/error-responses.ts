@@ -1,7 +1,7 @@
 import type { Context } from 'hono'
 import type { AppContext } from '../context.ts'
-import type { Route } from '../server/metrics.ts'
 import { toProblemOrInternal, type Problem } from './problems.ts'
+import type { Route } from './serve.ts'
 
 /** Converts a handler's error to a problem, counts it in the metrics, and logs it if it is unexpected. */
 export function reportError({ logger, metrics }: AppContext, context: Context, error: unknown): Problem {

@@ -13,6 +13,7 @@ import {
 } from '../../../node/util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
 import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from '../limits.ts'
+import { getRouteFacts } from './facts.ts'
 
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100
@@ -139,7 +140,7 @@ function checkContentLength(context: Context, sizeBytesMax: number): void {
 }
 
 /** Streams the request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
-export async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerator<Uint8Array> {
+async function* bodyChunks(context: Context, sizeBytesMax: number): AsyncGenerator<Uint8Array> {
   checkContentLength(context, sizeBytesMax)
   const body = context.req.raw.body
   if (body === null) return
@@ -156,8 +157,22 @@ export async function* bodyChunks(context: Context, sizeBytesMax: number): Async
   }
 }
 
-/** Reads the whole request body. @throws `too-large` beyond the limit, `unsupported-type` if it is compressed. */
-export function readBytes(context: Context, sizeBytesMax: number): Promise<Buffer> {
+/** Reads the whole request body. @throws `too-large` beyond the route's limit, `unsupported-type` if it is compressed. */
+export function readBody(context: Context): Promise<Buffer> {
+  return readBytes(context, getRouteFacts(context).bodySizeBytesMax)
+}
+
+/** Like `readBody`, up to the route's `uploadSizeBytesMax`. */
+export function readUpload(context: Context): Promise<Buffer> {
+  return readBytes(context, getRouteFacts(context).uploadSizeBytesMax)
+}
+
+/** Like `readUpload`, as a stream. */
+export function streamUpload(context: Context): AsyncGenerator<Uint8Array> {
+  return bodyChunks(context, getRouteFacts(context).uploadSizeBytesMax ?? jsonSizeBytesMax)
+}
+
+function readBytes(context: Context, sizeBytesMax = jsonSizeBytesMax): Promise<Buffer> {
   const isChunked = readHeader(context, 'transfer-encoding') !== undefined
   return isChunked ? readChunked(context, sizeBytesMax) : readWhole(context, sizeBytesMax)
 }
@@ -230,7 +245,7 @@ function findForbidden(value: unknown, path: string, depth: number): FieldError 
 
 /** Returns whether the request has neither a content type nor a body. */
 async function isBodyMissing(context: Context): Promise<boolean> {
-  return contentType(context) === '' && (await readBytes(context, jsonSizeBytesMax)).length === 0
+  return contentType(context) === '' && (await readBytes(context)).length === 0
 }
 
 /** Throws `invalid-request` if the request has neither a content type nor a body. */
@@ -242,7 +257,7 @@ const noFields = z.strictObject({})
 
 /** Accepts an empty body or `{}`, which many clients send. @throws `invalid-request` for any other body. */
 export async function requireNoBody(context: Context): Promise<void> {
-  const bytes = await readBytes(context, jsonSizeBytesMax)
+  const bytes = await readBytes(context)
   if (bytes.length === 0) return
   const what = 'this endpoint takes no body'
   if (!contentType(context).endsWith('json')) throw invalidRequest(what)
@@ -251,7 +266,6 @@ export async function requireNoBody(context: Context): Promise<void> {
 
 type JsonOptions = {
   readonly types: readonly string[]
-  readonly sizeBytesMax: number
   /** Whether the request may omit its body, which then counts as `{}`. */
   readonly isOptional: boolean
 }
@@ -259,7 +273,7 @@ type JsonOptions = {
 /** Reads a JSON body, and passes it to `validate`. @throws `unsupported-type`, `too-large` or `invalid-request`. */
 export async function readJson<Body>(
   context: Context,
-  { types, sizeBytesMax, isOptional }: JsonOptions,
+  { types, isOptional }: JsonOptions,
   validate: (json: unknown) => Body,
 ): Promise<Body> {
   if (!types.includes(contentType(context))) {
@@ -267,7 +281,7 @@ export async function readJson<Body>(
     else if (await isBodyMissing(context)) return validate({})
     requireType(context, types)
   }
-  const bytes = await readBytes(context, sizeBytesMax)
+  const bytes = await readBody(context)
   return validate(parseJson(decodeText(bytes, 'the body'), 'the body'))
 }
 

@@ -7,8 +7,9 @@ import { variantFields } from '../../shop/catalog/response-schemas.ts'
 import { orderResponse } from '../../shop/orders/schemas.ts'
 import { refusalFields } from '../../shop/quotes/schemas.ts'
 import { sessionCookie } from '../auth/auth.ts'
+import { rolesByPermission } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
-import type { EndpointSpec, Endpoint, Media } from './endpoint.ts'
+import { type EndpointSpec, type Endpoint, type Media, type TaggedEndpoint, tags } from './endpoint.ts'
 import { problemKinds } from './problems.ts'
 
 const problemResponse = z
@@ -65,7 +66,7 @@ const requestHeaders = z.object({
     .describe('Wait for this catalog version, or respond with 503 `behind`'),
 })
 
-type EndpointMetadata = Omit<Endpoint, 'respond'>
+type EndpointMetadata = Omit<Endpoint, 'respond' | 'cost'>
 
 const security = {
   anybody: [],
@@ -75,7 +76,8 @@ const security = {
 } as const satisfies { [caller in Endpoint['caller']]: readonly string[] }
 
 /** Returns an endpoint's OpenAPI security alternatives. Staff roles are listed as scopes, as OpenAPI 3.1 allows. */
-function toSecurity({ caller, roles }: EndpointMetadata): { [scheme: string]: string[] }[] {
+function toSecurity({ caller, permission }: EndpointMetadata): { [scheme: string]: string[] }[] {
+  const roles = permission === undefined ? [] : rolesByPermission[permission]
   return security[caller].flatMap((name): { [scheme: string]: string[] }[] =>
     name === 'administrator' ? roles.map((role) => ({ [name]: [role] })) : [{ [name]: [] }],
   )
@@ -160,12 +162,7 @@ function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetad
 
 /** Adds an HTML page to the document. */
 function registerPage(shop: AppContext, path: string, summary: string): void {
-  const page = {
-    method: 'get',
-    caller: 'anybody',
-    roles: [],
-    responses: { 200: { 'text/html': z.string() } },
-  } as const
+  const page = { method: 'get', caller: 'anybody', responses: { 200: { 'text/html': z.string() } } } as const
   const problems = path.includes('{') ? (['not-found'] as const) : []
   registerEndpoint(shop, 'system', { ...page, path, summary, problems })
 }
@@ -173,15 +170,10 @@ function registerPage(shop: AppContext, path: string, summary: string): void {
 const description =
   'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
 
-/**
- * Returns the OpenAPI document of `endpoints`, which are grouped by tag. Call it at most once per app, because it fills the
- * app's registry.
- */
-export function buildOpenApiDocument(
-  shop: AppContext,
-  endpoints: ReadonlyMap<string, readonly EndpointMetadata[]>,
-): object {
-  for (const [tag, tagged] of endpoints) for (const endpoint of tagged) registerEndpoint(shop, tag, endpoint)
+/** Returns the OpenAPI document of `endpoints`. Call it at most once per app, because it fills the app's registry. */
+export function buildOpenApiDocument(shop: AppContext, endpoints: readonly TaggedEndpoint[]): object {
+  for (const tag of tags)
+    for (const endpoint of endpoints) if (endpoint.tag === tag) registerEndpoint(shop, tag, endpoint)
   const registry = shop.app.openAPIRegistry
   const bearer = { type: 'http', scheme: 'bearer' } as const
   registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })

@@ -6,9 +6,8 @@ import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { isCleanText, isGuest } from '../../../node/util/ids.ts'
 import type { Shopper } from '../auth/auth.ts'
-import type { Permission } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
-import { jsonSizeBytesMax } from '../limits.ts'
+import { costs } from '../server/rate-limits/costs.ts'
 import { formatEmail } from '../ui/email.ts'
 import { adminLayout } from '../ui/layouts/admin-layout.ts'
 import { render, type Profile, type View } from '../ui/layouts/layout.ts'
@@ -16,36 +15,40 @@ import { storefrontLayout } from '../ui/layouts/storefront-layout.ts'
 import { shopperProblemView, staffProblemView } from '../ui/problem-view.ts'
 import { isForOperators } from './audience.ts'
 import { reportError } from './error-responses.ts'
+import type { RouteFacts, PublicFacts } from './facts.ts'
 import { withHomeHeader } from './home-header.ts'
-import { decodeText, readBytes, requireType, getIncoming } from './input.ts'
+import { decodeText, requireType, getIncoming, readUpload, readBody } from './input.ts'
 import type { Problem } from './problems.ts'
-import { serve } from './serve.ts'
+import type { Route } from './serve.ts'
 
 /** What a page's handler returns: a view to render in the layout, or a finished response. */
 export type PageResult = View | Response | Promise<View | Response>
-/** The route of an HTML page or form. */
-export type Page = {
-  readonly method: 'get' | 'post'
-  readonly path: string
-  /** The permission that a staff member needs. Absent for a public page. */
-  readonly permission?: Permission | undefined
-  readonly respond: (shop: AppContext, context: Context) => Promise<Response>
+/** A route outside the API: an HTML page, a form or a file. */
+export type Page = Route & { readonly summary?: never }
+
+type PageHandler<Visit> = (visit: Visit) => PageResult
+
+/**
+ * Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies the layout.
+ * `Facts` is what a page passes between its path and its handler.
+ */
+export function createPageBuilder<Visit, Facts extends [RouteFacts] | [] = [PublicFacts]>(
+  wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
+  shared: Pick<Page, 'permission'> = {},
+) {
+  const define =
+    (method: 'get' | 'post') =>
+    (path: string, ...rest: [...Facts, PageHandler<Visit>]): Page => {
+      const [handler, facts] = rest.toReversed() as [PageHandler<Visit>, RouteFacts?]
+      const respond = asPage((shop, context) => wrap(shop, context, handler))
+      return { method, path, cost: 'free', ...facts, ...shared, respond }
+    }
+  return { get: define('get'), post: define('post') }
 }
 
-/** Returns `get` and `post` functions that define pages. `wrap` authenticates, calls the handler and applies the layout. */
-export function createPageBuilder<Visit>(
-  wrap: (shop: AppContext, context: Context, handler: (visit: Visit) => PageResult) => Promise<Response>,
-  permission?: Permission,
-) {
-  const method =
-    (name: Page['method']) =>
-    (path: string, handler: (visit: Visit) => PageResult): Page => ({
-      method: name,
-      path,
-      permission,
-      respond: (shop, context) => wrap(shop, context, handler),
-    })
-  return { get: method('get'), post: method('post') }
+/** Defines a public file, which has no session and no layout. */
+export function publicFile(path: string, facts: PublicFacts, respond: Page['respond']): Page {
+  return { method: 'get', path, ...facts, respond }
 }
 
 /** The argument of a storefront page's handler. `shopper` is null without a session. */
@@ -73,12 +76,10 @@ export const operators = createPageBuilder<Omit<Visit, 'shopper'>>(async (shop, 
 
 /** Defines the former URL of a page as a permanent redirect (308), which preserves the method, query and body. */
 export function movedPage(method: Page['method'], path: string, target: string): Page {
-  return {
-    method,
-    path,
-    respond: async ({ responses }, { req }) =>
-      responses.empty(308, { Location: target + new URL(req.url).search }),
-  }
+  const respond = asPage(({ responses }, { req }) =>
+    responses.empty(308, { Location: target + new URL(req.url).search }),
+  )
+  return { method, path, cost: costs.system, respond }
 }
 
 /**
@@ -180,16 +181,16 @@ export async function problemPage(shop: AppContext, context: Context, problem: P
   return withSecurityHeaders(shop, context, response)
 }
 
-/** Registers a page's route, with security headers and error pages. */
-export function servePage(shop: AppContext, { method, path, respond }: Page): void {
-  serve(shop, method, path, async (context) => {
+/** Adds security headers and error pages to a handler. */
+export function asPage(respond: Page['respond']): Page['respond'] {
+  return async (shop, context) => {
     try {
       return withSecurityHeaders(shop, context, await respond(shop, context))
     } catch (error) {
       if (!wantsPage(context)) throw error
       return await problemPage(shop, context, reportError(shop, context, error))
     }
-  })
+  }
 }
 
 /** Returns a 303 redirect that sets the given cookies. */
@@ -200,9 +201,9 @@ export function seeOther(shop: AppContext, location: string, ...cookies: string[
 }
 
 /** Reads a multipart form. @throws `unsupported-type`, `too-large` or `invalid-request`. */
-export async function readMultipart(context: Context, sizeBytesMax: number): Promise<FormData> {
+export async function readMultipart(context: Context): Promise<FormData> {
   requireType(context, ['multipart/form-data'])
-  const bytes = await readBytes(context, sizeBytesMax)
+  const bytes = await readUpload(context)
   const headers = { 'content-type': context.req.header('content-type') ?? '' }
   return await new Response(new Uint8Array(bytes), { headers }).formData().catch((cause: unknown) => {
     throw new SoukError('invalid-request', 'the form could not be parsed', {}, { cause })
@@ -214,12 +215,9 @@ export async function readMultipart(context: Context, sizeBytesMax: number): Pro
  *
  * @throws `unsupported-type`, `too-large` or `invalid-request`.
  */
-export async function readForm(
-  context: Context,
-  sizeBytesMax = jsonSizeBytesMax,
-): Promise<Record<string, string>> {
+export async function readForm(context: Context): Promise<Record<string, string>> {
   requireType(context, ['application/x-www-form-urlencoded'])
-  const text = decodeText(await readBytes(context, sizeBytesMax), 'the form')
+  const text = decodeText(await readBody(context), 'the form')
   const fields = Object.fromEntries(new URLSearchParams(text.replace(/%0D%0A/gi, '%0A')))
   if (!Object.values(fields).every(isCleanText)) throw invalidRequest('the form contains invalid characters')
   return fields

@@ -3,9 +3,6 @@ import type { NodeApi } from '../../../node/api.ts'
 import { isWorthCompressing, markCompressible } from '../server/compression.ts'
 import type { Problem } from './problems.ts'
 
-/** Headers that let clients cache a catalog response but require revalidation. */
-export const revalidate = { 'Cache-Control': 'no-cache' }
-
 type Body = string | Uint8Array<ArrayBuffer> | ReadableStream<Uint8Array>
 /** Response headers by name. */
 export type HeaderList = Record<string, string>
@@ -33,12 +30,18 @@ async function* toChunks(texts: AsyncIterable<string>): AsyncGenerator<Uint8Arra
  */
 export class ResponseFactory {
   readonly #node: NodeApi
+  readonly #cacheControl: string | undefined
 
-  constructor(node: NodeApi) {
+  /** `cacheControl` is the default for successful responses. */
+  constructor(node: NodeApi, cacheControl?: string) {
+    this.#cacheControl = cacheControl
     this.#node = node
   }
 
   raw(body: Body | null, status: number, headers: HeaderList): Response {
+    const isSuccess = status === 200 || status === 304
+    if (isSuccess && this.#cacheControl !== undefined) headers['Cache-Control'] ??= this.#cacheControl
+    else if (body !== null) headers['Cache-Control'] ??= 'no-store'
     headers['Souk-Node'] = this.#node.self.node
     headers['Souk-Catalog-Version'] = String(this.#node.catalog.version())
     return new Response(body, { status, headers })
@@ -58,13 +61,11 @@ export class ResponseFactory {
   /** Like `json`, for JSON that is already serialized. */
   jsonText(text: string, status = 200, headers: HeaderList = {}): Response {
     headers['Content-Type'] = 'application/json'
-    headers['Cache-Control'] ??= 'no-store'
     return this.#text(text, status, headers)
   }
 
   html(text: string, status = 200, headers: HeaderList = {}): Response {
     headers['Content-Type'] = 'text/html; charset=utf-8'
-    headers['Cache-Control'] ??= 'no-store'
     return this.#text(text, status, headers)
   }
 
@@ -94,7 +95,7 @@ export class ResponseFactory {
   }
 
   problem({ body, status, headers }: Problem): Response {
-    const all = { ...headers, 'Content-Type': 'application/problem+json', 'Cache-Control': 'no-store' }
+    const all = { ...headers, 'Content-Type': 'application/problem+json' }
     return this.raw(JSON.stringify(body), status, all)
   }
 }

@@ -3,30 +3,59 @@ import type { Context } from 'hono'
 import { invalidRequest } from '../../../node/util/field-errors.ts'
 import { KeyedMutex } from '../../../node/util/keyed-mutex.ts'
 import { overloaded } from '../../../node/util/timing.ts'
-import type { AppContext } from '../context.ts'
-import type { Route } from '../server/metrics.ts'
-import { routeCosts, versionWaitCost } from '../server/rate-limits/costs.ts'
+import { type AppContext, withI18n } from '../context.ts'
+import type { Cost } from '../server/rate-limits/costs.ts'
 import { metered, admit, type Handler } from '../server/rate-limits/metering.ts'
+import { type ServedRoute, type RouteSpec, type CacheableJson, toRouterPath } from './facts.ts'
 import { readHeader, type Incoming } from './input.ts'
 import { flagSchema } from './request-schemas.ts'
+import { ResponseFactory } from './responses.ts'
 import { requireVersion } from './versions.ts'
 
 /** Hono's per-request `env`. */
-export type RequestEnv = { readonly incoming?: Incoming; route?: Route }
+export type RequestEnv = { readonly incoming?: Incoming; route?: ServedRoute }
 
-/**
- * Registers a rate-limited route that first waits for the catalog version in the request's Souk-Catalog-Version header.
- * `path` has parameters as `{name}` or `:name`.
- */
-export function serve(shop: AppContext, method: string, path: string, handler: Handler): void {
-  const { app, metrics } = shop
-  const route = metrics.route(method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
-  const cost = routeCosts.get(`${route.method} ${route.path}`) ?? 'free'
+/** A route with its facts and its handler. */
+export type Route = RouteSpec & {
+  readonly respond: (shop: AppContext, context: Context) => Response | Promise<Response>
+  /**
+   * Builds the response for the response cache, which keeps it until the catalog or its availability changes. `parameter`
+   * is the one that ends the path, if any. Null or a SoukError leaves the request to `respond`.
+   */
+  readonly cached?: (
+    shop: AppContext,
+    parameter: string,
+    query: { [name: string]: string },
+  ) => CacheableJson | null
+}
+
+/** The rate limit cost of waiting for the version in Souk-Catalog-Version. A waiting request occupies memory. */
+const versionWaitCost: Cost = { budget: 'shop', ms: 10 }
+
+/** Registers routes, and enforces their facts. A literal segment of a path takes precedence over a parameter. */
+export function serveRoutes(shop: AppContext, routes: readonly Route[]): void {
+  // `~` sorts after every character of a literal segment.
+  const rank = ({ path }: Route): string => toRouterPath(path).replace(/:\w+/g, '~')
+  for (const route of routes.toSorted((one, other) => (rank(one) < rank(other) ? -1 : 1))) serve(shop, route)
+}
+
+function serve(shop: AppContext, spec: Route): void {
+  const { path, cost, permission, cacheControl, cached } = spec
+  const recorder = shop.metrics.route(spec.method.toUpperCase(), path.replace(/:(\w+)/g, '{$1}'))
+  const route = { spec, recorder, ...(cached && { cached: cached.bind(null, shop) }) }
+  // The route's own factory adds Cache-Control, because adding a header to a finished Response converts all its headers.
+  const own =
+    cacheControl === undefined
+      ? shop
+      : withI18n({ ...shop, responses: new ResponseFactory(shop.node, cacheControl) })
+  const handler: Handler = (context) => spec.respond(own, context)
   const charged = cost === 'free' ? handler : metered(shop, cost, handler)
   // Admin routes and routes on the `search` budget might list products, so they wait until the lists are in memory.
-  const mayList = cost === 'free' ? route.path.includes('/admin') : cost.budget === 'search'
-  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, route, charged) : charged)
-  app.on(route.method, path.replace(/\{(\w+)\}/g, ':$1'), (context: Context<{ Bindings: RequestEnv }>) => {
+  const mayList =
+    spec.search !== undefined || (cost === 'free' ? permission !== undefined : cost.budget === 'search')
+  const respond = atVersion(shop, mayList ? afterListsPrepared(shop, spec, charged) : charged)
+  shop.routes.push(route)
+  shop.app.on(recorder.method, toRouterPath(path), (context: Context<{ Bindings: RequestEnv }>) => {
     context.env.route = route
     return respond(context)
   })
@@ -45,28 +74,14 @@ export function atVersion(shop: AppContext, handler: Handler): Handler {
   }
 }
 
-/** The paths whose `q` searches products, and whether they ask for near matches: always, never, or if the request does. */
-const productSearches = new Map<string, boolean | 'optional'>([
-  ['/', true],
-  ['/products', true],
-  ['/collections/{handle}', true],
-  ['/suggestions', true],
-  ['/api/suggestions', true],
-  ['/api/products', 'optional'],
-  ['/api/admin/products', 'optional'],
-  ['/api/collections/{handle}/products', 'optional'],
-  ['/admin/products', false],
-  ['/admin/collections/{handle}/products', false],
-])
-
 /** Delays a handler that may list products while the node loads its product lists, or its search index, into memory. */
-function afterListsPrepared(shop: AppContext, { path }: Route, handler: Handler): Handler {
-  const nearest = productSearches.get(path)
+function afterListsPrepared(shop: AppContext, { search }: Route, handler: Handler): Handler {
   return (context) => {
     // All values of a repeated parameter count, whichever of them the handler uses.
     const read = (name: string): string | undefined => context.req.queries(name)?.join()
-    const q = nearest === undefined ? '' : read('q')
-    const isNearest = nearest === 'optional' ? flagSchema.optional().safeParse(read('nearest')).data : nearest
+    const q = search === undefined ? '' : read('q')
+    const isNearest =
+      search === 'either' ? flagSchema.optional().safeParse(read('nearest')).data : search === 'nearest'
     const prepare = (): Promise<void> | null => shop.node.search.preparingLists(q, isNearest)
     const preparing = prepare()
     if (preparing === null) return handler(context)

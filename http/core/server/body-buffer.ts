@@ -8,7 +8,6 @@ import { ConcurrencyLimiter } from './concurrency-limiter.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
 
 type Dependencies = StaticErrorContext & { readonly clientIps: ClientIpResolver; readonly logger: Logger }
-type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void
 
 type PendingBody = {
   readonly request: IncomingMessage
@@ -22,9 +21,11 @@ type PendingBody = {
   bytesRead: number
 }
 
-/** Admin uploads, which are held to a minimum throughput instead of a fixed timeout. */
-const uploadPath =
-  /^\/(api\/)?admin\/(import|images|pictures|products|new|collections|add-collection|home)([/?]|$)/
+/** Receives complete requests. `isUpload` tells those that are held to a minimum throughput instead of a fixed timeout. */
+type Receiver = {
+  readonly handler: (request: IncomingMessage, response: ServerResponse) => void
+  readonly isUpload: (request: IncomingMessage) => boolean
+}
 
 const tooMany = new StaticError(
   new SoukError('too-many-requests', 'too many unfinished requests from this IP address'),
@@ -71,19 +72,19 @@ export class BodyBuffer {
     return this.#pending.size
   }
 
-  /** Calls `handler` when the body is complete or fills the stream's buffer. */
-  receive(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
+  /** Calls the receiver when the body is complete or fills the stream's buffer. */
+  receive(request: IncomingMessage, response: ServerResponse, receiver: Receiver): void {
     // Most bodies come together with the headers: Node has parsed them by the next tick.
     process.nextTick(() => {
-      if (isComplete(request)) handler(request, response)
-      else if (!request.destroyed) this.#wait(request, response, handler)
+      if (isComplete(request)) receiver.handler(request, response)
+      else if (!request.destroyed) this.#wait(request, response, receiver)
     })
   }
 
-  #wait(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
+  #wait(request: IncomingMessage, response: ServerResponse, receiver: Receiver): void {
     const address = this.#context.clientIps.resolve(request)
     if (!this.#slots.tryAcquire(address)) return this.#reject(request, response, tooMany)
-    const isUpload = request.method === 'POST' && uploadPath.test(request.url ?? '')
+    const isUpload = receiver.isUpload(request)
     const { bytesRead } = request.socket
     const times = { sinceMs: performance.now(), bytesRead }
     const body: PendingBody = { request, response, address, isUpload, isDispatched: false, ...times }
@@ -92,7 +93,7 @@ export class BodyBuffer {
       request.off('readable', onReadable)
       if (isComplete(request)) this.#end(body)
       body.isDispatched = true
-      handler(request, response)
+      receiver.handler(request, response)
     }
     this.#pending.add(body)
     request.on('readable', onReadable)

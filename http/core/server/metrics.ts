@@ -2,14 +2,8 @@ import { Counter, Histogram, Registry, collectDefaultMetrics } from '@prometheus
 import type { NodeApi } from '../../../node/api.ts'
 import { latencyBucketsSeconds, type Collector } from '../../../node/util/metrics.ts'
 import { isForShoppers } from '../routes/audience.ts'
+import type { RouteRecorder } from '../routes/facts.ts'
 import { problemKinds } from '../routes/problems.ts'
-
-/** Records the responses of one route. */
-export type Route = {
-  readonly method: string
-  readonly path: string
-  observe(status: number, durationMs: number): void
-}
 
 /** Collects the HTTP metrics, and renders them with those of the node and the process. */
 export class RequestMetrics {
@@ -40,7 +34,7 @@ export class RequestMetrics {
   }
 
   /** Returns the recorder for a route. */
-  route(method: string, path: string): Route {
+  route(method: string, path: string): RouteRecorder {
     const isShopperRoute = isForShoppers(path)
     const observe = (status: number, durationMs: number): void => {
       this.#durations.observe({ method, route: path, status }, durationMs / 1_000)

@@ -1,8 +1,8 @@
 import { getTraceId, type Trace } from '../../../node/util/trace.ts'
 import type { AppContext } from '../context.ts'
+import type { RouteRecorder } from '../routes/facts.ts'
 import type { RequestEnv } from '../routes/serve.ts'
 import { compressResponse } from './compression.ts'
-import type { Route } from './metrics.ts'
 import { inTrace, newTrace, parseTraceparent } from './trace.ts'
 
 type Served = { status: number; durationMs: number; trace: Trace | undefined; home?: string | undefined }
@@ -10,7 +10,7 @@ type Served = { status: number; durationMs: number; trace: Trace | undefined; ho
 /** Logs a response at level debug. It logs the route pattern, never the URL, which may contain personal data. */
 export function logResponse(
   { logger }: AppContext,
-  { method, path }: Route,
+  { method, path }: RouteRecorder,
   { status, durationMs, trace, home }: Served,
 ): void {
   const rounded = Math.round(durationMs * 10) / 10
@@ -28,7 +28,7 @@ export function createFetchHandler(shop: AppContext) {
     const trace =
       parseTraceparent(env.incoming?.headers['traceparent']) ?? (isLogged ? newTrace() : undefined)
     const measured = (response: Response): Response => {
-      const { route = metrics.noRoute } = env
+      const route = env.route?.recorder ?? metrics.noRoute
       const { status } = response
       const durationMs = performance.now() - beganMs
       route.observe(status, durationMs)

@@ -1,23 +1,10 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isSoukError } from '../../../node/util/errors.ts'
-import { parseHandle } from '../../../node/util/ids.ts'
-import { productsQuery } from '../../shop/catalog/schemas.ts'
-import {
-  formatProductEtag,
-  serializeProductList,
-  getSoldOutTest,
-  serializeProduct,
-} from '../../shop/catalog/serializers.ts'
 import type { AppContext } from '../context.ts'
-import { checkQuery } from '../routes/input.ts'
-import { revalidate } from '../routes/responses.ts'
+import type { ServedRoute, CacheableJson, RouteFacts } from '../routes/facts.ts'
 import { negotiateEncoding, isWorthCompressing, compressFast, type Encoding } from './compression.ts'
-import type { Route } from './metrics.ts'
 import { logResponse } from './requests.ts'
 import { parseTraceparent } from './trace.ts'
-
-const listPath = '/api/products'
-const productPath = '/api/products/'
 
 const entriesMax = 4_096
 /** The cache's size limit, counting only uncompressed bodies. A list of 24 products is about 20 kB, or 3 kB compressed. */
@@ -34,11 +21,13 @@ type CachedResponse = {
   readonly variants: Map<Encoding, CachedResponse> | null
 }
 
-/** An LRU cache that serves the two most frequent reads, the product list and a single product, bypassing Hono. */
+/** A route with `cached`. `pattern` matches its URLs, and captures the parameter and the query. */
+type CachedRoute = ServedRoute & { readonly pattern: RegExp }
+
+/** An LRU cache that serves the routes that declare `cached`, bypassing Hono. */
 export class ResponseCache {
   readonly #shop: AppContext
-  readonly #lists: Route
-  readonly #products: Route
+  readonly #routes: readonly CachedRoute[]
   /** The cached responses by URL, least recently used first. */
   readonly #entries = new Map<string, CachedResponse>()
   readonly #seen = new Set<string>()
@@ -51,30 +40,34 @@ export class ResponseCache {
 
   constructor(shop: AppContext) {
     this.#shop = shop
-    this.#lists = shop.metrics.route('GET', listPath)
-    this.#products = shop.metrics.route('GET', `${productPath}{handle}`)
+    this.#routes = shop.routes.flatMap((route) => {
+      if (route.cached === undefined) return []
+      const [start = '', parameter] = route.recorder.path.split('{')
+      const end = parameter === undefined ? /()(?:\?(.*))?$/ : /([\w.-]+)$/
+      return { ...route, pattern: new RegExp(`^${RegExp.escape(start)}${end.source}`) }
+    })
   }
 
   /** Serves the request and returns true, or returns false to leave it to the router. `cachedOnly` serves only hits. */
   serve(request: IncomingMessage, response: ServerResponse, cachedOnly = false): boolean {
-    const { method, url, headers } = request
-    if (method !== 'GET' || url === undefined || !url.startsWith(listPath)) return false
+    const { method, url = '', headers } = request
+    const route = method === 'GET' ? this.#routes.find(({ pattern }) => pattern.test(url)) : undefined
+    if (route === undefined) return false
     if (headers['if-none-match'] !== undefined || headers['expect'] !== undefined) return false
     if (headers['content-length'] !== undefined && headers['content-length'] !== '0') return false
     const startMs = performance.now()
     this.#invalidateIfStale()
     if (!this.#hasVersion(headers['souk-catalog-version'])) return false
-    const found = cachedOnly ? this.#lookup(url) : (this.#lookup(url) ?? this.#load(request, url))
+    const found = cachedOnly ? this.#lookup(url) : (this.#lookup(url) ?? this.#load(route, request, url))
     if (found === null) return false
     const encoded = selectVariant(found, headers['accept-encoding'])
     response.writeHead(200, encoded.headers as string[])
     response.end(encoded.body)
-    const route = url.charCodeAt(listPath.length) === 0x2f ? this.#products : this.#lists
     const durationMs = performance.now() - startMs
-    route.observe(200, durationMs)
+    route.recorder.observe(200, durationMs)
     if (this.#shop.logger.level === 'debug') {
       const trace = parseTraceparent(headers['traceparent'])
-      logResponse(this.#shop, route, { status: 200, durationMs, trace })
+      logResponse(this.#shop, route.recorder, { status: 200, durationMs, trace })
     }
     return true
   }
@@ -117,55 +110,34 @@ export class ResponseCache {
    * Builds the response on a cache miss. Returns null to leave the request to the router, for example if the client is rate
    * limited or this event loop tick has no time left for searches.
    */
-  #load(request: IncomingMessage, url: string): CachedResponse | null {
+  #load(route: CachedRoute, request: IncomingMessage, url: string): CachedResponse | null {
     const { limiter, clientIps, searches } = this.#shop
-    const budget = url.startsWith(productPath) ? 'shop' : 'search'
+    const budget = route.spec.cost === 'free' ? 'shop' : route.spec.cost.budget
     const client = { address: clientIps.resolve(request) }
     if (searches.isFull || limiter.waitMs(budget, client) > 0) return null
-    const built = limiter.measure(budget, client, () => searches.runNow(() => this.#build(url)))
+    const built = limiter.measure(budget, client, () => searches.runNow(() => this.#build(route, url)))
     limiter.chargeResponse(budget, client, built?.body.length ?? 0)
     if (built !== null && url.length <= urlLengthMax) this.#admit(url, built)
     return built
   }
 
-  /**
-   * Builds the response for a product or a product list. Returns null for any other or invalid URL, and for a list that
-   * must wait for its index, which the router handles.
-   */
-  #build(url: string): CachedResponse | null {
+  /** Returns null for an invalid request, whose error the router reports. */
+  #build({ pattern, cached, spec }: CachedRoute, url: string): CachedResponse | null {
+    const [, parameter = '', text = ''] = pattern.exec(url) ?? []
     try {
-      if (url.startsWith(productPath)) return this.#product(url.slice(productPath.length))
-      if (url.length === listPath.length) return this.#list('')
-      return url[listPath.length] === '?' ? this.#list(url.slice(listPath.length + 1)) : null
+      const query = parseQuery(text)
+      const json = query && cached?.(parameter, query)
+      return json ? this.#toEntry(json, spec) : null
     } catch (error) {
       if (isSoukError(error) || error instanceof URIError) return null
       throw error
     }
   }
 
-  #list(text: string): CachedResponse | null {
-    const query = parseQuery(text)
-    if (query === null) return null
-    const { search } = this.#shop.node
-    if (search.preparingLists(query['q']) !== null) return null
-    return this.#toEntry(
-      serializeProductList(this.#shop.node, checkQuery(query, productsQuery), 'active'),
-      [],
-    )
-  }
-
-  #product(name: string): CachedResponse | null {
-    if (!/^[\w.-]+$/.test(name)) return null
-    const { node } = this.#shop
-    const product = node.catalog.product(parseHandle(name))
-    if (product?.status !== 'active') return null
-    const text = serializeProduct(JSON.stringify(product), node.catalog.currency(), getSoldOutTest(node))
-    return this.#toEntry(text, ['ETag', formatProductEtag(node, product)])
-  }
-
-  #toEntry(text: string, more: readonly string[]): CachedResponse {
+  #toEntry({ text, etag }: CacheableJson, { cacheControl = 'no-store' }: RouteFacts): CachedResponse {
     const body = Buffer.from(text)
-    const fixed = ['Content-Type', 'application/json', 'Cache-Control', revalidate['Cache-Control']]
+    const fixed = ['Content-Type', 'application/json', 'Cache-Control', cacheControl]
+    const more = etag === undefined ? [] : ['ETag', etag]
     const own = ['Souk-Node', this.#shop.node.self.node, 'Souk-Catalog-Version', String(this.#version)]
     const isCompressible = more.length === 0 && isWorthCompressing(body)
     const varied = isCompressible ? ['Vary', 'Accept-Encoding'] : []
@@ -203,14 +175,14 @@ function selectVariant(entry: CachedResponse, accepted: string | string[] | unde
   return compressed
 }
 
-/** Parses a query string as the router does. Returns null for an unknown or repeated parameter. @throws URIError */
+/** Parses a query string as the router does. Returns null for a repeated parameter. @throws URIError */
 function parseQuery(text: string): { [name: string]: string } | null {
   const query: { [name: string]: string } = {}
   if (text === '') return query
   for (const pair of text.split('&')) {
     const at = pair.indexOf('=')
     const [name, value] = at < 0 ? [pair, ''] : [pair.slice(0, at), pair.slice(at + 1)]
-    if (!Object.hasOwn(productsQuery.shape, name) || name in query) return null
+    if (name in query) return null
     query[name] = /[%+]/.test(value) ? decodeURIComponent(value.replaceAll('+', ' ')) : value
   }
   return query

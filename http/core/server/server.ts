@@ -10,9 +10,11 @@ import {
 import { createServer as createListener, type AddressInfo, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { RequestError, getRequestListener } from '@hono/node-server'
+import { TrieRouter } from 'hono/router/trie-router'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
 import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from '../limits.ts'
+import { toRouterPath } from '../routes/facts.ts'
 import { toProblemOrInternal, toProblem } from '../routes/problems.ts'
 import { hasBody } from './body-buffer.ts'
 import { GracefulShutdown, createResponseClass } from './graceful-shutdown.ts'
@@ -72,6 +74,15 @@ function handleAdapterError({ responses, logger }: AppContext, error: unknown): 
   return responses.problem(toProblemOrInternal(logger, reported, {}))
 }
 
+/** Returns a test for requests to the staff routes that take large bodies. */
+function createUploadTest({ routes }: AppContext): (request: IncomingMessage) => boolean {
+  const uploads = new TrieRouter<null>()
+  for (const { spec, recorder } of routes)
+    if (spec.cost === 'free' && (spec.uploadSizeBytesMax ?? spec.bodySizeBytesMax ?? 0) > jsonSizeBytesMax)
+      uploads.add(recorder.method, toRouterPath(spec.path), null)
+  return ({ method = '', url = '' }) => uploads.match(method, url.split('?', 1).join())[0].length > 0
+}
+
 function createRequestListener(shop: AppContext): RequestListener {
   const { loadShedder, bodies, cors } = shop
   const serve = getRequestListener(createFetchHandler(shop), {
@@ -84,9 +95,10 @@ function createRequestListener(shop: AppContext): RequestListener {
     if (isOverloaded) loadShedder.reject(request, response)
     else void serve(request, response)
   }
+  const receiver = { handler: respond, isUpload: createUploadTest(shop) }
   return (request, response) => {
     if (cors.handle(request, response)) return
-    if (hasBody(request)) bodies.receive(request, response, respond)
+    if (hasBody(request)) bodies.receive(request, response, receiver)
     else respond(request, response)
   }
 }

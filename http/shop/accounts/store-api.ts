@@ -10,7 +10,7 @@ import { homeHeader } from '../../core/routes/home-header.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, flagSchema } from '../../core/routes/request-schemas.ts'
 import { nodeResponse, responseObject } from '../../core/routes/response-schemas.ts'
-import { addressRoutes } from '../addresses/api.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import {
   createGuest,
   register,
@@ -103,12 +103,14 @@ const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome
 export const accountRoutes = [
   anybody.post('/api/guests', {
     summary: 'Create a guest session',
+    cost: costs.remote,
     responses: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: async ({ shop, context }) => startSession(shop, context, await createGuest(shop, context)),
   }),
   anybody.post('/api/accounts', {
     summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
+    cost: costs.password,
     body: accountBody,
     responses: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
@@ -117,6 +119,7 @@ export const accountRoutes = [
   }),
   anybody.post('/api/session', {
     summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
+    cost: costs.password,
     body: loginBody,
     responses: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
@@ -124,6 +127,7 @@ export const accountRoutes = [
   }),
   anybody.post('/api/password-resets', {
     summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
+    cost: costs.remote,
     headers: keyHeader,
     body: resetRequestBody,
     responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
@@ -132,6 +136,7 @@ export const accountRoutes = [
   }),
   anybody.post('/api/password-resets/finish', {
     summary: 'Reset the password with the link’s `token`. Revokes all sessions and returns a new one',
+    cost: costs.password,
     body: resetBody,
     responses: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
@@ -140,6 +145,7 @@ export const accountRoutes = [
   }),
   shopper.get('/api/session', {
     summary: 'Get the session: user, home server and server set',
+    cost: costs.remote,
     responses: { 200: currentSessionResponse },
     problems: ['no-home', 'no-primary'],
     handler: async ({ shop, session: { token, claims, byCookie } }) => {
@@ -149,6 +155,7 @@ export const accountRoutes = [
   }),
   shopper.delete('/api/session', {
     summary: 'Log out: revoke this session, or all sessions of the user',
+    cost: costs.remote,
     query: logoutQuery,
     responses: { 204: 'Logged out' },
     problems: ['no-primary', 'outcome-unknown'],
@@ -160,6 +167,7 @@ export const accountRoutes = [
   }),
   shopper.put('/api/account/password', {
     summary: 'Change the password. Revokes all sessions and returns a new one',
+    cost: costs.password,
     body: passwordBody,
     responses: { 200: currentSessionResponse },
     problems: accountProblems,
@@ -171,6 +179,7 @@ export const accountRoutes = [
   }),
   shopper.put('/api/account/email', {
     summary: 'Change the email address. Revokes all sessions and reset links, and returns a new session',
+    cost: costs.password,
     body: emailBody,
     responses: { 200: currentSessionResponse },
     problems: ['email-taken', ...accountProblems],
@@ -182,6 +191,7 @@ export const accountRoutes = [
   }),
   shopper.delete('/api/account', {
     summary: 'Delete the account. Its orders remain, and lose their personal data once they are closed',
+    cost: costs.password,
     body: deleteAccountBody,
     responses: { 204: 'Erased' },
     problems: accountProblems,
@@ -190,5 +200,4 @@ export const accountRoutes = [
       return loggedOutResponse(shop, context)
     },
   }),
-  ...addressRoutes,
 ]

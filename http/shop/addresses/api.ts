@@ -4,6 +4,7 @@ import { savedAddressSchema } from '../../../node/shop/accounts/account.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
 import { pathId, requireSameAsPath } from '../../core/routes/input.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { invalidAddress, readAddress } from './api-input.ts'
 import { addressBody, addressResponse } from './schemas.ts'
 
@@ -17,12 +18,14 @@ function pathAddressId(context: Context): string {
 export const addressRoutes = [
   shopper.get('/api/account/addresses', {
     summary: 'List the account’s saved addresses; empty for a guest',
+    cost: costs.remote,
     responses: { 200: addressListResponse },
     problems: ['no-primary'],
     handler: async ({ shop, user }) => ({ items: await shop.node.addresses.list(user) }),
   }),
   shopper.put('/api/account/addresses/{id}', {
     summary: 'Save an address under a client-chosen id, up to 20 per account',
+    cost: costs.accountChange,
     body: addressBody,
     responses: { 200: addressResponse },
     handler: async ({ shop, context, user, body }) => {
@@ -35,6 +38,7 @@ export const addressRoutes = [
   }),
   shopper.delete('/api/account/addresses/{id}', {
     summary: 'Delete a saved address. Idempotent',
+    cost: costs.accountChange,
     responses: { 204: 'Deleted' },
     problems: ['no-primary', 'outcome-unknown'],
     handler: ({ shop, context, user }) => shop.node.addresses.delete(user, pathAddressId(context)),

@@ -8,11 +8,16 @@ import { parseOrderId } from '../../../node/util/ids.ts'
 import type { Address } from '../../../node/util/postal-address.ts'
 import type { Shopper } from '../../core/auth/auth.ts'
 import { hasAccount, readForm, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, narrowView } from '../../core/ui/components.ts'
 import { hasErrors, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
+
+/** The script of the address form. */
+export const addressScript = defineAsset('address-form.js', new URL('./address-form.js', import.meta.url))
 
 const addressBookPath = '/account/addresses'
 
@@ -51,7 +56,7 @@ function addressView(i18n: I18n, id: string, { typed, errors = {}, message }: Ad
       <button>${i18n.t('address.save')}</button>
     </form>
     <p><a href="/account">${i18n.t('address.back')}</a></p>`
-  return { ...narrowView(i18n.t('address.title'), body), scripts: ['address-form.js'] }
+  return { ...narrowView(i18n.t('address.title'), body), scripts: [addressScript] }
 }
 
 /** Returns the address of the order named by `?order=`, to prefill a new address. Empty without that parameter. */
@@ -98,6 +103,7 @@ async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promi
 export const addressPages = [
   visitors.get(
     `${addressBookPath}/new`,
+    { cost: costs.remote },
     requireAccount(async (visit, shopper) =>
       // The id is generated with the form, so submitting it twice adds only one address.
       addressView(visit.shop.i18n, randomUUID(), {
@@ -107,14 +113,16 @@ export const addressPages = [
   ),
   visitors.get(
     `${addressBookPath}/:address`,
+    { cost: costs.remote },
     requireAccount(async (visit, shopper) => {
       const typed = addressToFormValues(await loadSavedAddress(visit, shopper))
       return addressView(visit.shop.i18n, visit.context.req.param('address') ?? '', { typed })
     }),
   ),
-  visitors.post(`${addressBookPath}/:address`, requireAccount(saveAddress)),
+  visitors.post(`${addressBookPath}/:address`, { cost: costs.accountChange }, requireAccount(saveAddress)),
   visitors.post(
     `${addressBookPath}/:address/delete`,
+    { cost: costs.accountChange },
     requireAccount(async ({ shop, context }, { claims }) => {
       await shop.node.addresses.delete(claims.user, context.req.param('address') ?? '')
       return seeOther(shop, '/account')

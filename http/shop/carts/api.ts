@@ -6,6 +6,7 @@ import type { AppContext } from '../../core/context.ts'
 import { shopper, JsonResult } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
 import { changeCart, toSelector, quantityChange } from './actions.ts'
 import { cartResponse } from './schemas.ts'
@@ -48,6 +49,7 @@ const addEndpoint = {
 export const cartRoutes = [
   shopper.get('/api/cart', {
     summary: 'Get the shopping cart, with its estimated total',
+    cost: costs.remote,
     responses: { 200: cartResponse },
     problems: ['no-home'],
     handler: async ({ shop, user }) => serializeCart(shop, await shop.node.carts.view(user)),
@@ -55,6 +57,7 @@ export const cartRoutes = [
   shopper.post('/api/cart/items', {
     ...addEndpoint,
     summary: 'Add an item to the cart',
+    cost: costs.cartChange,
     body: addItemBody,
     handler: (request) =>
       respondToChange(request, { kind: 'add', ...toSelector(request.body), quantity: request.body.quantity }),
@@ -62,6 +65,7 @@ export const cartRoutes = [
   shopper.put('/api/cart/items/{variant}', {
     ...addEndpoint,
     summary: 'Set the quantity of an item, named by its variant’s id or SKU; 0 removes it',
+    cost: costs.cartChange,
     body: setItemBody,
     handler: (request) =>
       respondToChange(request, quantityChange(pathSelector(request.context), request.body.quantity)),
@@ -69,11 +73,13 @@ export const cartRoutes = [
   shopper.delete('/api/cart/items/{variant}', {
     ...changeEndpoint,
     summary: 'Remove an item, named by its variant’s id or SKU. Idempotent',
+    cost: costs.cartChange,
     handler: (request) => respondToChange(request, { kind: 'remove', ...pathSelector(request.context) }),
   }),
   shopper.delete('/api/cart', {
     ...changeEndpoint,
     summary: 'Empty the cart',
+    cost: costs.cartChange,
     handler: (request) => respondToChange(request, { kind: 'clear' }),
   }),
 ]

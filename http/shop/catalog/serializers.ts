@@ -8,7 +8,6 @@ import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { revalidate } from '../../core/routes/responses.ts'
 import { isUnchanged } from '../../core/routes/versions.ts'
 import { toProductQuery } from './actions.ts'
 import { productsQuery } from './schemas.ts'
@@ -89,7 +88,7 @@ export function formatProductEtag({ stock }: NodeApi, { catalogVersion, variants
 
 /** Responds with the product and its ETag, or with 304 if the client's copy is current. */
 export function toProductResponse(shop: AppContext, context: Context, product: Product): Response {
-  const headers = { ETag: formatProductEtag(shop.node, product), ...revalidate }
+  const headers = { ETag: formatProductEtag(shop.node, product) }
   if (isUnchanged(context, headers.ETag)) return shop.responses.empty(304, headers)
   return shop.responses.jsonText(
     serializeProduct(JSON.stringify(product), shop.node.catalog.currency(), getSoldOutTest(shop.node)),

@@ -1,7 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { bodySchemas, collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
-import { anybody, JsonResult } from '../../core/routes/endpoint.ts'
-import { revalidate } from '../../core/routes/responses.ts'
+import { anybody } from '../../core/routes/endpoint.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
 import { serializeProductList } from '../catalog/serializers.ts'
@@ -23,37 +23,44 @@ function serializeCollection({ handle, title, description, image, sort, inMenu }
 export const collectionRoutes = [
   anybody.get('/api/collections', {
     summary: 'List the published collections, in menu order',
+    cost: costs.local,
+    cacheControl: 'no-cache',
     responses: { 200: z.object({ items: z.array(collectionResponse) }) },
-    handler: ({ shop }) =>
-      new JsonResult({ items: shop.node.collections.published.map(serializeCollection) }, revalidate),
+    handler: ({ shop }) => ({ items: shop.node.collections.published.map(serializeCollection) }),
   }),
   anybody.get('/api/collections/{handle}', {
     summary: 'Get a published collection',
+    cost: costs.local,
+    cacheControl: 'no-cache',
     responses: { 200: collectionResponse },
     handler: ({ shop, context }) => {
       const collection = shop.node.collections.requirePublished(context.req.param('handle'))
-      return new JsonResult(serializeCollection(collection), revalidate)
+      return serializeCollection(collection)
     },
   }),
   anybody.get('/api/collections/{handle}/products', {
     summary:
       'List, search and filter the active products of a collection. The default order is the collection’s',
+    cost: costs.search,
+    search: 'either',
+    cacheControl: 'no-cache',
     query: productsQuery,
     responses: { 200: productListResponse },
     handler: ({ shop, context, query }) => {
       const wanted = toScopedQuery(shop.node.collections.requirePublished(context.req.param('handle')), query)
-      return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted), 200, {
-        ...revalidate,
-      })
+      return shop.responses.jsonText(serializeProductList(shop.node, query, 'active', wanted))
     },
   }),
   anybody.get('/api/home', {
     summary: 'Get the home page: its welcome, and the handles of its published collections',
+    cost: costs.local,
+    cacheControl: 'no-cache',
     responses: { 200: homeResponse },
-    handler: ({ shop: { node } }) => {
-      const { home } = node.collections
-      const handles = home.collections.filter((handle) => node.collections.find(handle)?.published === true)
-      return new JsonResult({ ...home, collections: handles }, revalidate)
+    handler: ({ shop }) => {
+      const { collections } = shop.node
+      const { home } = collections
+      const handles = home.collections.filter((handle) => collections.find(handle)?.published === true)
+      return { ...home, collections: handles }
     },
   }),
 ]

@@ -1,17 +1,20 @@
 import { html } from 'hono/html'
 import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
 import { visitors, type Visit } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { plainText } from '../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { contentPageHref } from '../../core/ui/format.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
+import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 
 type PageRequest = Pick<Visit, 'shop' | 'context'>
 
 /** Returns the content page that the path names, or null. */
 export function findPage({ shop, context }: PageRequest): ContentPage | null {
-  return shop.branding.pages.find(({ name }) => name === context.req.param('name')) ?? null
+  return shop.node.content.pages.find(({ name }) => name === context.req.param('name')) ?? null
 }
 
 /** Returns the content page that the path names. @throws `not-found` */
@@ -31,5 +34,12 @@ function contentPageView(page: ContentPage): View {
 
 /** The storefront route that shows a content page. */
 export const storefrontContentPages = [
-  visitors.get('/pages/:name', (visit) => contentPageView(requirePage(visit))),
+  visitors.get('/pages/:name', { cost: costs.local }, (visit) => contentPageView(requirePage(visit))),
 ]
+
+/** Returns the footer's links to the content pages. */
+export function contentLinks({ node }: AppContext): StorefrontParts {
+  return {
+    footerLinks: node.content.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
+  }
+}

@@ -12,6 +12,7 @@ import { notice, relativeTime } from '../../core/ui/admin-components.ts'
 import { table } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/admin/history.ts'
+import { getImportJobs } from '../imports/jobs.ts'
 import { listMailProblems } from '../mail/admin/problems.ts'
 import { formatCustomer, itemsHtml, orderLink, refusalMessages } from '../orders/admin/components.ts'
 import { reviewNotice } from '../orders/admin/review.ts'
@@ -48,7 +49,7 @@ async function loadDashboard(shop: AppContext) {
     orders.summary({ from: firstHour(nowMs, daysShown, timeZone), hasProvider }).catch(ignoreExpected),
     orders.list({ open: 'to-ship', hasProvider, oldest: true, limit: ordersShown }).catch(ignoreExpected),
     orders.list({ status: 'refused', limit: refusedShown }).catch(ignoreExpected),
-    bestEffort(shop.imports.newestFirst(), remoteTimeoutMs),
+    bestEffort(getImportJobs(shop).newestFirst(), remoteTimeoutMs),
     Promise.race([shop.node.webhooks.list(), setTimeout(remoteTimeoutMs, null, { ref: false })]),
     shop.node.mail.isOn()
       ? Promise.race([shop.node.mail.status(), setTimeout(remoteTimeoutMs, null, { ref: false })])

@@ -71,4 +71,4 @@ async function searchView({ shop, context, staff }: AdminVisit): Promise<View | 
 }
 
 /** The admin search page, which finds products, and orders by number, name, email or content. */
-export const searchPages = [adminPage('catalog:read').get('/admin/search', searchView)]
+export const searchPages = [adminPage('catalog:read').get('/admin/search', { isUnlisted: true }, searchView)]

@@ -2,6 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { eventTypes, type ShopEvent } from '../../../node/api.ts'
 import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
+import type { PasswordLinks } from '../../core/auth/password-links.ts'
 import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { productResponse } from '../catalog/response-schemas.ts'
@@ -13,7 +14,6 @@ import { serializeOrder } from '../orders/serializers.ts'
 import { checkoutSettingsResponse } from '../quotes/admin-api.ts'
 import { serializeStock, stockResponse } from '../stock/api.ts'
 import { serializeWithdrawal, withdrawalResponse } from '../withdrawals/schemas.ts'
-import type { PasswordLinks } from '../../core/auth/password-links.ts'
 
 /** The schema of an event, as the feed and webhooks deliver it. */
 export const eventResponse = responseObject('ShopEvent', {

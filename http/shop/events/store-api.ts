@@ -3,6 +3,7 @@ import { orderEvent } from '../../../node/shop/orders/order.ts'
 import { isGuest } from '../../../node/util/ids.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
 import { streamEndpoint, eventStreamResponse } from '../../core/routes/streams.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { serializeCart } from '../carts/serializers.ts'
 import { serializeOrderForShopper } from '../orders/serializers.ts'
 
@@ -11,6 +12,7 @@ export const eventRoutes = [
   shopper.get('/api/events', {
     ...streamEndpoint,
     summary: 'Stream the user’s `cart` and `order` events, starting with the current cart',
+    cost: costs.remote,
     problems: ['no-home', 'overloaded', 'too-many-requests'],
     handler: ({ shop, context, user, session }) => {
       const { catalog, carts } = shop.node

@@ -1,8 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { readBytes, requireBody, requireType } from '../../core/routes/input.ts'
+import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { imageUploadSizeBytesMax, imageTypes } from './types.ts'
+import { getUploader } from './uploads.ts'
 
 const uploadedImageSchema = responseObject('Picture', {
   src: z
@@ -18,15 +19,15 @@ const uploadedImageSchema = responseObject('Picture', {
 
 const upload = administrator('catalog:write').post('/api/admin/images', {
   summary: 'Upload a product image. The same image always gets the same URL',
+  uploadSizeBytesMax: imageUploadSizeBytesMax,
   body: z.string().openapi({ format: 'binary' }),
   bodyTypes: imageTypes,
-  isUpload: true,
   responses: { 201: uploadedImageSchema },
   problems: ['disk-full', 'no-primary'],
   handler: async ({ shop, context }) => {
     await requireBody(context)
     requireType(context, imageTypes)
-    const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
+    const added = await getUploader(shop).add(async () => await readUpload(context))
     return shop.responses.json(added, 201, { Location: added.src })
   },
 })

@@ -1,8 +1,10 @@
 import type { NodeApi } from '../../../node/api.ts'
 import { formatImageUrl, type ImageSize } from '../../../node/shop/images/image.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { defineService } from '../../core/context.ts'
+import { productFormSizeBytesMax } from '../../core/limits.ts'
 import { resizeImage } from './resize.ts'
-import { imageUploadSizeBytesMax } from './types.ts'
+import { imageUploadSizeBytesMax, imageFormSizeBytesMax } from './types.ts'
 
 /** The limit of concurrent image uploads. Each is held in memory. */
 const uploadsMax = 8
@@ -49,4 +51,13 @@ export class ImageUploader {
     if (file.size > imageUploadSizeBytesMax) throw new SoukError('too-large', 'an image can be at most 20 MB')
     return await this.add(() => file.bytes())
   }
+}
+
+/** Returns the node's uploader. */
+export const getUploader = defineService(({ node }) => new ImageUploader(node.images))
+
+/** The limits of an admin form that may have images attached. */
+export const imageFormLimits = {
+  bodySizeBytesMax: productFormSizeBytesMax,
+  uploadSizeBytesMax: imageFormSizeBytesMax,
 }

@@ -1,12 +1,13 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { bodyChunks, idempotencyKey, requireBody, requireType } from '../../core/routes/input.ts'
+import { idempotencyKey, requireBody, requireType, streamUpload } from '../../core/routes/input.ts'
 import { changeHeaders, exportQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { eventStreamResponse, streamEndpoint } from '../../core/routes/streams.ts'
 import { exportCatalog } from './catalog-export.ts'
 import { receiveImport } from './import.ts'
+import { getImportJobs } from './jobs.ts'
 import { importSizeBytesMax } from './limits.ts'
 import { importQuery, importResponse, importJobResponse } from './schemas.ts'
 
@@ -23,6 +24,7 @@ export const importRoutes = [
   administrator('catalog:write').post('/api/admin/import', {
     summary:
       'Import products from Shopify CSV, WooCommerce CSV or JSON Lines. A retry with the same Idempotency-Key resumes the import',
+    uploadSizeBytesMax: importSizeBytesMax,
     query: importQuery,
     headers: changeHeaders.extend({
       Prefer: z
@@ -32,7 +34,6 @@ export const importRoutes = [
     }),
     body: z.string(),
     bodyTypes: importTypes,
-    isUpload: true,
     responses: { 200: importResponse, 202: importJobResponse },
     problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
     handler: async ({ shop, context, staff, query }) => {
@@ -51,30 +52,30 @@ export const importRoutes = [
         copiesImages,
         by: staff.name,
       }
-      const { id, ended } = await shop.imports.start(() =>
-        receiveImport(shop, bodyChunks(context, importSizeBytesMax), options),
+      const { id, ended } = await getImportJobs(shop).start(() =>
+        receiveImport(shop, streamUpload(context), options),
       )
       if (!wantsAsync(context)) return await ended
       const headers = { Location: `/api/admin/imports/${id}`, 'Preference-Applied': 'respond-async' }
-      return shop.responses.json(await shop.imports.get(id), 202, headers)
+      return shop.responses.json(await getImportJobs(shop).get(id), 202, headers)
     },
   }),
   administrator('catalog:read').get('/api/admin/imports', {
     summary: 'List recent imports, newest first, without the lists in their results',
     responses: { 200: createListSchema(importJobResponse) },
-    handler: async ({ shop }) => ({ items: await shop.imports.newestFirst(), next: null }),
+    handler: async ({ shop }) => ({ items: await getImportJobs(shop).newestFirst(), next: null }),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}', {
     summary: 'Get an import’s progress, and its result or problem once it has finished',
     responses: { 200: importJobResponse },
-    handler: ({ shop, context }) => shop.imports.get(context.req.param('id') ?? ''),
+    handler: ({ shop, context }) => getImportJobs(shop).get(context.req.param('id') ?? ''),
   }),
   administrator('catalog:read').get('/api/admin/imports/{id}/events', {
     ...streamEndpoint,
     summary: 'Stream an import’s `progress` events, starting with its current state',
     problems: ['not-found', 'overloaded'],
     handler: async ({ shop, context }) => {
-      const { imports } = shop
+      const imports = getImportJobs(shop)
       const { id } = await imports.get(context.req.param('id') ?? '')
       return await eventStreamResponse(shop, context, {
         kind: 'administrator',

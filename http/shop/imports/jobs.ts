@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
+import { defineService } from '../../core/context.ts'
 import { toProblemOrInternal } from '../../core/routes/problems.ts'
 import { PreviewFiles } from './preview-files.ts'
 import type { ImportResponse, ImportJob } from './schemas.ts'
@@ -206,3 +207,8 @@ export class ImportJobs {
     for (const listener of this.#listeners.get(job.id) ?? []) listener(job)
   }
 }
+
+/** Returns the node's import jobs. */
+export const getImportJobs = defineService(
+  ({ node, logger, now }) => new ImportJobs(node.imports, logger, now),
+)

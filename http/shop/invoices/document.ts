@@ -3,10 +3,14 @@
 import { html } from 'hono/html'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { AppContext } from '../../core/context.ts'
+import { defineAsset, coreAssets } from '../../core/ui/assets/sources.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../addresses/address.ts'
 import { sumLines } from './schemas.ts'
+
+/** The styles of the document. */
+export const invoiceStyles = defineAsset('invoice.css', new URL('./document.css', import.meta.url))
 
 /** A document with the messages of its own language and time zone. */
 type Sheet = Invoice & {
@@ -21,7 +25,10 @@ type Fact = readonly [name: Html | string, value: string]
 const vatIdPattern = /^(?:[A-Z]{2}|ATU|CHE)[ -]?[0-9A-Z]?\d/
 
 /** What a page with documents loads. */
-export const invoiceAssets = { styles: ['invoice.css'], scripts: ['print.js'] } satisfies Partial<View>
+export const invoiceAssets = {
+  styles: [invoiceStyles],
+  scripts: [coreAssets.printScript],
+} satisfies Partial<View>
 
 function factsHtml(name: string, facts: readonly (Fact | null)[]): Html {
   const row = ([label, value]: Fact): Html =>

@@ -1,6 +1,7 @@
 import { omitRetainedBuyer } from '../../../node/shop/invoices/invoice.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { shopper } from '../../core/routes/endpoint.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { requireOrder } from '../orders/actions.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { requireOwnInvoice } from './actions.ts'
@@ -10,6 +11,7 @@ import { invoiceListResponse, invoicePageQuery, invoiceResponse, serializeInvoic
 export const invoiceRoutes = [
   shopper.get('/api/orders/{id}/invoices', {
     summary: 'List the invoice and the credit notes of an order of the user, oldest first',
+    cost: costs.orderList,
     query: invoicePageQuery,
     responses: { 200: invoiceListResponse },
     problems: ['not-found', 'no-primary', 'no-home'],
@@ -25,6 +27,7 @@ export const invoiceRoutes = [
   }),
   shopper.get('/api/orders/{id}/invoices/{number}', {
     summary: 'Get an invoice or credit note of an order of the user',
+    cost: costs.remote,
     responses: { 200: invoiceResponse },
     problems: ['not-found', 'no-primary', 'no-home'],
     handler: async ({ shop, context, user }) => {

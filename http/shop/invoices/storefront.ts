@@ -6,6 +6,7 @@ import type { OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer } from '../orders/storefront/access.ts'
@@ -67,7 +68,7 @@ export function invoiceView(shop: AppContext, invoice: Invoice, back: Html): Vie
 
 /** The page of a document, for the order's shopper and the holder of the link in their email. */
 export const invoicePages = [
-  visitors.get('/orders/:id/invoices/:number', async (visit) => {
+  visitors.get('/orders/:id/invoices/:number', { cost: costs.remote }, async (visit) => {
     const { shop, context, shopper } = visit
     const id = pathOrder(context)
     const access = await openOrder(visit)

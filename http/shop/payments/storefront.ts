@@ -6,6 +6,8 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -17,7 +19,7 @@ import type { HowToPay } from './payments.ts'
 import type { PaymentProvider } from './provider.ts'
 
 /** The styles of a page with `paymentNotice`. */
-export const paymentStyles = ['payment.css']
+export const paymentStyles = defineAsset('payment.css', new URL('./storefront.css', import.meta.url))
 
 /** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
 function toHref({ orderLinks: { shopUrl } }: AppContext, url: string): string {
@@ -116,13 +118,14 @@ async function forwardView(shop: AppContext, access: OrderAccess, provider: Paym
     const content = html`<p class="notice" role="alert">${i18n.t(reason)}</p>
       ${paymentNotice(shop, order)}
       <p><a href="${orderPath(access)}">${i18n.t('checkout.orderedLink')}</a></p>`
-    return withProblemStatus({ title, body: page(content), styles: paymentStyles }, error)
+    return withProblemStatus({ title, body: page(content), styles: [paymentStyles] }, error)
   }
 }
 
 /** The page that forwards the shopper to the payment provider. */
 export const payPages = [
-  visitors.get('/orders/:id/pay', async (visit) => {
+  // Each request may cause one to the provider, whose rate limit all shoppers share.
+  visitors.get('/orders/:id/pay', { cost: { ...costs.remote, counts: 'payments' } }, async (visit) => {
     const { shop, context } = visit
     const access = await openOrder(visit)
     if (access === null)

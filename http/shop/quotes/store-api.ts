@@ -4,6 +4,7 @@ import { countryCodes } from '../../../node/util/countries.ts'
 import { anybody, shopper } from '../../core/routes/endpoint.ts'
 import { encode } from '../../core/routes/money.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { invalidAddress } from '../addresses/api-input.ts'
 import { readContact } from '../orders/order-contact.ts'
 import { quoteBody, quoteCart, findShippingRefusal } from './actions.ts'
@@ -40,6 +41,7 @@ const countriesResponse = responseObject('ShippingCountries', {
 export const quoteRoutes = [
   shopper.post('/api/cart/quote', {
     summary: 'Price the cart for a destination, shipping method and discount code. Changes nothing',
+    cost: costs.remote,
     body: quoteBody,
     isBodyOptional: true,
     responses: { 200: quoteResponse },
@@ -60,6 +62,7 @@ export const quoteRoutes = [
   }),
   anybody.get('/api/shipping-countries', {
     summary: 'List the countries that the shop ships to',
+    cost: costs.local,
     responses: { 200: countriesResponse },
     handler: ({ shop }) => {
       const settings = shop.node.quotes.settings().value

@@ -7,6 +7,7 @@ import {
   type Synonyms,
 } from '../../../node/shop/search/synonyms.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
+import type { AppContext } from '../../core/context.ts'
 import { productFormSizeBytesMax } from '../../core/limits.ts'
 import { adminPage } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
@@ -36,8 +37,14 @@ export function parseSynonyms(text: string): string[][] | string {
   return groups.length > synonymGroupsMax ? `There are more than ${synonymGroupsMax} lines.` : groups
 }
 
-function synonymsView(text: string, revision: number, message: string | null, isSaved = false): View {
-  const body = html`${settingsHead('/admin/synonyms')}
+function synonymsView(
+  shop: AppContext,
+  text: string,
+  revision: number,
+  message: string | null,
+  isSaved = false,
+): View {
+  const body = html`${settingsHead(shop, '/admin/synonyms')}
     <p>
       A search for one synonym also finds products that match the others. Enter one group per line, such as
       <code>sofa = couch, settee</code>. Plurals and typos are handled automatically.
@@ -60,23 +67,29 @@ const errorMessages: { readonly [code: string]: string } = {
 export const synonymPages = [
   adminPage('catalog:read').get('/admin/synonyms', ({ shop, context }) => {
     const { value, revision } = shop.node.settings.read(synonyms)
-    return synonymsView(formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)
+    return synonymsView(shop, formatSynonyms(value), revision, null, context.req.query('saved') !== undefined)
   }),
-  adminPage('catalog:write').post('/admin/synonyms', async ({ shop, context }) => {
-    const { text = '', revision: seen = '' } = await readForm(context, productFormSizeBytesMax)
-    const revision = /^\d{1,15}$/.test(seen) ? Number(seen) : 0
-    const groups = parseSynonyms(text)
-    if (typeof groups === 'string') return { ...synonymsView(text, revision, groups), status: 400 }
-    const { settings } = shop.node
-    try {
-      await settings.write(synonyms, groups, revision)
-    } catch (error) {
-      const code = isSoukError(error) ? error.code : ''
-      // If someone else saved the synonyms meanwhile, the form is shown again with the current revision, so that saving
-      // again deliberately overwrites that person's edit.
-      const next = code === 'precondition-failed' ? settings.read(synonyms).revision : revision
-      return renderWithError(error, (reason) => synonymsView(text, next, errorMessages[code] ?? reason))
-    }
-    return seeOther(shop, '/admin/synonyms?saved=')
-  }),
+  adminPage('catalog:write').post(
+    '/admin/synonyms',
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async ({ shop, context }) => {
+      const { text = '', revision: seen = '' } = await readForm(context)
+      const revision = /^\d{1,15}$/.test(seen) ? Number(seen) : 0
+      const groups = parseSynonyms(text)
+      if (typeof groups === 'string') return { ...synonymsView(shop, text, revision, groups), status: 400 }
+      const { settings } = shop.node
+      try {
+        await settings.write(synonyms, groups, revision)
+      } catch (error) {
+        const code = isSoukError(error) ? error.code : ''
+        // If someone else saved the synonyms meanwhile, the form is shown again with the current revision, so that saving
+        // again deliberately overwrites that person's edit.
+        const next = code === 'precondition-failed' ? settings.read(synonyms).revision : revision
+        return renderWithError(error, (reason) =>
+          synonymsView(shop, text, next, errorMessages[code] ?? reason),
+        )
+      }
+      return seeOther(shop, '/admin/synonyms?saved=')
+    },
+  ),
 ]

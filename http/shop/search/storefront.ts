@@ -2,7 +2,8 @@ import { html } from 'hono/html'
 import type { Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { readQuery } from '../../core/routes/input.ts'
-import type { Visit } from '../../core/routes/page.ts'
+import { type Visit, visitors } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { productPath, toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { productImage } from '../../core/ui/image.ts'
@@ -66,10 +67,17 @@ function list(shop: AppContext, q: string, found: Suggestions): Html {
 }
 
 /** Responds with the suggestions as an HTML fragment. */
-export async function suggestionsList({ shop, context }: Visit): Promise<Response> {
+async function suggestionsList({ shop, context }: Visit): Promise<Response> {
   const { q } = readQuery(context, suggestionsQuery)
   const found = suggest(shop.node, q)
   const text = await list(shop, q.trim(), found)
   const caching = found.nearest?.fits === 'partial' ? 'no-store' : `private, max-age=${maxAgeSeconds}`
   return shop.responses.html(text.toString(), 200, { 'Cache-Control': caching })
 }
+
+/** The route from which the search box loads its suggestions. */
+export const suggestionsPage = visitors.get(
+  '/suggestions',
+  { cost: costs.search, search: 'nearest' },
+  suggestionsList,
+)

@@ -114,7 +114,7 @@ export async function checklistSection(visit: AdminVisit): Promise<Html | ''> {
 }
 
 function pageView(visit: AdminVisit, checklist: Checklist, message: Html | ''): View {
-  const body = html`${settingsHead(path)} ${message} ${checklistHtml(visit, checklist)}`
+  const body = html`${settingsHead(visit.shop, path)} ${message} ${checklistHtml(visit, checklist)}`
   return { title: 'Checklist', body }
 }
 

@@ -3,6 +3,7 @@ import { adminCookie } from '../../core/auth/auth.ts'
 import { parseStaffName } from '../../core/auth/roles.ts'
 import { authenticateStaff, nameCookie, logoutCookies } from '../../core/routes/admin-page.ts'
 import { readForm, seeOther, visitors, movedPage } from '../../core/routes/page.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { alert, hidden } from '../../core/ui/components.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 
@@ -35,12 +36,12 @@ function loginView(message: string | null, typed: { readonly [name: string]: str
 
 /** The login and logout routes of the admin UI. */
 export const loginPages = [
-  visitors.get('/admin/login', ({ context }) => {
+  visitors.get('/admin/login', { cost: costs.system }, ({ context }) => {
     const query = context.req.query()
     const isExpired = query['over'] !== undefined
     return loginView(isExpired ? 'You were logged out because your API key is no longer valid.' : null, query)
   }),
-  visitors.post('/admin/login', async ({ shop, context }) => {
+  visitors.post('/admin/login', { cost: costs.system }, async ({ shop, context }) => {
     const typed = await readForm(context)
     const { token = '', name = '', next } = typed
     if (authenticateStaff({ shop, context }, token.trim()) === null)
@@ -57,7 +58,9 @@ export const loginPages = [
     ]
     return seeOther(shop, safeRedirectPath(next), ...cookies)
   }),
-  visitors.post('/admin/logout', ({ shop, context }) => seeOther(shop, '/', ...logoutCookies(shop, context))),
+  visitors.post('/admin/logout', { cost: costs.system }, ({ shop, context }) =>
+    seeOther(shop, '/', ...logoutCookies(shop, context)),
+  ),
   movedPage('get', '/admin/log-on', '/admin/login'),
   movedPage('post', '/admin/log-on', '/admin/login'),
   movedPage('post', '/admin/log-off', '/admin/logout'),

@@ -31,10 +31,10 @@ const legalBody = requestObject('LegalSettings', {
     .describe('The effect of `withdrawalFunction`. Ignored in a request'),
 })
 
-function respondWithLegal({ node, branding, responses }: AppContext): Response {
+function respondWithLegal({ node, responses }: AppContext): Response {
   const { value, revision } = node.settings.read(legalSetting)
   const existing = Object.entries(value.pages).filter(([, chosen]) =>
-    branding.pages.some(({ name }) => name === chosen),
+    node.content.pages.some(({ name }) => name === chosen),
   )
   const legal = {
     ...value,

@@ -6,6 +6,7 @@ import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
 import { contentPageHref } from '../../core/ui/format.ts'
 import { submitWithdrawal } from './actions.ts'
@@ -27,6 +28,7 @@ const legalResponse = responseObject('Legal', {
 export const withdrawalRoutes = [
   anybody.get('/api/legal', {
     summary: 'Get the shop’s legal texts, and whether it offers the withdrawal function',
+    cost: costs.local,
     responses: { 200: legalResponse },
     handler: ({ shop: { node } }) => {
       const pages = []
@@ -42,6 +44,7 @@ export const withdrawalRoutes = [
   anybody.post('/api/withdrawals', {
     summary:
       'Withdraw from a contract, once per Idempotency-Key. The response does not tell whether the order exists',
+    cost: costs.remote,
     headers: keyHeader,
     body: statementBody,
     responses: { 201: receiptResponse },

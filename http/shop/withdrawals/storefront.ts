@@ -9,22 +9,28 @@ import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, hidden, narrowView } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString, contentPageHref } from '../../core/ui/format.ts'
 import { field, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
+import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { emailInput } from '../accounts/storefront/components.ts'
 import { withdrawPath } from '../content/legal.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
 
+/** The styles of the withdrawal function. */
+export const withdrawalStyles = defineAsset('withdrawal.css', new URL('./storefront.css', import.meta.url))
+
 const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
-  return { ...narrowView(title, content, 'narrow withdrawal'), styles: ['withdrawal.css'] }
+  return { ...narrowView(title, content, 'narrow withdrawal'), styles: [withdrawalStyles] }
 }
 
 function formView({ i18n, node }: AppContext, typed: FormValues, errors: Errors = {}): View {
@@ -203,6 +209,15 @@ export async function orderWithdrawalHtml(
 
 /** The withdrawal function. It also works while no page links to it, because earlier e-mails may. */
 export const withdrawalPages = [
-  visitors.get(withdrawPath, async (visit) => formView(visit.shop, await prefill(visit))),
-  visitors.post(withdrawPath, submit),
+  visitors.get(withdrawPath, { cost: costs.remote }, async (visit) =>
+    formView(visit.shop, await prefill(visit)),
+  ),
+  visitors.post(withdrawPath, { cost: costs.remote }, submit),
 ]
+
+/** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */
+export function withdrawalButton({ node, i18n }: AppContext): StorefrontParts {
+  if (!node.content.offersWithdrawal()) return {}
+  const link = html`<a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a>`
+  return { footer: html`<div>${link}</div>` }
+}

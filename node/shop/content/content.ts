@@ -27,6 +27,11 @@ export class ContentService {
     this.#quotes = quotes
   }
 
+  /** The content pages, in footer order. */
+  get pages(): readonly ContentPage[] {
+    return this.#settings.read(contentPagesSetting).value
+  }
+
   /** Returns whether the shop is in the European Economic Area or ships there. A shop without rates ships everywhere. */
   sellsInEea(): boolean {
     return eeaSellers.getOrInsertComputed(this.#quotes.settings().value, (checkout) => {
@@ -42,7 +47,7 @@ export class ContentService {
   }
 
   findPage(name: string | undefined): ContentPage | null {
-    return this.#settings.read(contentPagesSetting).value.find((page) => page.name === name) ?? null
+    return this.pages.find((page) => page.name === name) ?? null
   }
 
   /** Returns the content page that holds a legal text, or null if none is chosen or it was deleted. */

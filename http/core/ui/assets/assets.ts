@@ -10,6 +10,7 @@ import {
 import { logoExtensions, type ResolvedBrand } from '../theme/brand.ts'
 import type { Branding } from '../theme/branding.ts'
 import { computePalette, darkPaper, paletteStyles } from '../theme/colors.ts'
+import type { AssetSource } from './sources.ts'
 import { waitingPage } from './waiting-page.ts'
 
 const types: { readonly [extension: string]: string } = {
@@ -20,71 +21,6 @@ const types: { readonly [extension: string]: string } = {
   webp: 'image/webp',
   jpg: 'image/jpeg',
   woff2: 'font/woff2',
-}
-const font = (name: string): string[] => [
-  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${name}-wght-normal.woff2`),
-]
-/** The source files of each asset. A stylesheet may reference the assets listed before it. */
-const sources: { readonly [name: string]: readonly string[] } = {
-  'figtree.woff2': font('latin'),
-  'figtree-more.woff2': font('latin-ext'),
-  'shop.css': [
-    import.meta.resolve('@picocss/pico/css/pico.min.css'),
-    new URL('../layouts/base.css', import.meta.url).href,
-    new URL('../layouts/layout.css', import.meta.url).href,
-    new URL('../components.css', import.meta.url).href,
-    new URL('../../../shop/catalog/storefront/catalog.css', import.meta.url).href,
-    new URL('../../../shop/search/search.css', import.meta.url).href,
-    new URL('../../../shop/catalog/storefront/product.css', import.meta.url).href,
-    new URL('../description/description.css', import.meta.url).href,
-    new URL('../../../shop/carts/storefront/cart.css', import.meta.url).href,
-    new URL('../../../shop/orders/checkout/checkout.css', import.meta.url).href,
-  ],
-  'admin.css': [
-    new URL('../layouts/admin.css', import.meta.url).href,
-    new URL('../layouts/admin-menu.css', import.meta.url).href,
-    new URL('../../../shop/setup/admin.css', import.meta.url).href,
-    new URL('../admin-lists.css', import.meta.url).href,
-    new URL('../../../shop/orders/admin/orders.css', import.meta.url).href,
-    new URL('../../../shop/images/admin/images.css', import.meta.url).href,
-    new URL('../../../shop/catalog/admin/editor/product-form.css', import.meta.url).href,
-    new URL('../../../shop/staff/admin.css', import.meta.url).href,
-    new URL('../../../shop/webhooks/admin.css', import.meta.url).href,
-    new URL('../forms/forms.css', import.meta.url).href,
-    new URL('../../../shop/orders/admin/print.css', import.meta.url).href,
-  ],
-  'checkout-form.css': [new URL('../../../shop/orders/checkout/checkout-form.css', import.meta.url).href],
-  'payment.css': [new URL('../../../shop/payments/storefront.css', import.meta.url).href],
-  'admin-mail.css': [new URL('../../../shop/mail/admin/mail.css', import.meta.url).href],
-  'admin-stock.css': [new URL('../../../shop/stock/admin/stock.css', import.meta.url).href],
-  'admin-collections.css': [new URL('../../../shop/collections/admin/collections.css', import.meta.url).href],
-  'collections.css': [new URL('../../../shop/collections/storefront/collections.css', import.meta.url).href],
-  'gallery.css': [new URL('../../../shop/catalog/storefront/gallery.css', import.meta.url).href],
-  'withdrawal.css': [new URL('../../../shop/withdrawals/storefront.css', import.meta.url).href],
-  'invoice.css': [new URL('../../../shop/invoices/document.css', import.meta.url).href],
-  'cluster.css': [new URL('../../../shop/cluster/console/cluster.css', import.meta.url).href],
-  'htmx.js': [import.meta.resolve('htmx.org/dist/htmx.min.js')],
-  'shop.js': [
-    new URL('../layouts/shop.js', import.meta.url).href,
-    new URL('../layouts/choices.js', import.meta.url).href,
-    new URL('../../../shop/carts/storefront/cart.js', import.meta.url).href,
-    new URL('../../../shop/search/search.js', import.meta.url).href,
-  ],
-  'admin.js': [new URL('../layouts/admin.js', import.meta.url).href],
-  'product-form.js': [
-    new URL('../../../shop/images/admin/images.js', import.meta.url).href,
-    new URL('../../../shop/catalog/admin/editor/product-form.js', import.meta.url).href,
-  ],
-  'address-form.js': [new URL('../../../shop/addresses/address-form.js', import.meta.url).href],
-  'checkout.js': [new URL('../../../shop/orders/checkout/checkout.js', import.meta.url).href],
-  'admin-stock.js': [new URL('../../../shop/stock/admin/stock.js', import.meta.url).href],
-  'countries.js': [new URL('../../../shop/quotes/admin/country-picker.js', import.meta.url).href],
-  'gallery.js': [new URL('../../../shop/catalog/storefront/gallery.js', import.meta.url).href],
-  'import.js': [new URL('../../../shop/imports/admin/import.js', import.meta.url).href],
-  'print.js': [new URL('../print.js', import.meta.url).href],
-  'worker.js': [new URL('./worker.js', import.meta.url).href],
-  'cluster.js': [new URL('../../../shop/cluster/console/cluster.js', import.meta.url).href],
-  'souk.svg': [new URL('../layouts/souk.svg', import.meta.url).href],
 }
 /** The admin pages ignore the merchant's branding. */
 const adminColors = { accent: '#1c5d57', paper: '#f6f6f4' }
@@ -121,12 +57,12 @@ const cacheForADay = 'public, max-age=86400'
 
 type Files = ReadonlyMap<string, Asset>
 
-let builtIn: Files | null = null
+const builtIn = new WeakMap<readonly AssetSource[], Files>()
 
 /** Reads a source file. Souk's own scripts and styles lose their whole-line comments and layout, which every visitor would download. */
 function readSource(url: string): Buffer {
   const bytes = readFileSync(fileURLToPath(url))
-  if (url.includes('.min.') || !/\.(js|css)$/.test(url)) return bytes
+  if (!/(?<!\.min)\.(js|css)$/.test(url)) return bytes
   const code = bytes.toString().replaceAll(/^ *(\/\/.*|\/\*((?!\*\/)[^])*\*\/)\n/gm, '')
   const flat = code.replaceAll(/\n\s+/g, '\n')
   return Buffer.from(
@@ -134,11 +70,10 @@ function readSource(url: string): Buffer {
   )
 }
 
-/** Returns the built-in assets, which are read on first use. */
-function loadBuiltInFiles(): Files {
-  const read = (urls: readonly string[]): Buffer => Buffer.concat(urls.map(readSource))
-  builtIn ??= new Map(Object.entries(sources).map(([name, urls]) => [name, new Asset(name, read(urls))]))
-  return builtIn
+function readAssets(sources: readonly AssetSource[]): Files {
+  const read = ({ files }: AssetSource): Buffer[] => files.map(String).map(readSource)
+  const byName = [...Map.groupBy(sources, ({ name }) => name)]
+  return new Map(byName.map(([name, parts]) => [name, new Asset(name, Buffer.concat(parts.flatMap(read)))]))
 }
 
 /** Returns the asset's URL with a content hash, so that browsers can cache it forever. */
@@ -167,8 +102,8 @@ function logoStyles({ logo, darkLogo, accent, paper }: ResolvedBrand): { shop: s
 }
 
 /** Builds all assets with the merchant's branding applied. */
-function buildFiles({ brand, i18n }: Branding): Files {
-  const files = new Map(loadBuiltInFiles())
+function buildFiles({ brand, i18n }: Branding, sources: readonly AssetSource[]): Files {
+  const files = new Map(builtIn.getOrInsertComputed(sources, readAssets))
   const readText = (name: string): string => Buffer.from(files.get(name)?.bytes ?? '').toString()
   const put = (name: string, text: string | Uint8Array): void => void files.set(name, new Asset(name, text))
   const rewriteUrls = (css: string): string =>
@@ -190,32 +125,34 @@ function buildFiles({ brand, i18n }: Branding): Files {
 /** The stylesheets, scripts, fonts and logo. They are rebuilt when the branding changes. */
 export class Assets {
   readonly #branding: Branding
+  readonly #sources: readonly AssetSource[]
   #cache: Files | null = null
 
-  constructor(branding: Branding) {
+  constructor(branding: Branding, sources: readonly AssetSource[]) {
+    this.#sources = sources
     this.#branding = branding
     branding.changed.on(() => (this.#cache = null))
   }
 
   get #files(): Files {
-    this.#cache ??= buildFiles(this.#branding)
+    this.#cache ??= buildFiles(this.#branding, this.#sources)
     return this.#cache
   }
 
   /** Returns the content-hashed URL of an asset. */
-  url(name: string): string {
+  url({ name }: AssetSource): string {
     return toAssetUrl(this.#files, name)
   }
 
   /** Returns the URL of the merchant's logo, or of Souk's if there is none. */
   logoUrl(): string {
-    return this.url(nameLogo(this.#branding.brand, 'logo') ?? 'souk.svg')
+    return toAssetUrl(this.#files, nameLogo(this.#branding.brand, 'logo') ?? 'souk.svg')
   }
 
   /** Returns the URL of the merchant's logo for dark mode, or null if there is none. */
   darkLogoUrl(): string | null {
     const name = nameLogo(this.#branding.brand, 'darkLogo')
-    return name === null ? null : this.url(name)
+    return name === null ? null : toAssetUrl(this.#files, name)
   }
 
   find(fileName: string): { readonly asset: Asset; readonly cacheControl: string } | null {

@@ -1,64 +1,33 @@
 import { html, raw } from 'hono/html'
 import { hasPermission, type Staff, type Permission } from '../../auth/roles.ts'
 import type { AppContext } from '../../context.ts'
+import { coreAssets } from '../assets/sources.ts'
 import type { Layout, Html } from './layout.ts'
+import { type MenuItem, type Menu, belongsTo } from './parts.ts'
 import { noIndex } from './seo.ts'
 
-/** An admin menu item. It is highlighted on paths that match `current`, and is public if it has no `permission`. */
-type MenuItem = readonly [href: string, label: string, current: RegExp, permission?: Permission]
-
-/** The settings pages by path: first the shop's appearance, then selling, then the rest. */
-export const settingsTabs = {
-  '/admin/shop': 'Storefront',
-  '/admin/home': 'Home page',
-  '/admin/pages': 'Pages',
-  '/admin/checkout': 'Checkout',
-  '/admin/payments': 'Payments',
-  '/admin/shipping': 'Shipping',
-  '/admin/tax': 'Tax',
-  '/admin/legal': 'Legal',
-  '/admin/synonyms': 'Synonyms',
-  '/admin/feed': 'Product feed',
-  '/admin/setup': 'Checklist',
-} as const
-
-const shopMenu: readonly MenuItem[] = [
-  ['/admin', 'Dashboard', /^\/admin$/, 'orders:read'],
-  ['/admin/orders', 'Orders', /^\/admin\/orders/, 'orders:read'],
-  ['/admin/invoices', 'Invoices', /^\/admin\/invoices/, 'orders:read'],
-  ['/admin/withdrawals', 'Withdrawals', /^\/admin\/withdrawals/, 'orders:read'],
-  ['/admin/products', 'Products', /^\/admin\/(products|new|bulk)/, 'catalog:read'],
-  ['/admin/collections', 'Collections', /^\/admin\/(collections|add-collection)/, 'catalog:read'],
-  ['/admin/stock', 'Stock', /^\/admin\/stock/, 'catalog:read'],
-  ['/admin/discounts', 'Discounts', /^\/admin\/discounts/, 'catalog:read'],
-  ['/admin/import', 'Import', /^\/admin\/import/, 'catalog:read'],
-  ['/admin/images', 'Images', /^\/admin\/images/, 'catalog:read'],
-  ['/admin/history', 'History', /^\/admin\/history/, 'catalog:read'],
-  ['/admin/shop', 'Settings', new RegExp(`^(${Object.keys(settingsTabs).join('|')})`), 'catalog:read'],
-]
-const systemMenu: readonly MenuItem[] = [
-  ['/admin/mail', 'Email', /^\/admin\/mail/, 'orders:read'],
-  ['/admin/erasures', 'Data erasure', /^\/admin\/erasures/, 'system'],
-  ['/admin/keys', 'API keys', /^\/admin\/keys/, 'system'],
-  ['/admin/webhooks', 'Webhooks', /^\/admin\/webhooks/, 'system'],
-  ['/cluster', 'Cluster', /^\/(admin\/)?cluster/],
-  ['/docs', 'API', /^\/(docs|problems)/],
-]
-
-function links(list: readonly MenuItem[], path: string): Html[] {
-  return list.map(
-    ([href, text, own]) =>
-      html`<a href="${href}" ${own.test(path) ? raw('aria-current="page"') : ''}>${text}</a> `,
-  )
-}
-
-function mayOpen(staff: Staff | null, [, , , permission]: MenuItem): boolean {
-  return staff === null || permission === undefined || hasPermission(staff, permission)
+/** Returns the items of a section that the staff member may open. Without a login, that is all. */
+function listItems({ menu }: AppContext, section: MenuItem['section'], staff: Staff | null): Menu {
+  const mayOpen = (permission?: Permission): boolean =>
+    !staff || !permission || hasPermission(staff, permission)
+  return menu.filter((item) => item.section === section && mayOpen(item.permission))
 }
 
 /** Returns the first admin page that the staff member may open. */
-export function findLandingPath(staff: Staff): string {
-  return shopMenu.find((item) => mayOpen(staff, item))?.[0] ?? '/'
+export function findLandingPath(shop: AppContext, staff: Staff): string {
+  return listItems(shop, 'shop', staff)[0]?.href ?? '/'
+}
+
+/** Renders the links of the menu. One link stands for all tabs of the settings. */
+function menuLinks(shop: AppContext, staff: Staff | null, path: string): Html {
+  const link = (label: string, items: Menu): Html => {
+    const isCurrent = items.some((item) => belongsTo(path, item))
+    return html`<a href="${items[0]?.href}" ${isCurrent ? raw('aria-current="page"') : ''}>${label}</a> `
+  }
+  const links = (section: MenuItem['section']): Html[] =>
+    listItems(shop, section, staff).map((item) => link(item.label, [item]))
+  return html`${links('shop')}${link('Settings', listItems(shop, 'settings', staff))}
+    <span class="rest"></span> ${links('system')}`
 }
 
 type LayoutOptions = {
@@ -74,10 +43,10 @@ type LayoutOptions = {
 
 /** Returns the layout of the admin pages, the console and the API reference. */
 export function adminLayout(
-  { node, assets }: AppContext,
+  shop: AppContext,
   { staff = null, permission = 'system', path = '', q = '' }: LayoutOptions = {},
 ): Layout {
-  const isOpen = (item: MenuItem): boolean => mayOpen(staff, item)
+  const { node, assets } = shop
   // If the role cannot write on this page, the header gets the class `read-only`, and CSS hides the write buttons.
   const isReader =
     staff !== null && !hasPermission(staff, permission.replace(':read', ':write') as Permission)
@@ -97,9 +66,7 @@ export function adminLayout(
     <button class="secondary menu-button" popovertarget="admin-menu">Menu</button>
     ${isReader ? html`<small>You have read-only access to this page.</small>` : ''}
     <nav id="admin-menu" aria-label="Admin" popover>
-      ${links(shopMenu.filter(isOpen), path)}
-      <span class="rest"></span>
-      ${links(systemMenu.filter(isOpen), path)} <a href="/">View shop</a>
+      ${menuLinks(shop, staff, path)} <a href="/">View shop</a>
       <form method="post" action="/admin/logout"><button class="link">Log out</button></form>
     </nav>
   </header>`
@@ -110,13 +77,13 @@ export function adminLayout(
   </footer>`
   return {
     name: 'Admin',
-    icon: assets.url('souk.svg'),
+    icon: assets.url(coreAssets.icon),
     language: 'en',
     skip: 'Skip to content',
     head: () => noIndex,
     header,
     footer,
-    styles: ['admin.css'],
-    scripts: ['admin.js'],
+    styles: [coreAssets.adminStyles],
+    scripts: [coreAssets.adminScript],
   }
 }

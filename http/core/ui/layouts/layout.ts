@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../context.ts'
 import type { HeaderList } from '../../routes/responses.ts'
+import { type AssetSource, coreAssets } from '../assets/sources.ts'
 
 /** An escaped HTML fragment. */
 export type Html = ReturnType<typeof html>
@@ -32,9 +33,9 @@ export type View = {
   /** The shopper's profile, if the page has read it. The header then needs no read of its own. */
   readonly profile?: Profile
   /** Scripts besides htmx and shop.js. */
-  readonly scripts?: readonly string[]
+  readonly scripts?: readonly AssetSource[]
   /** Styles besides those of all pages. */
-  readonly styles?: readonly string[]
+  readonly styles?: readonly AssetSource[]
 }
 
 const htmxConfig = JSON.stringify({
@@ -47,7 +48,7 @@ const htmxConfig = JSON.stringify({
 function head(shop: AppContext, view: View, layout: Layout): Html {
   const { assets } = shop
   // Load scripts as modules, so that their top-level names cannot collide.
-  const own = (script: string): Html => html`<script src="${assets.url(script)}" type="module"></script>`
+  const own = (script: AssetSource): Html => html`<script src="${assets.url(script)}" type="module"></script>`
   const { title, seoTitle, scripts = [], styles = [] } = view
   return html`<head>
     <meta charset="utf-8" />
@@ -55,12 +56,12 @@ function head(shop: AppContext, view: View, layout: Layout): Html {
     <meta name="color-scheme" content="light dark" />
     <meta name="htmx-config" content="${htmxConfig}" />
     <title>${seoTitle || (title === layout.name ? title : `${title} · ${layout.name}`)}</title>
-    <link rel="preload" href="${assets.url('figtree.woff2')}" as="font" type="font/woff2" crossorigin />
-    ${[...new Set(['shop.css', ...(layout.styles ?? []), ...styles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
+    <link rel="preload" href="${assets.url(coreAssets.font)}" as="font" type="font/woff2" crossorigin />
+    ${[...new Set([coreAssets.shopStyles, ...(layout.styles ?? []), ...styles])].map((style) => html`<link rel="stylesheet" href="${assets.url(style)}" />`)}
     <link rel="icon" href="${layout.icon}" />
     ${layout.head(view)}
-    <script src="${assets.url('htmx.js')}" defer></script>
-    ${['shop.js', ...(layout.scripts ?? []), ...scripts].map(own)}
+    <script src="${assets.url(coreAssets.htmx)}" defer></script>
+    ${[coreAssets.shopScript, ...(layout.scripts ?? []), ...scripts].map(own)}
   </head>`
 }
 
@@ -76,8 +77,8 @@ export type Layout = {
   readonly head: (view: View) => Html
   readonly header: Html
   readonly footer: Html | ''
-  readonly styles?: readonly string[]
-  readonly scripts?: readonly string[]
+  readonly styles?: readonly AssetSource[]
+  readonly scripts?: readonly AssetSource[]
 }
 
 /** Renders a view inside a layout as an HTML response. */

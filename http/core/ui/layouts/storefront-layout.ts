@@ -1,13 +1,9 @@
 import { html } from 'hono/html'
-import { withdrawPath } from '../../../shop/content/legal.ts'
 import type { AppContext } from '../../context.ts'
 import { queryTextLengthMax } from '../../limits.ts'
-import { contentPageHref, collectionPath } from '../format.ts'
 import type { Layout, Html, View } from './layout.ts'
+import type { StorefrontParts } from './parts.ts'
 import { seoHead } from './seo.ts'
-
-/** The most collections in the header. If there are more, it links to the list of all. */
-const menuLengthMax = 10
 
 /** Renders a menu link. Phones show only the icon of the CSS class `name`, and screen readers still read the text. */
 function menuLink(href: string, name: string, text: string, more: Html | '' = ''): Html {
@@ -32,20 +28,7 @@ function brand({ branding, assets }: AppContext): Html {
   >`
 }
 
-/** Renders the links to the collections, or nothing if none is in the menu. */
-function collectionMenu({ node, i18n }: AppContext, current: string | undefined): Html | '' {
-  const listed = node.collections.published.filter(({ inMenu }) => inMenu)
-  if (listed.length === 0) return ''
-  const link = (href: string, text: string): Html =>
-    html`<a href="${href}" ${href === current ? html`aria-current="page"` : ''}>${text}</a>`
-  return html`<nav class="menu" aria-label="${i18n.t('catalog.collections')}">
-    ${listed.slice(0, menuLengthMax).map((collection) => link(collectionPath(collection), collection.title))}
-    ${listed.length > menuLengthMax ? link('/collections', i18n.t('catalog.allCollections')) : ''}
-    ${link('/products', i18n.t('catalog.title'))}
-  </nav>`
-}
-
-function header(shop: AppContext, q: string, accountName: string | null, menu: Html | ''): Html {
+function header(shop: AppContext, q: string, accountName: string | null, parts: StorefrontParts[]): Html {
   const { i18n } = shop
   const search = i18n.t('frame.search')
   return html`<header class="top">
@@ -66,18 +49,15 @@ function header(shop: AppContext, q: string, accountName: string | null, menu: H
         ${menuLink('/cart', 'bag', i18n.t('frame.cart'), html` <span id="cart-number" hidden></span>`)}
         ${account(shop, accountName)}
       </nav>
-      ${menu}
+      ${parts.map((part) => part.header)}
     </div>
   </header>`
 }
 
-function footer({ branding, i18n, node }: AppContext): Html {
+function footer({ branding, i18n }: AppContext, parts: StorefrontParts[]): Html {
   const { name, footer: own } = branding.brand
   const { text = '', links: ownLinks = [] } = own ?? {}
-  const links = [
-    ...branding.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
-    ...ownLinks,
-  ]
+  const links = [...parts.flatMap(({ footerLinks = [] }) => footerLinks), ...ownLinks]
   const paragraphs = text.split(/\n\s*\n/).filter((paragraph) => paragraph.trim() !== '')
   return html`<footer class="bottom">
     <div class="container">
@@ -94,7 +74,7 @@ function footer({ branding, i18n, node }: AppContext): Html {
               </ul>
             </nav>`
       }
-      ${node.content.offersWithdrawal() ? html`<div><a href="${withdrawPath}" role="button" class="outline">${i18n.t('withdraw.link')}</a></div>` : ''}
+      ${parts.map((part) => part.footer)}
     </div>
   </footer>`
 }
@@ -105,7 +85,7 @@ export function storefrontLayout(
   accountName: string | null = null,
   { q = '', menuPath }: Pick<View, 'q' | 'menuPath'> = {},
 ): Layout {
-  const menu = collectionMenu(shop, menuPath)
+  const parts = shop.listStorefrontParts(menuPath)
   const { i18n, branding, assets } = shop
   return {
     name: branding.brand.name,
@@ -113,8 +93,8 @@ export function storefrontLayout(
     language: i18n.locale,
     skip: i18n.t('frame.skip'),
     head: (view) => seoHead(shop, view),
-    header: header(shop, q, accountName, menu),
-    styles: menu === '' ? [] : ['collections.css'],
-    footer: footer(shop),
+    header: header(shop, q, accountName, parts),
+    styles: parts.flatMap(({ styles = [] }) => styles),
+    footer: footer(shop, parts),
   }
 }

@@ -1,5 +1,4 @@
 import type { NodeApi } from '../../../../node/api.ts'
-import { contentPagesSetting, type ContentPage } from '../../../../node/shop/content/content-page.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
 import { Emitter } from '../../../../node/util/emitter.ts'
 import { LruMap } from '../../../../node/util/lru.ts'
@@ -13,7 +12,7 @@ type Language = Pick<ResolvedBrand, 'locale' | 'texts'> & { readonly timeZone: s
 /** Old invoices keep their language, so a few are in use at a time. */
 const languagesMax = 20
 
-/** The current brand, content pages and messages, updated whenever the settings change. Also sets the search's locale. */
+/** The current brand and messages, updated whenever the settings change. Also sets the search's locale. */
 export class Branding {
   readonly changed = new Emitter()
   readonly #currencyDigits: () => number
@@ -48,11 +47,6 @@ export class Branding {
 
   get brand(): ResolvedBrand {
     return this.#brand
-  }
-
-  /** The content pages, in footer order. */
-  get pages(): readonly ContentPage[] {
-    return this.#settings.read(contentPagesSetting).value
   }
 
   get i18n(): I18n {

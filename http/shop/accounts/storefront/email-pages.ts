@@ -12,6 +12,7 @@ import {
   visitors,
   type Visit,
 } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -81,10 +82,10 @@ async function submit({ shop, context, shopper }: Visit): Promise<View | Respons
 
 /** The form that changes the email address. */
 export const emailPages = [
-  visitors.get(path, async ({ shop, shopper }) => {
+  visitors.get(path, { cost: costs.remote }, async ({ shop, shopper }) => {
     if (!hasAccount(shopper)) return seeOther(shop, `/login?next=${path}`)
     const profile = await loadProfile(shop, shopper)
     return { ...formView(shop.i18n, profile.email ?? '', {}), profile }
   }),
-  visitors.post(path, submit),
+  visitors.post(path, { cost: costs.password }, submit),
 ]

@@ -16,6 +16,7 @@ import {
   type Page,
   type Visit,
 } from '../../../core/routes/page.ts'
+import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -23,7 +24,7 @@ import { field, hasErrors, type Errors, type FormValues } from '../../../core/ui
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { withFormErrors, type ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { addressList, addressPages } from '../../addresses/storefront.ts'
+import { addressList } from '../../addresses/storefront.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
@@ -89,14 +90,14 @@ function authPages(
   authenticate: (visit: Visit, typed: FormValues) => Promise<AuthenticatedUser>,
 ): Page[] {
   return [
-    visitors.get(`/${kind}`, async ({ shop, context, shopper }) => {
+    visitors.get(`/${kind}`, { cost: costs.remote }, async ({ shop, context, shopper }) => {
       const { next = '/', ended } = context.req.query()
       const { name = '', email = '' } = await prefillIdentity(shop, shopper)
       const message =
         ended === undefined ? null : shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')
       return authView(shop.i18n, kind, { typed: { next, name, email }, message })
     }),
-    visitors.post(`/${kind}`, async (visit) => {
+    visitors.post(`/${kind}`, { cost: costs.password }, async (visit) => {
       const { shop, context } = visit
       const { i18n } = shop
       const typed = await readForm(context)
@@ -161,9 +162,10 @@ function retentionText({ node, i18n }: AppContext): string {
 
 function accountForm(
   path: string,
+  cost: Cost,
   run: (visit: Visit, shopper: Shopper, typed: FormValues) => Promise<Response>,
 ): Page {
-  return visitors.post(path, async (visit) => {
+  return visitors.post(path, { cost }, async (visit) => {
     const { shop, context, shopper } = visit
     // Redirect to login without a session. Each of these forms ends the session, so a resubmitted form has none.
     if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
@@ -178,7 +180,7 @@ function loggedOutResponse({ shop, context }: Visit): Response {
   return seeOther(shop, '/', session, itemCountCookie(shop, context, { items: [] }))
 }
 
-/** All storefront pages for accounts, including password reset and the address book. */
+/** All storefront pages for accounts, including password reset. */
 export const accountPages = [
   ...authPages(
     'login',
@@ -193,12 +195,12 @@ export const accountPages = [
   movedPage('post', '/log-on', '/login'),
   movedPage('post', '/log-off', '/logout'),
   movedPage('post', '/account/log-off', '/account/logout'),
-  visitors.post('/logout', async (visit) => {
+  visitors.post('/logout', { cost: costs.remote }, async (visit) => {
     const { shop, shopper } = visit
     if (shopper !== null) await shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
   }),
-  visitors.get('/account', async (visit) => {
+  visitors.get('/account', { cost: costs.remote }, async (visit) => {
     const { shop, context, shopper } = visit
     if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account')
     const changed = context.req.query('changed')
@@ -206,19 +208,18 @@ export const accountPages = [
     const notice = html`<p class="notice" role="status">${shop.i18n.t(`account.${changed}Changed`)}</p>`
     return await accountView(visit, shopper, notice)
   }),
-  accountForm('/account/password', async ({ shop, context }, { claims }, typed) => {
+  accountForm('/account/password', costs.password, async ({ shop, context }, { claims }, typed) => {
     const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
-  accountForm('/account/logout', async (visit, { claims }) => {
+  accountForm('/account/logout', costs.remote, async (visit, { claims }) => {
     await logOutEverywhere(visit.shop, claims)
     return loggedOutResponse(visit)
   }),
-  accountForm('/account/delete', async (visit, { claims }, typed) => {
+  accountForm('/account/delete', costs.password, async (visit, { claims }, typed) => {
     await deleteAccount(visit.shop, visit.context, claims.user, checkForm(deleteAccountBody, typed))
     return loggedOutResponse(visit)
   }),
   ...passwordResetPages,
   ...emailPages,
-  ...addressPages,
 ]

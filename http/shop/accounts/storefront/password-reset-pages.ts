@@ -7,6 +7,7 @@ import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkForm } from '../../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -113,17 +114,17 @@ async function submitNewPassword(visit: Visit): Promise<View | Response> {
 
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
-  visitors.get('/forgot', async ({ shop, shopper }) => {
+  visitors.get('/forgot', { cost: costs.remote }, async ({ shop, shopper }) => {
     const { email = '' } = await prefillIdentity(shop, shopper)
     return resetRequestView(shop, { email })
   }),
-  visitors.post('/forgot', submitResetRequest),
-  visitors.get('/new-password', async ({ shop, context }) => {
+  visitors.post('/forgot', { cost: costs.remote }, submitResetRequest),
+  visitors.get('/new-password', { cost: costs.remote }, async ({ shop, context }) => {
     const { token = '' } = context.req.query()
     const claims = shop.passwordLinks.verify(token)
     // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes it.
     const isExpired = claims === null || shop.node.users.isRevoked({ ...claims, id: '' })
     return isExpired ? linkExpiredView(shop) : await newPasswordView(shop, { ...claims, token }, {})
   }),
-  visitors.post('/new-password', submitNewPassword),
+  visitors.post('/new-password', { cost: costs.password }, submitNewPassword),
 ]

@@ -24,6 +24,7 @@ import {
   type Visit,
 } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { productPath, toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -201,7 +202,7 @@ function cartForm<Form extends z.ZodType>(
   schema: Form,
   run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
 ): Page {
-  return visitors.post(path, async ({ shop, context, shopper: known }) => {
+  return visitors.post(path, { cost: costs.cartChange }, async ({ shop, context, shopper: known }) => {
     const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
@@ -297,7 +298,7 @@ async function change(request: CartFormRequest<z.output<typeof changeForm>>): Pr
 
 /** The `/cart` page and the routes of its forms. */
 export const cartPages = [
-  visitors.get('/cart', async ({ shop, context, shopper }) => {
+  visitors.get('/cart', { cost: costs.remote }, async ({ shop, context, shopper }) => {
     const { i18n } = shop
     if (shopper === null)
       return {

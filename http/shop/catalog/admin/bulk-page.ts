@@ -137,7 +137,7 @@ function skippedHtml({ rejected }: BulkResponse): Html | '' {
 }
 
 async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
-  const form = await readForm(context, productFormSizeBytesMax)
+  const form = await readForm(context)
   const back = (filter: FormValues): Html =>
     html`<p><a href="/admin/products${toQueryString(filter)}">Back to products</a></p>`
   try {
@@ -173,4 +173,6 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
 }
 
 /** The route that previews and applies a bulk change. */
-export const bulkPages = [adminPage('catalog:write').post('/admin/bulk', bulkView)]
+export const bulkPages = [
+  adminPage('catalog:write').post('/admin/bulk', { bodySizeBytesMax: productFormSizeBytesMax }, bulkView),
+]

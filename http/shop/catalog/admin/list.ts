@@ -110,4 +110,6 @@ function productsView({ shop, context }: AdminVisit): View {
 }
 
 /** The admin product list, with search, facets and bulk actions. */
-export const productListPages = [adminPage('catalog:read').get('/admin/products', productsView)]
+export const productListPages = [
+  adminPage('catalog:read').get('/admin/products', { search: 'exact' }, productsView),
+]

@@ -79,6 +79,7 @@ const changeEndpoint = {
 export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products', {
     summary: 'List products of any status',
+    search: 'either',
     query: adminProductsQuery,
     responses: { 200: productListResponse },
     handler: ({ shop, query }) =>
@@ -86,6 +87,7 @@ export const productRoutes = [
   }),
   administrator('catalog:read').get('/api/admin/products/{handle}', {
     summary: 'Get a product of any status',
+    cacheControl: 'no-cache',
     responses: { 200: productResponse, 304: 'Not modified' },
     handler: ({ shop, context }) => {
       const product = shop.node.catalog.product(pathHandle(context))

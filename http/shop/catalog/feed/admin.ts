@@ -20,7 +20,7 @@ function listWarnings({ publicUrl, node }: AppContext): string[] {
 }
 
 function feedView({ shop, context }: AdminVisit): View {
-  const body = html`${settingsHead('/admin/feed')}
+  const body = html`${settingsHead(shop, '/admin/feed')}
     <div class="settings">
       ${listWarnings(shop).map((text) => html`<p class="notice warning">${text}</p>`)}
       <section class="box">

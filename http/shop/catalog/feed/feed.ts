@@ -7,7 +7,7 @@ import type { Context } from 'hono'
 import { KeyedMutex } from '../../../../node/util/keyed-mutex.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { readHeader } from '../../../core/routes/input.ts'
-import { serve } from '../../../core/routes/serve.ts'
+import { publicFile } from '../../../core/routes/page.ts'
 import { acceptsEncoding } from '../../../core/server/compression.ts'
 import { getBaseUrl } from '../storefront/sitemap.ts'
 import { escapeXml, renderItems } from './items.ts'
@@ -74,13 +74,14 @@ function respond(shop: AppContext, context: Context): Response {
     context.req.method === 'HEAD' ? null : ReadableStream.from(isCompressed ? gzip(chunks) : chunks)
   return shop.responses.raw(body, 200, {
     'Content-Type': 'application/xml; charset=utf-8',
-    'Cache-Control': 'public, max-age=300',
     Vary: 'Accept-Encoding',
     ...(isCompressed ? { 'Content-Encoding': 'gzip' } : {}),
   })
 }
 
-/** Registers the product feed. */
-export function feedRoutes(shop: AppContext): void {
-  serve(shop, 'get', feedPath, (context) => respond(shop, context))
-}
+/** The product feed. It is rendered after its handler has returned, so downloads are counted instead of timed. */
+export const productFeed = publicFile(
+  feedPath,
+  { cost: { budget: 'files', ms: 1, counts: 'feeds' }, cacheControl: 'public, max-age=300' },
+  respond,
+)

@@ -3,9 +3,16 @@
 import { html } from 'hono/html'
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { findImageSize, fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+
+/** The styles of the gallery. */
+export const galleryStyles = defineAsset('gallery.css', new URL('./gallery.css', import.meta.url))
+
+/** The script of the gallery. */
+export const galleryScript = defineAsset('gallery.js', new URL('./gallery.js', import.meta.url))
 
 type Photo = Product['images'][number]
 

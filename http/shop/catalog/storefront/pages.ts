@@ -14,13 +14,14 @@ import type { AppContext } from '../../../core/context.ts'
 import { listLimitDefault, listLimitMax } from '../../../core/limits.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { hidden, select } from '../../../core/ui/components.ts'
 import { productPath, toQueryString, collectionPath } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toScopedQuery } from '../../collections/actions.ts'
 import { findShownVariant } from '../../search/actions.ts'
-import { describeCorrection, suggestionsList } from '../../search/storefront.ts'
+import { describeCorrection } from '../../search/storefront.ts'
 import { toProductQuery } from '../actions.ts'
 import { productsQuery } from '../schemas.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type FacetPanel } from './filters.ts'
@@ -206,7 +207,6 @@ export function browse(visit: Visit): View {
 
 /** The product list, product and search suggestion pages. */
 export const catalogPages = [
-  visitors.get('/products', browse),
-  visitors.get('/products/:handle', productPage),
-  visitors.get('/suggestions', suggestionsList),
+  visitors.get('/products', { cost: costs.search, search: 'nearest' }, browse),
+  visitors.get('/products/:handle', { cost: costs.local }, productPage),
 ]

@@ -16,7 +16,7 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { activeProduct } from '../actions.ts'
-import { gallery, listPhotos, zoomDialog } from './gallery.ts'
+import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
 import {
   selectVariant,
   formatSelection,
@@ -211,8 +211,8 @@ export function productPage({ shop, context }: Visit): View {
     isProduct: true,
     image: fullImageUrl(photos[0]?.src),
     structuredData: isUpdate ? [] : toStructuredData(shop, product, variant),
-    scripts: ['gallery.js'],
-    styles: ['gallery.css'],
+    scripts: [galleryScript],
+    styles: [galleryStyles],
   }
 }
 

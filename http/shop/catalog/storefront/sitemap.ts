@@ -1,8 +1,9 @@
 import type { Context } from 'hono'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { serve } from '../../../core/routes/serve.ts'
+import { type Page, publicFile } from '../../../core/routes/page.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
+import { type Cost, costs } from '../../../core/server/rate-limits/costs.ts'
 import {
   contentPageHref,
   collectionPath,
@@ -56,7 +57,7 @@ function sitemapPage(shop: AppContext, base: string, page: number): string {
     '/products',
     ...(published.length === 0 ? [] : ['/collections', ...published.map(collectionPath)]),
     ...categories.map(({ name }) => `/products${toQueryString({ category: name })}`),
-    ...shop.branding.pages.map(contentPageHref),
+    ...shop.node.content.pages.map(contentPageHref),
   ]
   const more = page > 1 ? [] : others.map((path) => base + path)
   const links = products.map((handle) => base + productPath(handle))
@@ -77,26 +78,21 @@ function sitemap(shop: AppContext, context: Context): string {
   return renderSitemapXml('sitemapindex', urls)
 }
 
-/** Registers /robots.txt and /sitemap.xml, which becomes a sitemap index for a large catalog. */
-export function searchEngineRoutes(shop: AppContext): void {
-  const text = (path: string, type: string, make: (context: Context) => string): void =>
-    serve(shop, 'get', path, (context) => {
-      const headers = {
-        'Content-Type': type,
-        'Cache-Control': 'public, max-age=3600',
-        Vary: 'Accept-Encoding',
-      }
-      const body = make(context)
-      return markCompressible(shop.responses.raw(body, 200, headers), body)
-    })
-  text('/sitemap.xml', 'application/xml; charset=utf-8', (context) => sitemap(shop, context))
-  text('/robots.txt', 'text/plain; charset=utf-8', (context) =>
-    [
-      'User-agent: *',
-      ...disallowedPaths.map((path) => `Disallow: ${path}`),
-      '',
-      `Sitemap: ${getBaseUrl(shop, context)}/sitemap.xml`,
-      '',
-    ].join('\n'),
-  )
+function robots(shop: AppContext, context: Context): string {
+  const rules = disallowedPaths.map((path) => `Disallow: ${path}\n`).join('')
+  return `User-agent: *\n${rules}\nSitemap: ${getBaseUrl(shop, context)}/sitemap.xml\n`
 }
+
+function textFile(path: string, cost: Cost, type: string, render: typeof sitemap): Page {
+  return publicFile(path, { cost, cacheControl: 'public, max-age=3600' }, (shop, context) => {
+    const headers = { 'Content-Type': `${type}; charset=utf-8`, Vary: 'Accept-Encoding' }
+    const body = render(shop, context)
+    return markCompressible(shop.responses.raw(body, 200, headers), body)
+  })
+}
+
+/** The files for search engines. The sitemap becomes a sitemap index for a large catalog. */
+export const searchEngineFiles = [
+  textFile('/sitemap.xml', costs.search, 'application/xml', sitemap),
+  textFile('/robots.txt', costs.file, 'text/plain', robots),
+]

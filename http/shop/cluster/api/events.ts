@@ -5,6 +5,7 @@ import { anybody, type Endpoint } from '../../../core/routes/endpoint.ts'
 import type { ServerSentEvent } from '../../../core/routes/event-streams.ts'
 import { pageQuery } from '../../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../../core/routes/streams.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { clusterEventsResponse } from './schemas.ts'
 
 /** A date (midnight UTC) or a timestamp, normalized to the ISO format that the log stores. */
@@ -26,6 +27,7 @@ function toServerSentEvent(event: ClusterEvent): ServerSentEvent {
 /** The endpoint for recent cluster events, as JSON or as server-sent events. */
 export const clusterEvents: Endpoint = anybody.get('/api/cluster/events', {
   summary: 'List recent cluster events, newest last. Streams with `Accept: text/event-stream`',
+  cost: costs.system,
   query: clusterEventsQuery,
   headers: streamEndpoint.headers,
   responses: { 200: { 'application/json': clusterEventsResponse, ...streamEndpoint.responses[200] } },

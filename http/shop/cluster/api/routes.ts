@@ -4,6 +4,7 @@ import { parseNodeName } from '../../../../node/util/ids.ts'
 import { administrator, anybody, writeProblems } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { clusterEvents } from './events.ts'
 import {
   logLevelBody,
@@ -46,6 +47,7 @@ const memberChangeSpec = {
 export const clusterRoutes = [
   anybody.get('/api/cluster', {
     summary: 'Get the cluster status, as this node sees it',
+    cost: costs.system,
     responses: { 200: clusterResponse },
     handler: ({ shop }) => shop.node.cluster.view(),
   }),
@@ -61,6 +63,7 @@ export const clusterRoutes = [
   clusterEvents,
   anybody.get('/api/cluster/history', {
     summary: 'Get the statistics of all members for the last hour',
+    cost: costs.system,
     responses: { 200: clusterHistoryResponse },
     handler: ({ shop }) => shop.node.statsHistory.read(),
   }),

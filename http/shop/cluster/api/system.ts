@@ -4,6 +4,7 @@ import type { Collector } from '../../../../node/util/metrics.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { isRestricted } from '../../../core/routes/audience.ts'
 import { administrator, anybody } from '../../../core/routes/endpoint.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { logLevelBody } from './schemas.ts'
 
 const readyQuery = z.object({
@@ -29,11 +30,14 @@ function httpCollector(shop: AppContext): Collector {
 export const systemRoutes = [
   anybody.get('/healthz', {
     summary: 'Liveness probe',
+    // A rate limit would make the load balancer take a healthy node out of service.
+    cost: 'free',
     responses: { 200: z.object({ status: z.literal('ok') }) },
     handler: () => ({ status: 'ok' }),
   }),
   anybody.get('/readyz', {
     summary: 'Readiness probe: the node is a member, up to date, and not shutting down',
+    cost: 'free',
     query: readyQuery,
     responses: { 200: z.object({ status: z.literal('ready') }) },
     problems: ['no-primary'],
@@ -50,6 +54,7 @@ export const systemRoutes = [
   }),
   anybody.get('/metrics', {
     summary: 'Get metrics in the Prometheus text format',
+    cost: { budget: 'system', ms: 5 },
     responses: { 200: { 'text/plain': z.string() } },
     handler: async ({ shop }) => {
       const registry = shop.metrics.scrape(httpCollector(shop))
@@ -74,6 +79,7 @@ export const systemRoutes = [
   }),
   anybody.get('/openapi.json', {
     summary: 'Get this document',
+    cost: costs.system,
     responses: { 200: z.looseObject({ openapi: z.string() }) },
     handler: ({ shop }) => shop.openApiDocument(),
   }),

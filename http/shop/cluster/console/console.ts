@@ -5,9 +5,16 @@ import { formatDuration } from '../../../../node/util/durations.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { toVisibleAddress } from '../../../core/routes/audience.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { descriptionList } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { chartsHtml } from './charts.ts'
+
+/** The styles of the console. */
+export const consoleStyles = defineAsset('cluster.css', new URL('./cluster.css', import.meta.url))
+
+/** The script of the console. */
+export const consoleScript = defineAsset('cluster.js', new URL('./cluster.js', import.meta.url))
 
 const eventsMax = 50
 /** The console reports unreplicated carts only after this long, because a shorter delay is normal in a restart. */
@@ -203,5 +210,5 @@ export function consoleView(shop: AppContext): View {
     <h2>Details</h2>
     ${detailsHtml(view)}
   </section>`
-  return { title: 'Cluster', body, scripts: ['cluster.js'], styles: ['cluster.css'] }
+  return { title: 'Cluster', body, scripts: [consoleScript], styles: [consoleStyles] }
 }

@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { operators } from '../../../core/routes/page.ts'
 import { problemKinds } from '../../../core/routes/problems.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { consoleView } from './console.ts'
@@ -37,8 +38,10 @@ function problemView(name: string): View {
 
 /** The operations console, the API reference and the documentation of the problem types. */
 export const clusterPages = [
-  operators.get('/cluster', ({ shop }) => consoleView(shop)),
-  operators.get('/docs', ({ shop }) => docsView(shop)),
-  operators.get('/problems', problemsView),
-  operators.get('/problems/:name', ({ context }) => problemView(context.req.param('name') ?? '')),
+  operators.get('/cluster', { cost: costs.system }, ({ shop }) => consoleView(shop)),
+  operators.get('/docs', { cost: costs.system }, ({ shop }) => docsView(shop)),
+  operators.get('/problems', { cost: costs.system }, problemsView),
+  operators.get('/problems/:name', { cost: costs.system }, ({ context }) =>
+    problemView(context.req.param('name') ?? ''),
+  ),
 ]

@@ -3,12 +3,19 @@
 import { html } from 'hono/html'
 import { lengthsMax, type Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert } from '../../../core/ui/components.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
 import { field, type FormState } from '../../../core/ui/forms/fields.ts'
 import { deleteButton } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsView } from '../../quotes/admin/editing.ts'
+
+/** The styles of these pages. */
+export const adminCollectionStyles = defineAsset(
+  'admin-collections.css',
+  new URL('./collections.css', import.meta.url),
+)
 
 /** The path of the list of collections. */
 export const listPath = '/admin/collections'
@@ -22,7 +29,7 @@ export function editHref({ handle }: Pick<Collection, 'handle'>): string {
 
 /** Returns the view of one of these pages. */
 export function toView(title: string, body: Html): View {
-  return { ...settingsView(title, body), styles: ['admin-collections.css'] }
+  return { ...settingsView(title, body), styles: [adminCollectionStyles] }
 }
 
 /** Renders the heading and the tabs of a collection's pages. */

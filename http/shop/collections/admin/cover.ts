@@ -5,7 +5,6 @@ import { lengthsMax, type Cover } from '../../../../node/shop/collections/collec
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
@@ -14,13 +13,13 @@ import { field, type FormState, type FormValues } from '../../../core/ui/forms/f
 import { FormReader, checkbox } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { imageFormSizeBytesMax, imageTypes } from '../../images/types.ts'
+import { imageTypes } from '../../images/types.ts'
+import { getUploader } from '../../images/uploads.ts'
 
 /** Reads the form. An attached image is stored at once and becomes `imageSrc`, so that it survives an error in the form. */
 export async function readCoverForm({ shop, context }: AdminVisit): Promise<FormReader> {
-  if (contentType(context) !== 'multipart/form-data')
-    return new FormReader(shop, await readForm(context, productFormSizeBytesMax))
-  const form = await readMultipart(context, imageFormSizeBytesMax)
+  if (contentType(context) !== 'multipart/form-data') return new FormReader(shop, await readForm(context))
+  const form = await readMultipart(context)
   const texts = [...form].filter((entry): entry is [string, string] => typeof entry[1] === 'string')
   if (!texts.every(([, text]) => isCleanText(text)))
     throw invalidRequest('the form contains invalid characters')
@@ -29,7 +28,7 @@ export async function readCoverForm({ shop, context }: AdminVisit): Promise<Form
   // An empty file input submits one nameless, empty file.
   if (!(file instanceof File) || (file.size === 0 && file.name === '')) return new FormReader(shop, typed)
   try {
-    const { src } = await shop.uploads.addFile(file)
+    const { src } = await getUploader(shop).addFile(file)
     const { noImage: _noImage, ...others } = typed
     return new FormReader(shop, { ...others, imageSrc: src })
   } catch (error) {

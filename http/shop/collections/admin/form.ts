@@ -38,6 +38,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
+import { imageFormLimits } from '../../images/uploads.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
 import {
   addPath,
@@ -297,7 +298,7 @@ function addView({ shop, context }: AdminVisit): View {
 /** The admin pages that add, edit and delete a collection. */
 export const collectionFormPages = [
   adminPage('catalog:write').get(addPath, addView),
-  adminPage('catalog:write').post(addPath, create),
+  adminPage('catalog:write').post(addPath, imageFormLimits, create),
   adminPage('catalog:read').get(`${listPath}/:handle`, (visit) => {
     const { shop, context } = visit
     const collection = shop.node.collections.require(context.req.param('handle'))
@@ -307,6 +308,6 @@ export const collectionFormPages = [
       createForm(toFormValues(shop, collection), doneNotice(visit, 'Collection')),
     )
   }),
-  adminPage('catalog:write').post(`${listPath}/:handle`, edit),
+  adminPage('catalog:write').post(`${listPath}/:handle`, imageFormLimits, edit),
   adminPage('catalog:write').post(`${listPath}/:handle/delete`, remove),
 ]

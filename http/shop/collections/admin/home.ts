@@ -26,6 +26,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
+import { imageFormLimits } from '../../images/uploads.ts'
 import { doneNotice } from '../../quotes/admin/editing.ts'
 import { addPath, richTextField, staleAlert, toView } from './components.ts'
 import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
@@ -86,7 +87,7 @@ function collectionFields({ node }: AppContext, form: SettingsForm): Html {
 function formView(shop: AppContext, form: SettingsForm): View {
   const intro =
     'Each is shown with its first products. If you choose none, the home page shows your newest products.'
-  const body = html`${settingsHead(path)} ${form.message}
+  const body = html`${settingsHead(shop, path)} ${form.message}
     <form class="settings-form" method="post" action="${path}" enctype="multipart/form-data">
       ${hidden({ revision: form.typed['revision'] })} ${section('Welcome', welcomeFields(shop, form))}
       ${section('Featured collections', collectionFields(shop, form), intro)}
@@ -133,5 +134,5 @@ export const homePagePages = [
       createForm(toFormValues(visit.shop.node.collections.home), doneNotice(visit, 'Home page')),
     ),
   ),
-  adminPage('catalog:write').post(path, save),
+  adminPage('catalog:write').post(path, imageFormLimits, save),
 ]

@@ -179,7 +179,7 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
 
 async function save(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
-  const [typed, place] = [await readForm(context, productFormSizeBytesMax), readPlace(visit)]
+  const [typed, place] = [await readForm(context), readPlace(visit)]
   try {
     const saved = await shop.node.collections.put(context.req.param('handle') ?? '', (current) => {
       const collection = requireFound(current)
@@ -195,8 +195,12 @@ async function save(visit: AdminVisit): Promise<View | Response> {
 
 /** The admin pages for the products of a collection. */
 export const collectionProductPages = [
-  adminPage('catalog:read').get(`${listPath}/:handle/products`, (visit) =>
+  adminPage('catalog:read').get(`${listPath}/:handle/products`, { search: 'exact' }, (visit) =>
     productsView(visit, doneNotice(visit, 'Collection')),
   ),
-  adminPage('catalog:write').post(`${listPath}/:handle/products`, save),
+  adminPage('catalog:write').post(
+    `${listPath}/:handle/products`,
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    save,
+  ),
 ]

@@ -6,6 +6,7 @@ import { toCollectionQuery } from '../../../../node/shop/collections/collection.
 import type { ProductPage } from '../../../../node/shop/search/product-query.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { visitors, type Visit } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
@@ -14,6 +15,7 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { browse, card, categoryLinks } from '../../catalog/storefront/pages.ts'
 import { toShopData } from '../../catalog/storefront/structured-data.ts'
+import { collectionStyles } from './menu.ts'
 import { collectionTiles, toTile } from './pages.ts'
 
 /** How many products each of several rows shows, and how many a single one does. */
@@ -92,9 +94,9 @@ function homePage(visit: Visit): View {
     description: branding.brand.description || plainText(text),
     ...(image === null ? {} : { image: fullImageUrl(image.src) }),
     structuredData: toShopData(shop),
-    styles: ['collections.css'],
+    styles: [collectionStyles],
   }
 }
 
 /** The route of the home page. */
-export const homePages = [visitors.get('/', homePage)]
+export const homePages = [visitors.get('/', { cost: costs.search, search: 'nearest' }, homePage)]

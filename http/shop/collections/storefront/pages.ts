@@ -9,6 +9,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitDefault } from '../../../core/limits.ts'
 import { seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
@@ -16,6 +17,7 @@ import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
+import { collectionStyles } from './menu.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }
 
@@ -90,7 +92,7 @@ function collectionPage(visit: Visit): View | Response {
     description: plainText(description),
     ...(image === null ? {} : { image: fullImageUrl(image.src) }),
     structuredData: toCollectionData(shop, collection, products),
-    styles: ['collections.css'],
+    styles: [collectionStyles],
   }
 }
 
@@ -112,11 +114,11 @@ async function collectionsPage({ shop, context }: Visit): Promise<View> {
       ${page * listLimitDefault < published.length ? next : ''}
     </div>`
   const canonical = page === 1 && shown.length > 0 ? { canonical: '/collections' } : {}
-  return { title, body, ...canonical, menuPath: '/collections', styles: ['collections.css'] }
+  return { title, body, ...canonical, menuPath: '/collections', styles: [collectionStyles] }
 }
 
 /** The storefront's pages for collections. */
 export const collectionPages = [
-  visitors.get('/collections', collectionsPage),
-  visitors.get('/collections/:handle', collectionPage),
+  visitors.get('/collections', { cost: costs.search }, collectionsPage),
+  visitors.get('/collections/:handle', { cost: costs.search, search: 'nearest' }, collectionPage),
 ]

@@ -139,7 +139,7 @@ function brandView({ shop, staff }: AdminVisit, typed: FormValues, message: Html
       <textarea name="${name}" rows="3">${`\n${typed[name] ?? ''}`}</textarea>
       <small>${help}</small>
     </label>`
-  const body = html`${settingsHead('/admin/shop')} ${message}
+  const body = html`${settingsHead(shop, '/admin/shop')} ${message}
     ${isLimited ? html`<p>Only an operator can change the name, language, logo, footer and other texts, because orders, emails and invoices show them.</p>` : ''}
     <form class="brand-form" method="post" action="/admin/shop" enctype="multipart/form-data">
       ${hidden({ revision: typed['revision'] ?? '0' })}
@@ -182,7 +182,7 @@ function brandView({ shop, staff }: AdminVisit, typed: FormValues, message: Html
 }
 
 async function readBrandForm(context: Context): Promise<{ typed: FormValues; form: FormData }> {
-  const form = await readMultipart(context, brandFormSizeBytesMax)
+  const form = await readMultipart(context)
   const texts = [...form].filter((entry): entry is [string, string] => typeof entry[1] === 'string')
   const typed = Object.fromEntries(texts.map(([name, text]) => [name, text.replaceAll('\r\n', '\n').trim()]))
   return { typed, form }
@@ -280,5 +280,5 @@ export const brandPages = [
     const message = context.req.query('saved') === 'true' ? notice('Settings saved.') : null
     return brandView(visit, brandToFormValues(shop, revision, value), message)
   }),
-  adminPage('catalog:write').post('/admin/shop', save),
+  adminPage('catalog:write').post('/admin/shop', { uploadSizeBytesMax: brandFormSizeBytesMax }, save),
 ]

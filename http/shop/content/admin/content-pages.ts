@@ -72,12 +72,12 @@ function editView(page: ContentPage, typed: PageFormValues, message: Html | stri
 }
 
 function listView(shop: AppContext, typed: PageFormValues, message: Html | ''): View {
-  const { pages } = shop.branding
+  const pages = shop.node.content.pages
   const rows = pages.map((page) => [
     html`<a href="${editHref(page.name)}">${page.title}</a>`,
     html`<a href="${contentPageHref(page)}">${contentPageHref(page)}</a>`,
   ])
-  const body = html`${settingsHead(listPath)}
+  const body = html`${settingsHead(shop, listPath)}
     <p>
       Add pages such as a shipping and return policy, a legal notice or a privacy policy. Each is linked in
       the shop’s footer. Under <a href="/admin/legal">Legal</a>, choose which page holds which legal text.
@@ -112,13 +112,13 @@ function saveErrorMessage({ code, message }: SoukError): Html | string {
 
 /** Saves a submitted content page. `page` is null for a new page, or if the edited page was deleted concurrently. */
 async function save({ shop, context }: AdminVisit, page: ContentPage | null): Promise<View | Response> {
-  const fields = await readForm(context, productFormSizeBytesMax)
+  const fields = await readForm(context)
   const { settings } = shop.node
   const legal = page === null ? parseLegalKind(fields['legal']) : undefined
   const saved = (): Response => seeOther(shop, `${listPath}?saved=true`)
   if (page === null && fields['remove'] === 'true') return saved()
   try {
-    const next = applyForm(shop.branding.pages, page?.name ?? null, fields)
+    const next = applyForm(shop.node.content.pages, page?.name ?? null, fields)
     await shop.node.settings.write(contentPagesSetting, next, Number(fields['revision']))
     if (legal === undefined) return saved()
     const name = slugify(fields['title'] ?? '')
@@ -149,11 +149,19 @@ export const adminContentPages = [
     const title = legal === undefined ? '' : shop.i18n.t(`legal.${legal}`)
     return listView(shop, { title, text: '', revision, legal }, message)
   }),
-  adminPage('settings:write').post(listPath, async (visit) => await save(visit, null)),
+  adminPage('settings:write').post(
+    listPath,
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async (visit) => await save(visit, null),
+  ),
   adminPage('settings:read').get(`${listPath}/:name`, ({ shop, context }) => {
     const { revision } = shop.node.settings.read(contentPagesSetting)
     const page = requirePage({ shop, context })
     return editView(page, { ...page, revision })
   }),
-  adminPage('settings:write').post(`${listPath}/:name`, async (visit) => await save(visit, findPage(visit))),
+  adminPage('settings:write').post(
+    `${listPath}/:name`,
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async (visit) => await save(visit, findPage(visit)),
+  ),
 ]

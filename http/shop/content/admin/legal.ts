@@ -49,10 +49,10 @@ function toFormValues({ node }: AppContext): FormValues {
   }
 }
 
-function pageFields({ node, branding }: AppContext, form: SettingsForm): Html {
+function pageFields({ node }: AppContext, form: SettingsForm): Html {
   const choices = [
     ['', 'No page'] as const,
-    ...branding.pages.map(({ name, title }) => [name, title] as const),
+    ...node.content.pages.map(({ name, title }) => [name, title] as const),
   ]
   const missing = node.content.listMissingLegalPages()
   const rows = legalPageKinds.map((kind) => {
@@ -87,7 +87,7 @@ function withdrawalFields({ node }: AppContext, form: SettingsForm): Html {
 }
 
 function legalView(shop: AppContext, form: SettingsForm): View {
-  const body = html`${settingsHead(path)} ${form.message}
+  const body = html`${settingsHead(shop, path)} ${form.message}
     <p class="intro">
       Souk gives no legal advice. It provides the places for your legal texts, but not the texts. Check what
       the law requires of your shop.

@@ -5,12 +5,12 @@ import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { contentType, readBytes, requireBody, requireType } from '../../../core/routes/input.ts'
+import { contentType, requireBody, requireType, readUpload } from '../../../core/routes/input.ts'
 import { readForm, readMultipart } from '../../../core/routes/page.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
-import { imageFormSizeBytesMax, imageUploadSizeBytesMax, imageTypes } from '../types.ts'
+import { imageUploadSizeBytesMax, imageTypes } from '../types.ts'
+import { getUploader } from '../uploads.ts'
 import type { Image } from './fields.ts'
 import { imageRow } from './section.ts'
 
@@ -27,7 +27,7 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
   const errors: string[] = []
   for (const file of files) {
     try {
-      const { src } = await shop.uploads.addFile(file)
+      const { src } = await getUploader(shop).addFile(file)
       images.push({ src, alt: '' })
     } catch (error) {
       if (!isSoukError(error)) throw error
@@ -42,13 +42,13 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
 /** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
 export async function readProductForm({ shop, context }: AdminVisit): Promise<ProductForm> {
   if (contentType(context) !== 'multipart/form-data') {
-    const fields = await readForm(context, productFormSizeBytesMax)
+    const fields = await readForm(context)
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
     const hasUnsentFiles = (fields['files'] ?? '') !== ''
     const remark = hasUnsentFiles ? 'Not saved yet. Select the images again and click “Upload” first.' : null
     return { form: fields, uploaded: [], remark }
   }
-  const form = await readMultipart(context, imageFormSizeBytesMax)
+  const form = await readMultipart(context)
   const files = form.getAll('files').filter((value) => value instanceof File)
   const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
   if (!fields.every(([, value]) => isCleanText(value)))
@@ -65,11 +65,17 @@ async function receive({ shop, context }: AdminVisit): Promise<Response> {
   requireType(context, imageTypes)
   const index = Number(context.req.query('index') ?? 0)
   if (!Number.isSafeInteger(index) || index < 0) throw invalidRequest('query: index: not a number')
-  const added = await shop.uploads.add(async () => await readBytes(context, imageUploadSizeBytesMax))
+  const added = await getUploader(shop).add(async () => await readUpload(context))
   const remark = added.acks < added.wanted ? 'This image is not fully replicated yet.' : ''
   const row = await imageRow({ src: added.src, alt: '' }, index, remark)
   return shop.responses.html(row.toString(), 201)
 }
 
 /** The route to which the product form's script uploads an image. */
-export const imageUploadPages = [adminPage('catalog:write').post('/admin/pictures', receive)]
+export const imageUploadPages = [
+  adminPage('catalog:write').post(
+    '/admin/pictures',
+    { uploadSizeBytesMax: imageUploadSizeBytesMax },
+    receive,
+  ),
+]

@@ -10,15 +10,20 @@ import { readMultipart, seeOther } from '../../../core/routes/page.ts'
 import { problemKinds } from '../../../core/routes/problems.ts'
 import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
 import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { imageCopyProgress } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
 import { receiveImport } from '../import.ts'
+import { getImportJobs } from '../jobs.ts'
 import { importFormSizeBytesMax } from '../limits.ts'
 import type { ImportResponse, ImportJob } from '../schemas.ts'
 import { differenceTable, previewRowsMax } from './differences.ts'
 import { lossesHtml } from './losses.ts'
+
+/** The script of the import page. */
+export const importScript = defineAsset('import.js', new URL('./import.js', import.meta.url))
 
 const path = '/admin/import'
 
@@ -136,7 +141,7 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
 }
 
 async function importsView(shop: AppContext, message: string | null = null): Promise<View> {
-  const jobs = await shop.imports.newestFirst()
+  const jobs = await getImportJobs(shop).newestFirst()
   const rows = jobs.map((job) => [
     html`<a href="${importHref(job.id)}">${headlines[job.state][job.dryRun ? 1 : 0]}</a>
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
@@ -150,49 +155,53 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
         : html`<h2>Recent imports</h2>
             ${table('list', [], rows)}`
     }`
-  return { title: 'Import', body, scripts: ['import.js'] }
+  return { title: 'Import', body, scripts: [importScript] }
 }
 
 /** The admin pages for catalog import (upload, preview, confirm) and export. */
 export const importPages = [
   adminPage('catalog:read').get(path, ({ shop }) => importsView(shop)),
-  adminPage('catalog:write').post(path, async ({ shop, context, staff }) => {
-    const { id } = await shop.imports.start(async () => {
-      const form = await readMultipart(context, importFormSizeBytesMax + multipartOverheadBytes)
-      const { file, dryRun, deleteVariants, copyImages, key } = check(
-        importFields,
-        Object.fromEntries(form),
-        'form',
-      )
-      const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
-      const isPreview = dryRun !== undefined
-      const deletesVariants = deleteVariants !== undefined
-      const options = {
-        type,
-        key,
-        by: staff.name,
-        deletesVariants,
-        copiesImages: copyImages === undefined,
-        dryRun: isPreview,
-        retainsFile: isPreview,
-      } as const
-      return await receiveImport(shop, [await file.bytes()], options)
-    })
-    return seeOther(shop, importHref(id))
-  }),
+  adminPage('catalog:write').post(
+    path,
+    { uploadSizeBytesMax: importFormSizeBytesMax + multipartOverheadBytes },
+    async ({ shop, context, staff }) => {
+      const { id } = await getImportJobs(shop).start(async () => {
+        const form = await readMultipart(context)
+        const { file, dryRun, deleteVariants, copyImages, key } = check(
+          importFields,
+          Object.fromEntries(form),
+          'form',
+        )
+        const type = /\.(jsonl|ndjson)$/i.test(file.name) ? 'application/jsonl' : 'text/csv'
+        const isPreview = dryRun !== undefined
+        const deletesVariants = deleteVariants !== undefined
+        const options = {
+          type,
+          key,
+          by: staff.name,
+          deletesVariants,
+          copiesImages: copyImages === undefined,
+          dryRun: isPreview,
+          retainsFile: isPreview,
+        } as const
+        return await receiveImport(shop, [await file.bytes()], options)
+      })
+      return seeOther(shop, importHref(id))
+    },
+  ),
   adminPage('catalog:read').get('/admin/imports/:id', async ({ shop, context }) =>
-    jobView(shop, await shop.imports.get(context.req.param('id') ?? '')),
+    jobView(shop, await getImportJobs(shop).get(context.req.param('id') ?? '')),
   ),
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = context.req.param('id') ?? ''
     try {
-      return seeOther(shop, importHref(await shop.imports.importPreviewed(preview, staff.name)))
+      return seeOther(shop, importHref(await getImportJobs(shop).importPreviewed(preview, staff.name)))
     } catch (error) {
       if (!isSoukError(error)) throw error
       const { status } = problemKinds[error.code]
       const isGone = error.code === 'not-found'
       if (!isGone && error.code !== 'outcome-unknown')
-        return { ...jobView(shop, await shop.imports.get(preview), describeError(error)), status }
+        return { ...jobView(shop, await getImportJobs(shop).get(preview), describeError(error)), status }
       const message = isGone
         ? 'This preview has expired. No changes were made. Upload the file again.'
         : describeError(error)

@@ -159,7 +159,7 @@ export async function printInvoices(shop: AppContext, orders: readonly OrderReco
 }
 
 /** The pages of one document and of all documents of an order, and the form that issues an invoice. */
-export const invoicePages = [
+export const adminInvoicePages = [
   adminPage('orders:read').get('/admin/invoices/:number', async ({ shop, context }) => {
     const invoice = await requireInvoice(shop, context.req.param('number'))
     return documentsView(shop, [invoice], backToOrder(invoice.order, invoice.orderNumber))

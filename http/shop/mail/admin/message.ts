@@ -11,10 +11,14 @@ import {
   relativeTime,
   renderWithError,
 } from '../../../core/ui/admin-components.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
+
+/** The styles of the email pages. */
+export const mailStyles = defineAsset('admin-mail.css', new URL('./mail.css', import.meta.url))
 
 /** The URL of an e-mail's page. */
 export function mailHref(event: number, audience: Audience): string {
@@ -56,7 +60,7 @@ async function messageView({ shop, context, staff }: AdminVisit, error: string |
       <pre>${mail.text}</pre>
     </details>
   </div>`
-  return { title: 'Email preview', body, styles: ['admin-mail.css'] }
+  return { title: 'Email preview', body, styles: [mailStyles] }
 }
 
 /** The admin pages that show an e-mail and send it again. */

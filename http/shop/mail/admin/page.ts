@@ -28,7 +28,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
 import { eventIdField, mayReadMail } from '../actions.ts'
-import { mailHref, mailMessagePages } from './message.ts'
+import { mailHref, mailMessagePages, mailStyles } from './message.ts'
 import { listMailProblems, remedies } from './problems.ts'
 
 const path = '/admin/mail'
@@ -183,7 +183,7 @@ function mailView(visit: AdminVisit, { status, page }: Overview, form: SettingsF
     ${status.isOn ? section('Recent emails', list, recentIntro) : section('Emails that would have been sent', list)}
     ${status.isOn ? section('Recent deliveries', deliveries) : ''}
   </div>`
-  return { title: 'Email', body, styles: ['admin-mail.css'] }
+  return { title: 'Email', body, styles: [mailStyles] }
 }
 
 function storedForm({ shop }: AdminVisit, message: Html | ''): SettingsForm {

@@ -115,7 +115,7 @@ function confirmationView(shop: AppContext, action: Action, confirmation: Confir
 
 async function perform(action: Action, visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
-  const form = await readForm(context, productFormSizeBytesMax)
+  const form = await readForm(context)
   const orders = await loadOrders(shop, selectedIds(form))
   if (orders.length === 0) return emptySelectionView(form)
   if (form['confirmed'] !== 'true') return confirmationView(shop, action, { orders, form })
@@ -137,5 +137,7 @@ async function perform(action: Action, visit: AdminVisit): Promise<View | Respon
 
 /** The routes that cancel or delete selected orders. */
 export const cancelPages = [cancellation, deletion].map((action) =>
-  adminPage('orders:write').post(action.path, (visit) => perform(action, visit)),
+  adminPage('orders:write').post(action.path, { bodySizeBytesMax: productFormSizeBytesMax }, (visit) =>
+    perform(action, visit),
+  ),
 )

@@ -254,7 +254,7 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
 }
 
 /** The admin page of one order, and the route of its forms. */
-export const orderPages = [
+export const adminOrderPages = [
   adminPage('orders:read').get('/admin/orders/:id', async ({ shop, context }) =>
     orderView(shop, await shop.node.orders.get(pathOrder(context))),
   ),

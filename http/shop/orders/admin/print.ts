@@ -8,6 +8,7 @@ import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
 import { selectedIds } from '../../../core/ui/admin-components.ts'
+import { coreAssets } from '../../../core/ui/assets/sources.ts'
 import { table } from '../../../core/ui/components.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { printInvoices } from '../../invoices/admin/pages.ts'
@@ -66,17 +67,21 @@ function slipsView(shop: AppContext, selected: readonly OrderRecord[]): View {
       ${others.length === 0 ? '' : `No packing slip for ${others.join(', ')}.`}
     </p>
     ${orders.map((order) => slipHtml(shop, order))}`
-  return { title: 'Packing slips', body, scripts: ['print.js'] }
+  return { title: 'Packing slips', body, scripts: [coreAssets.printScript] }
 }
 
 /** The packing slip of an order, and the packing slips or invoices of a selection of orders. */
 export const printPages = [
-  adminPage('orders:write').post('/admin/orders/print', async ({ shop, context }) => {
-    const form = await readForm(context, productFormSizeBytesMax)
-    const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
-    const orders = await loadOrders(shop, selectedIds(form))
-    return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
-  }),
+  adminPage('orders:write').post(
+    '/admin/orders/print',
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async ({ shop, context }) => {
+      const form = await readForm(context)
+      const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
+      const orders = await loadOrders(shop, selectedIds(form))
+      return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
+    },
+  ),
   adminPage('orders:read').get('/admin/orders/:id/slip', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     return slipsView(shop, [order])

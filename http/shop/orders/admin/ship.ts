@@ -111,7 +111,7 @@ export function emptySelectionView(form: FormValues, back = returnHref(form)): V
 }
 
 async function ship({ shop, context, staff }: AdminVisit): Promise<View | Response> {
-  const form = await readForm(context, productFormSizeBytesMax)
+  const form = await readForm(context)
   const ids = selectedIds(form)
   if (ids.length === 0) return emptySelectionView(form)
   const orders = await loadOrders(shop, ids)
@@ -143,16 +143,20 @@ async function ship({ shop, context, staff }: AdminVisit): Promise<View | Respon
 
 /** The routes that ship selected orders, directly or through a form for tracking numbers. */
 export const shipPages = [
-  adminPage('orders:write').post('/admin/orders/ship', ship),
-  adminPage('orders:write').post('/admin/orders/parcels', async ({ shop, context }) => {
-    const form = await readForm(context, productFormSizeBytesMax)
-    if (selectedIds(form).length === 0) return emptySelectionView(form)
-    const selected = await loadOrders(shop, selectedIds(form))
-    const orders = selected.filter((order) => isReadyToShip(shop, order))
-    const others = selected.filter((order) => !orders.includes(order)).map(formatOrderNumber)
-    const leftOut =
-      others.length === 0 ? null : `Left out, because they are not ready to ship: ${others.join(', ')}.`
-    const message = orders.length === 0 ? 'None of the selected orders is ready to ship.' : leftOut
-    return parcelsView(shop, { orders, form, message, reasons: new Map() })
-  }),
+  adminPage('orders:write').post('/admin/orders/ship', { bodySizeBytesMax: productFormSizeBytesMax }, ship),
+  adminPage('orders:write').post(
+    '/admin/orders/parcels',
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async ({ shop, context }) => {
+      const form = await readForm(context)
+      if (selectedIds(form).length === 0) return emptySelectionView(form)
+      const selected = await loadOrders(shop, selectedIds(form))
+      const orders = selected.filter((order) => isReadyToShip(shop, order))
+      const others = selected.filter((order) => !orders.includes(order)).map(formatOrderNumber)
+      const leftOut =
+        others.length === 0 ? null : `Left out, because they are not ready to ship: ${others.join(', ')}.`
+      const message = orders.length === 0 ? 'None of the selected orders is ready to ship.' : leftOut
+      return parcelsView(shop, { orders, form, message, reasons: new Map() })
+    },
+  ),
 ]

@@ -4,6 +4,7 @@ import { shopper, shopperOrAdministrator, JsonResult } from '../../../core/route
 import { idempotencyKey } from '../../../core/routes/input.ts'
 import { keyHeader } from '../../../core/routes/request-schemas.ts'
 import { staleHeader } from '../../../core/routes/response-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { placeOrder, requireOrder, refusalProblems } from '../actions.ts'
 import { requireContact } from '../order-contact.ts'
 import {
@@ -26,6 +27,7 @@ import {
 export const orderRoutes = [
   shopper.post('/api/orders', {
     summary: 'Place an order for the cart, once per Idempotency-Key',
+    cost: costs.order,
     headers: keyHeader.required(),
     body: orderBody,
     responses: { 201: orderResponse, 202: orderResponse },
@@ -52,6 +54,7 @@ export const orderRoutes = [
   }),
   shopper.get('/api/orders', {
     summary: 'List the user’s orders, newest first',
+    cost: costs.orderList,
     query: ordersQuery,
     responses: { 200: orderListResponse },
     responseHeaders: staleHeader,
@@ -63,6 +66,7 @@ export const orderRoutes = [
   }),
   shopperOrAdministrator('orders:read').get('/api/orders/{id}', {
     summary: 'Get an order of the user. Staff can get any order',
+    cost: costs.remote,
     responses: { 200: orderReadResponse },
     responseHeaders: staleHeader,
     problems: ['not-found', 'no-primary', 'no-home'],
@@ -73,6 +77,7 @@ export const orderRoutes = [
   }),
   shopper.post('/api/orders/{id}/cancel', {
     summary: 'Cancel an order that has not shipped',
+    cost: costs.accountChange,
     responses: { 200: orderResponse },
     handler: async ({ shop, context, user }) => {
       const order = await shop.node.orders.cancel(user, pathOrder(context))

@@ -20,6 +20,7 @@ import {
   type Visit,
 } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { hasErrors } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
@@ -263,10 +264,10 @@ async function show({ shop, context }: Visit, shopper: Shopper): Promise<View | 
 
 /** The checkout form, and the route that takes it. */
 export const checkoutPages = [
-  visitors.get('/checkout', async (visit) =>
+  visitors.get('/checkout', { cost: costs.remote }, async (visit) =>
     visit.shopper === null ? seeOther(visit.shop, '/cart') : await show(visit, visit.shopper),
   ),
-  visitors.post('/checkout', async (visit) =>
+  visitors.post('/checkout', { cost: costs.order }, async (visit) =>
     visit.shopper === null ? seeOther(visit.shop, '/cart') : await submit(visit, visit.shopper),
   ),
 ]

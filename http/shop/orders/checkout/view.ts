@@ -5,6 +5,7 @@ import { noteLengthMax } from '../../../../crdt/order-details.ts'
 import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -17,6 +18,15 @@ import { legalLinks, orderButtonLabel } from './order-button.ts'
 import { isOnlineOnly, paymentFields } from './payment.ts'
 import { listOfferedCountries, newAddress, type Checkout, type Pricing } from './state.ts'
 import { discountFields, shippingFields, summaryLines, summaryTotals, updateStatus } from './summary.ts'
+
+/** The script of the checkout form. */
+export const checkoutScript = defineAsset('checkout.js', new URL('./checkout.js', import.meta.url))
+
+/** The styles of the checkout form. */
+export const checkoutStyles = defineAsset(
+  'checkout-form.css',
+  new URL('./checkout-form.css', import.meta.url),
+)
 
 /** What the page says about the last submission. */
 export type Feedback = {
@@ -184,5 +194,5 @@ export function checkoutView(checkout: Checkout, pricing: Pricing, feedback: Fee
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
   // default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}
-  return { title, body, headers, styles: ['checkout-form.css'], scripts: ['checkout.js'] }
+  return { title, body, headers, styles: [checkoutStyles], scripts: [checkoutScript] }
 }

@@ -6,6 +6,7 @@ import { toComparableEmail } from '../../../../node/util/email.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { readForm, visitors, type Visit } from '../../../core/routes/page.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
 import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
@@ -133,7 +134,7 @@ async function foundView(
     ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)} ${paymentMethodHtml(i18n, order)}
     ${orderHistory(i18n, order)} ${await invoicesHtml(shop, found, filled)}
   </section>`
-  return { title: number ?? '', body, styles: paymentStyles }
+  return { title: number ?? '', body, styles: [paymentStyles] }
 }
 
 /** Renders a document of the order. It has the address, so the visitor must also know a part of that. */
@@ -165,6 +166,6 @@ async function find({ shop, context }: Visit): Promise<View | Response> {
 
 /** The `/find-order` page. */
 export const lookupPages = [
-  visitors.get('/find-order', ({ shop }) => formView(shop.i18n, {}, null)),
-  visitors.post('/find-order', find),
+  visitors.get('/find-order', { cost: costs.local }, ({ shop }) => formView(shop.i18n, {}, null)),
+  visitors.post('/find-order', { cost: costs.remote }, find),
 ]

@@ -15,6 +15,7 @@ import { check, readQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
@@ -23,14 +24,8 @@ import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { changeCart, deriveIdempotencyKey } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
-import { invoiceListHtml, invoicePages, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import {
-  payLink,
-  payPages,
-  paymentMethodHtml,
-  paymentNotice,
-  paymentStyles,
-} from '../../payments/storefront.ts'
+import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
+import { payLink, paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
 import { checkoutPages } from '../checkout/pages.ts'
@@ -180,7 +175,7 @@ function orderView(shop: AppContext, access: OrderAccess, options: OrderViewOpti
     ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
   </section>`
   const title = number ?? i18n.t('order.title')
-  return withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: paymentStyles })
+  return withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: [paymentStyles] })
 }
 
 async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
@@ -313,13 +308,11 @@ async function showOrder(visit: Visit): Promise<View | Response> {
 export const orderPages = [
   ...checkoutPages,
   ...lookupPages,
-  ...payPages,
-  ...invoicePages,
-  visitors.get('/orders', async (visit) =>
+  visitors.get('/orders', { cost: costs.orderList }, async (visit) =>
     visit.shopper === null ? anonymousView(visit) : await ordersView(visit, visit.shopper),
   ),
-  visitors.get('/orders/:id', showOrder),
-  visitors.post('/orders/:id/cancel', async (visit) => {
+  visitors.get('/orders/:id', { cost: costs.remote }, showOrder),
+  visitors.post('/orders/:id/cancel', { cost: costs.accountChange }, async (visit) => {
     const { shop, context } = visit
     const shopper = shop.auth.requireShopper(context)
     const id = pathOrder(context)
@@ -332,7 +325,7 @@ export const orderPages = [
       return { ...(await orderPage(visit, access, shop.i18n.t('order.cancelLate'))), status: 409 }
     }
   }),
-  visitors.post('/orders/:id/again', (visit) =>
+  visitors.post('/orders/:id/again', { cost: costs.cartChange }, (visit) =>
     reorder(visit, visit.shop.auth.requireShopper(visit.context)),
   ),
 ]

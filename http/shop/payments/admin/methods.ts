@@ -105,7 +105,7 @@ function paymentsView({ shop, staff }: AdminVisit, form: SettingsForm, provider:
   const save = hasPermission(staff, 'system')
     ? html`<div class="toolbar"><button>Save</button></div>`
     : html`<p>Only an operator can change the payment methods.</p>`
-  const body = html`${settingsHead(path)} ${form.message}
+  const body = html`${settingsHead(shop, path)} ${form.message}
     ${shop.node.payments.listMethods().length === 0 ? warning : ''}
     <div class="settings-form">${provider}</div>
     <form class="settings-form" method="post" action="${path}">

@@ -4,6 +4,7 @@ import { SoukError } from '../../../../node/util/errors.ts'
 import { anybody } from '../../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
 import { pickFields } from '../../../core/routes/response-schemas.ts'
+import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { isCurrentLink } from '../../orders/order-links.ts'
 import { orderResponse } from '../../orders/schemas.ts'
 import { serializeOrder } from '../../orders/serializers.ts'
@@ -32,6 +33,7 @@ const paymentResponseSchema = visibleOrderSchema
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that an order can choose. The first is the default',
+    cost: costs.local,
     responses: { 200: z.object({ methods: z.array(methodResponse) }) },
     handler: ({ shop }) => ({
       methods: shop.node.payments.listMethods().map((id) => describeMethod(shop, id)),
@@ -39,6 +41,7 @@ export const paymentRoutes = [
   }),
   anybody.get('/api/payments/{reference}', {
     summary: 'Get the payment for the `reference` that the payment page received',
+    cost: costs.remote,
     responses: { 200: paymentResponseSchema },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {

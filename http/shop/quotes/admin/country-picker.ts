@@ -2,10 +2,17 @@
 
 import { html } from 'hono/html'
 import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import type { FormState, FormValues } from '../../../core/ui/forms/fields.ts'
 import { checkbox, fieldGroup, type Choice } from '../../../core/ui/forms/settings-form.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { englishName, euCountries, listCountryChoices } from './places.ts'
+
+/** The script of the country picker. */
+export const countryPickerScript = defineAsset(
+  'countries.js',
+  new URL('./country-picker.js', import.meta.url),
+)
 
 const prefix = 'country.'
 

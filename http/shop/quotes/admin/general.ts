@@ -9,6 +9,7 @@ import {
   type Seller,
 } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
+import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
@@ -132,7 +133,7 @@ function unpaidLimitFields(form: SettingsForm): Html {
   })}`
 }
 
-function generalView(form: SettingsForm): View {
+function generalView(shop: AppContext, form: SettingsForm): View {
   const prices = radios(form, 'prices', 'Your product and shipping prices', [
     ['gross', 'Include tax', 'Shoppers pay the price shown, whatever their tax rate. Usual in Europe.'],
     ['net', 'Exclude tax', 'Tax is added at checkout. Usual in the US and Canada.'],
@@ -145,7 +146,7 @@ function generalView(form: SettingsForm): View {
         ['hours', 'hours'],
       ])}
     </div>`
-  const body = html`${settingsHead(path)} ${form.message}
+  const body = html`${settingsHead(shop, path)} ${form.message}
     <form class="settings-form" method="post" action="${path}">
       ${hidden({ revision: form.typed['revision'] })} ${section('Location', locationFields(form))}
       ${section('Prices', prices)}
@@ -219,12 +220,12 @@ async function save({ shop, context }: AdminVisit): Promise<View | Response> {
     },
     toInput: (at) =>
       at === 'region' && listRegionChoices(general.country ?? '').length === 0 ? undefined : inputs[at],
-    view: generalView,
+    view: (form) => generalView(shop, form),
     staleView: ({ typed }) => {
       const message = html`Not saved. Someone else changed these settings while you were editing.
         <a href="${path}" target="_blank">View their changes</a>, or save again to overwrite them.`
       const revision = fingerprint(pickGeneral(quotes.settings().value))
-      return generalView(createForm({ ...typed, revision }, alert(message)))
+      return generalView(shop, createForm({ ...typed, revision }, alert(message)))
     },
   })
 }
@@ -235,7 +236,7 @@ export const generalPages = [
     const stored = toFormValues(pickGeneral(visit.shop.node.quotes.settings().value))
     const country = visit.context.req.query('country') ?? stored['country'] ?? ''
     const typed = country === stored['country'] ? stored : { ...stored, country, region: '' }
-    return generalView(createForm(typed, doneNotice(visit, 'Settings')))
+    return generalView(visit.shop, createForm(typed, doneNotice(visit, 'Settings')))
   }),
   adminPage('settings:write').post(path, save),
 ]

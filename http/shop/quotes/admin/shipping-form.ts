@@ -19,7 +19,7 @@ import {
   type SettingsForm,
 } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { countryPicker, readCountries, toCountryValues } from './country-picker.ts'
+import { countryPicker, readCountries, toCountryValues, countryPickerScript } from './country-picker.ts'
 import { countryReminder, putRate, settingsView, staleRateAlert } from './editing.ts'
 
 /** The path of the list of shipping rates. */
@@ -79,7 +79,7 @@ export function shippingFormView({ node }: AppContext, id: string | undefined, f
       ${section('Conditions', conditions, 'Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.')}
       <div class="toolbar"><button>Save</button> <a href="${shippingPath}">Cancel</a></div>
     </form>`
-  return { ...settingsView(title, body), scripts: ['countries.js'] }
+  return { ...settingsView(title, body), scripts: [countryPickerScript] }
 }
 
 function readRate(reader: FormReader, home: string | null): ShippingRate {

@@ -73,7 +73,7 @@ function listView(shop: AppContext, message: Html | ''): View {
     zones.size === 0
       ? 'You have no shipping rates, so shipping is free and goes to every country. Once you add a rate, only countries with a rate are offered.'
       : 'Only countries with a rate are offered. Shoppers choose among the methods that cover their order.'
-  const body = html`${settingsHead(path)} ${message} ${countryReminder(settings)}
+  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findShippingWarnings(shop, settings))}
     <header class="page-head">
       <p class="intro">${intro}</p>

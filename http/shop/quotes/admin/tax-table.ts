@@ -121,7 +121,7 @@ function tableView({ node }: AppContext, form: SettingsForm): View {
 
 async function save({ shop, context }: AdminVisit): Promise<View | Response> {
   const { quotes } = shop.node
-  const reader = new FormReader(shop, await readForm(context, productSizeBytesMax))
+  const reader = new FormReader(shop, await readForm(context))
   const { rates: text = '', revision } = reader.typed
   reader.text('rates', 'Enter your rates. To delete all of them, keep only the line with the column names.')
   if (text.length > textLengthMax) reader.fail('rates', 'The text is too long.')
@@ -162,5 +162,5 @@ export const taxTablePages = [
       createForm({ rates: formatRates(shop, taxRates), revision: fingerprint(taxRates) }),
     )
   }),
-  adminPage('settings:write').post(path, save),
+  adminPage('settings:write').post(path, { bodySizeBytesMax: productSizeBytesMax }, save),
 ]

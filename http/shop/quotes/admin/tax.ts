@@ -42,7 +42,7 @@ function overview(shop: AppContext, message: Html | ''): View {
     countryRow(shop, code, byCountry.get(code)!),
   )
   const countries = listCountryChoices().map(([code, name]) => [code, name] as const)
-  const body = html`${settingsHead(path)} ${message} ${countryReminder(settings)}
+  const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
       Orders are taxed at the rate of their shipping address. Your prices

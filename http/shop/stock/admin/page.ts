@@ -11,12 +11,19 @@ import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/
 import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, notice, renderWithError, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/admin/history.ts'
 import { listStock, stockQuery, readConflicts } from '../actions.ts'
 import { readRows, rowHtml, rowsMax, toChange, toRow, withConflict, type StockRow } from './rows.ts'
+
+/** The script of the stock form. */
+export const stockScript = defineAsset('admin-stock.js', new URL('./stock.js', import.meta.url))
+
+/** The styles of the stock form. */
+export const stockStyles = defineAsset('admin-stock.css', new URL('./stock.css', import.meta.url))
 
 const path = '/admin/stock'
 const states = [
@@ -96,7 +103,7 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
       ${nextPageLink(path, filter, next)}
       ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">First page</a>`}
     </p>`
-  return { title: 'Stock', body, styles: ['admin-stock.css'], scripts: ['admin-stock.js'] }
+  return { title: 'Stock', body, styles: [stockStyles], scripts: [stockScript] }
 }
 
 async function showStock(visit: AdminVisit): Promise<View> {
@@ -109,7 +116,7 @@ async function showStock(visit: AdminVisit): Promise<View> {
 
 async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
-  const form = await readForm(context, productSizeBytesMax)
+  const form = await readForm(context)
   const { rows, deletedCount } = readRows(shop, form)
   const refuse = (shown: readonly StockRow[], reason: string, status: number): View => ({
     ...stockView(visit, { rows: shown, message: alert(`Not saved. ${reason}`) }),
@@ -153,5 +160,5 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
 /** The admin pages that list and save stock. */
 export const stockPages = [
   adminPage('catalog:read').get(path, showStock),
-  adminPage('catalog:write').post(path, saveStock),
+  adminPage('catalog:write').post(path, { bodySizeBytesMax: productSizeBytesMax }, saveStock),
 ]

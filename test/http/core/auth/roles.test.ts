@@ -2,13 +2,18 @@
 
 import { expect, test } from 'vitest'
 import { roles, rolesByPermission, type Role } from '../../../../http/core/auth/roles.ts'
-import { adminPages } from '../../../../http/shop/admin.ts'
+import { features } from '../../../../http/shop/features.ts'
 import { asAdmin, fetchFrom, startShop } from '../../../fixtures/shop.ts'
 
 type Operation = { readonly security?: readonly { readonly administrator?: readonly Role[] }[] }
 
 function formatRoute(method: string, path: string, allowed: readonly Role[]): string {
   return `${roles.map((role) => (allowed.includes(role) ? role[0] : '-')).join('')} ${method.toUpperCase()} ${path}`
+}
+
+/** Expects the rows of `table`, in any order. */
+function expectRows(actual: readonly string[], table: string): void {
+  expect(actual.toSorted()).toEqual(table.trim().split(/\n +/).toSorted())
 }
 
 test('the OpenAPI document lists the roles of each endpoint, and they are enforced', async () => {
@@ -23,9 +28,11 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
       return allowed.length === 0 ? [] : [{ method, path, allowed }]
     }),
   )
-  const actual = endpoints.map(({ method, path, allowed }) => formatRoute(method, path, allowed)).join('\n')
-  expect(actual).toMatchInlineSnapshot(`
-    "o-or GET /api/orders/{id}
+  const actual = endpoints.map(({ method, path, allowed }) => formatRoute(method, path, allowed))
+  expectRows(
+    actual,
+    `
+    o-or GET /api/orders/{id}
     o-or GET /api/admin/events
     ocor GET /api/admin/products
     ocor GET /api/admin/products/{handle}
@@ -138,8 +145,9 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
     o--- POST /api/admin/cluster/join-tokens
     o--- DELETE /api/admin/cluster/join-tokens/{id}
     o--- GET /api/admin/log-level
-    o--- PUT /api/admin/log-level"
-  `)
+    o--- PUT /api/admin/log-level
+  `,
+  )
   for (const role of roles) {
     const path = `/api/admin/keys/${role}`
     const { json: made } = await fetchFrom(app, path, { method: 'PUT', headers: asAdmin, json: { role } })
@@ -162,11 +170,14 @@ test('the OpenAPI document lists the roles of each endpoint, and they are enforc
 })
 
 test('admin pages have the same permissions as the API', () => {
-  const lines = adminPages.flatMap(({ method, path, permission }) =>
+  const pages = features.flatMap(({ routes }) => routes).filter((route) => !('tag' in route))
+  const lines = pages.flatMap(({ method, path, permission }) =>
     permission === undefined ? [] : [formatRoute(method, path, rolesByPermission[permission])],
   )
-  expect(lines.join('\n')).toMatchInlineSnapshot(`
-    "o-or GET /admin
+  expectRows(
+    lines,
+    `
+    o-or GET /admin
     ocor GET /admin/setup
     o--- POST /admin/setup/skip
     o--- POST /admin/setup/unskip
@@ -293,6 +304,7 @@ test('admin pages have the same permissions as the API', () => {
     oc-- POST /admin/discounts/new
     ocor GET /admin/discounts/:code
     oc-- POST /admin/discounts/:code
-    oc-- POST /admin/discounts/:code/delete"
-  `)
+    oc-- POST /admin/discounts/:code/delete
+  `,
+  )
 })

@@ -2,8 +2,8 @@
 
 import { get } from 'node:http'
 import { describe, expect, test, vi } from 'vitest'
+import type { ServedRoute } from '../../../../http/core/routes/facts.ts'
 import { computeBudgets, type Budgets } from '../../../../http/core/server/rate-limits/budgets.ts'
-import { routeCosts } from '../../../../http/core/server/rate-limits/costs.ts'
 import { RateLimiter } from '../../../../http/core/server/rate-limits/rate-limiter.ts'
 import type { Rate } from '../../../../http/core/server/rate-limits/token-buckets.ts'
 import { TimeSlicer } from '../../../../http/core/server/time-slicer.ts'
@@ -57,10 +57,18 @@ function expectLimited({ status, headers }: TestResponse): void {
 
 describe('routes', () => {
   const fill = (path: string): string => path.replaceAll(/\{\w+\}/g, 'x')
+  const toName = ({ recorder }: ServedRoute): string => `${recorder.method} ${recorder.path}`
+  const listCosts = ({ app }: TestNode) =>
+    new Map(
+      app.routes
+        .filter(({ spec }) => spec.cost !== 'free' || spec.permission === undefined)
+        .map((route) => [toName(route), route.spec.cost]),
+    )
 
   test('every route declares a cost, or rejects clients without an API key', async () => {
     const { app } = await startShop()
-    const routes = app.app.routes()
+    const routes = app.app.routes.map(toName)
+    const routeCosts = listCosts(app)
     expect([...routeCosts.keys()].filter((route) => !routes.includes(route))).toEqual([])
     const token = await newGuest(app)
     const undeclared = routes.filter((route) => !routeCosts.has(route))
@@ -82,7 +90,7 @@ describe('routes', () => {
     )
     for (const path of ['/', '/cart', '/robots.txt', '/problems']) await fetchFrom(app, path, { from })
     const served: string[] = []
-    for (const route of routeCosts.keys()) {
+    for (const route of listCosts(app).keys()) {
       const [method = '', path = ''] = route.split(' ')
       const response = await fetchFrom(app, fill(path), { method, from, headers: asBrowser })
       const type = path.startsWith('/api/') ? 'json' : 'html'

@@ -15,10 +15,12 @@ import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.t
 import { readForm, seeOther } from '../../../../core/routes/page.ts'
 import { problemKinds } from '../../../../core/routes/problems.ts'
 import { notice, breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
+import { defineAsset } from '../../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
 import type { Errors } from '../../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
+import { imageFormLimits } from '../../../images/uploads.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
 import { pathHandle } from '../../schemas.ts'
 import { describeChanges } from '../changes.ts'
@@ -37,8 +39,15 @@ import { showErrors } from './paging.ts'
 import { applyPatch } from './patch.ts'
 import { save } from './saving.ts'
 
+/** The script of the product form. */
+export const productFormScript = defineAsset(
+  'product-form.js',
+  new URL('../../../images/admin/images.js', import.meta.url),
+  new URL('./product-form.js', import.meta.url),
+)
+
 const backToList = breadcrumb('/admin/products', 'Products')
-const scripts = ['product-form.js']
+const scripts = [productFormScript]
 
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
   return html`<details class="import">
@@ -251,9 +260,9 @@ export const productPages = [
     const source = toNewSource(shop, context.req.query('from'))
     return newView(shop, { source, draft: source.stored })
   }),
-  adminPage('catalog:write').post(newPath, createProduct),
+  adminPage('catalog:write').post(newPath, imageFormLimits, createProduct),
   adminPage('catalog:read').get('/admin/products/:handle', showProduct),
-  adminPage('catalog:write').post('/admin/products/:handle', saveProduct),
+  adminPage('catalog:write').post('/admin/products/:handle', imageFormLimits, saveProduct),
   adminPage('catalog:write').post('/admin/products/:handle/delete', deleteProduct),
   adminPage('catalog:write').post('/admin/products/:handle/back', restoreVersion),
 ]

@@ -3,6 +3,7 @@ import type { Product } from '../../../../../node/shop/catalog/product.ts'
 import type { Handle } from '../../../../../node/util/ids.ts'
 import type { AppContext } from '../../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.ts'
+import { imageFormLimits } from '../../../images/uploads.ts'
 import { pathHandle } from '../../schemas.ts'
 import { catalogPages } from '../../storefront/pages.ts'
 import { readEditing, validateEditing } from './editing.ts'
@@ -46,4 +47,6 @@ async function preview(visit: AdminVisit) {
 }
 
 /** The route that renders an unsaved product form as its storefront page. A new product uses the handle `-`. */
-export const previewPages = [adminPage('catalog:write').post('/admin/products/:handle/preview', preview)]
+export const previewPages = [
+  adminPage('catalog:write').post('/admin/products/:handle/preview', imageFormLimits, preview),
+]

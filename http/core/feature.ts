@@ -1,0 +1,76 @@
+/** A feature is a folder of `http/shop/`. It declares its parts here, and nowhere else. */
+
+import { existsSync } from 'node:fs'
+import { assert } from '../../node/util/errors.ts'
+import type { AppContext } from './context.ts'
+import { isForOperators } from './routes/audience.ts'
+import type { TaggedEndpoint } from './routes/endpoint.ts'
+import { toRouterPath } from './routes/facts.ts'
+import type { Page } from './routes/page.ts'
+import { assetRoute } from './ui/assets/routes.ts'
+import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
+import { type MenuItem, type StorefrontParts, type Menu, belongsTo } from './ui/layouts/parts.ts'
+
+/** The parts of a feature. */
+export type Feature = {
+  /** Its pages and endpoints, in any order. An endpoint that is not only for staff must be `tagged`. */
+  readonly routes: readonly (Page | TaggedEndpoint)[]
+  /** Its links in the admin. Staff see those whose page they may open. */
+  readonly menu?: readonly MenuItem[]
+  /** Its styles and scripts, from `defineAsset` or `appendTo`. */
+  readonly assets?: readonly AssetSource[]
+  /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
+  readonly storefront?: (shop: AppContext, menuPath?: string) => StorefrontParts
+  /** Ends its background work when the node stops. */
+  readonly stop?: (shop: AppContext) => Promise<void>
+}
+
+/** Defines a feature. Add it to the list in `http/shop/features.ts`. */
+export function defineFeature(feature: Feature): Feature {
+  return feature
+}
+
+function assertUnique(what: string, names: readonly string[]): void {
+  const repeated = names.find((name, index) => names.indexOf(name) !== index)
+  assert(repeated === undefined, `the ${what} ${repeated} is declared only once`)
+}
+
+function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu {
+  const pages = routes.filter((route) => route.method === 'get' && !('tag' in route))
+  for (const { path, permission, isUnlisted = false } of pages) {
+    const isListed = items.some((item) => belongsTo(path, item))
+    assert(permission === undefined || isListed || isUnlisted, `${path} has a menu item, or \`isUnlisted\``)
+  }
+  const rank = ({ position = Number.MAX_SAFE_INTEGER }: MenuItem): number => position
+  const menu = items.map((item) => {
+    const page = pages.find(({ path }) => path === item.href)
+    assert(page !== undefined, `a feature has the page ${item.href}, to which a menu item links`)
+    return { ...item, permission: page.permission }
+  })
+  return menu.toSorted((one, other) => rank(one) - rank(other))
+}
+
+/**
+ * Joins the routes, menu items and assets of all features.
+ *
+ * @throws InvariantError if a part is declared twice, or refers to one that is missing.
+ */
+export function combineFeatures(features: readonly Feature[]) {
+  const routes = [assetRoute, ...features.flatMap((feature) => feature.routes)]
+  const items = features.flatMap((feature) => feature.menu ?? [])
+  const assets = [...Object.values(coreAssets), ...features.flatMap((feature) => feature.assets ?? [])]
+  const names = {
+    route: routes.map(({ method, path }) => `${method} ${toRouterPath(path).replace(/:\w+/g, '*')}`),
+    'menu item': items.map(({ href }) => href),
+    asset: definedAssets.map(({ name }) => name),
+    file: assets.flatMap(({ files }) => files.map(String)),
+  }
+  for (const [what, declared] of Object.entries(names)) assertUnique(what, declared)
+  for (const file of names.file) assert(existsSync(new URL(file)), `${file} exists`)
+  for (const asset of definedAssets) assert(assets.includes(asset), `a feature lists the asset ${asset.name}`)
+  // The path decides which ports serve a route, and whether browsers send the admin cookie.
+  for (const { path, permission, cost } of routes)
+    if (permission !== undefined && cost === 'free')
+      assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
+  return { routes, menu: buildMenu(items, routes), assets }
+}

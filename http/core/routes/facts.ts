@@ -1,0 +1,61 @@
+/** What a route declares about itself, and the server enforces. */
+
+import type { Context } from 'hono'
+import type { Permission } from '../auth/roles.ts'
+import type { Cost } from '../server/rate-limits/costs.ts'
+
+/** The facts that any route may declare. */
+export type RouteFacts = {
+  /** The size limit of a JSON or URL-encoded body. The default is `jsonSizeBytesMax`. */
+  readonly bodySizeBytesMax?: number
+  /** The size limit of a file or a multipart form. The default is `jsonSizeBytesMax`. */
+  readonly uploadSizeBytesMax?: number
+  /** The Cache-Control of successful responses. The default is `no-store`. */
+  readonly cacheControl?: string
+  /**
+   * How the parameter `q` searches products. An `exact` search waits for the search index, a `nearest` one accepts partial
+   * results, and with `either` the parameter `nearest` decides.
+   */
+  readonly search?: 'exact' | 'nearest' | 'either'
+  /** Whether an admin page belongs to no menu item. */
+  readonly isUnlisted?: boolean
+}
+
+/** The facts of a route that needs no API key. It must say what a request is charged. */
+export type PublicFacts = RouteFacts & { readonly cost: Cost | 'free' }
+
+/** A route without its handler. */
+export type RouteSpec = PublicFacts & {
+  readonly method: 'get' | 'post' | 'put' | 'patch' | 'delete'
+  /** Parameters are written `{name}` in an endpoint, and `:name` elsewhere. */
+  readonly path: string
+  /** The permission that a staff member needs. */
+  readonly permission?: Permission
+}
+
+/** Records the responses of one route. `method` and `path` are the labels of its metrics. */
+export type RouteRecorder = {
+  readonly method: string
+  readonly path: string
+  observe(status: number, durationMs: number): void
+}
+
+/** A JSON response for the response cache. */
+export type CacheableJson = { readonly text: string; readonly etag?: string }
+
+/** A route as one port serves it. */
+export type ServedRoute = {
+  readonly spec: RouteSpec
+  readonly recorder: RouteRecorder
+  readonly cached?: (parameter: string, query: { [name: string]: string }) => CacheableJson | null
+}
+
+/** Returns the facts of the route that serves a request. */
+export function getRouteFacts(context: Context): RouteFacts {
+  return (context.env as { route: ServedRoute }).route.spec
+}
+
+/** Returns a path with its parameters written `:name`, as routers take it. */
+export function toRouterPath(path: string): string {
+  return path.replace(/\{(\w+)\}/g, ':$1')
+}

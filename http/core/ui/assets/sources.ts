@@ -1,0 +1,49 @@
+/** Declares styles, scripts and fonts. Their files stand beside the pages that use them. */
+
+/** Files that are joined, and served as `/assets/NAME`. */
+export type AssetSource = { readonly name: string; readonly files: readonly (URL | string)[] }
+
+/** Every result of `defineAsset`, so that the start can find one that no feature lists. */
+export const definedAssets: AssetSource[] = []
+
+/** Defines an asset for the `styles` or `scripts` of a view. List it in the feature's `assets`. */
+export function defineAsset(name: string, ...files: AssetSource['files']): AssetSource {
+  const asset = { name, files }
+  definedAssets.push(asset)
+  return asset
+}
+
+/** Appends files to an asset that every page loads, or every admin page. Features append in their order. */
+export function appendTo(name: 'shop.css' | 'shop.js' | 'admin.css', ...files: readonly URL[]): AssetSource {
+  return { name, files }
+}
+
+const font = (subset: string): string =>
+  import.meta.resolve(`@fontsource-variable/figtree/files/figtree-${subset}-wght-normal.woff2`)
+const css = (name: string): URL => new URL(`../layouts/${name}.css`, import.meta.url)
+const js = (name: string): URL => new URL(`../layouts/${name}.js`, import.meta.url)
+
+/** The assets of the layouts, and the script of printable pages. */
+export const coreAssets = {
+  font: defineAsset('figtree.woff2', font('latin')),
+  extendedFont: defineAsset('figtree-more.woff2', font('latin-ext')),
+  icon: defineAsset('souk.svg', new URL('../layouts/souk.svg', import.meta.url)),
+  shopStyles: defineAsset(
+    'shop.css',
+    import.meta.resolve('@picocss/pico/css/pico.min.css'),
+    ...['base', 'layout'].map(css),
+    new URL('../components.css', import.meta.url),
+    new URL('../description/description.css', import.meta.url),
+  ),
+  adminStyles: defineAsset(
+    'admin.css',
+    ...['admin', 'admin-menu'].map(css),
+    new URL('../admin-lists.css', import.meta.url),
+    new URL('../forms/forms.css', import.meta.url),
+  ),
+  htmx: defineAsset('htmx.js', import.meta.resolve('htmx.org/dist/htmx.min.js')),
+  shopScript: defineAsset('shop.js', js('shop'), js('choices')),
+  adminScript: defineAsset('admin.js', js('admin')),
+  printScript: defineAsset('print.js', new URL('../print.js', import.meta.url)),
+  worker: defineAsset('worker.js', new URL('./worker.js', import.meta.url)),
+}

@@ -1,0 +1,32 @@
+/** What features add to the layouts. */
+
+import type { html } from 'hono/html'
+import type { Permission } from '../../auth/roles.ts'
+import type { AssetSource } from '../assets/sources.ts'
+
+/** A link in the admin's menu or, in the section `settings`, a tab of the settings. */
+export type MenuItem = {
+  readonly section: 'shop' | 'settings' | 'system'
+  /** Lower positions come first. Without one, the item is the last of its section. */
+  readonly position?: number
+  readonly href: string
+  readonly label: string
+  /** The beginnings of other paths that belong to the item. */
+  readonly otherPaths?: readonly string[]
+}
+
+/** The menu items in order, each with the permission of its page. */
+export type Menu = readonly (MenuItem & { readonly permission?: Permission | undefined })[]
+
+/** Returns whether a page belongs to a menu item. */
+export function belongsTo(path: string, { href, otherPaths = [] }: MenuItem): boolean {
+  return href === '/admin' ? path === href : [href, ...otherPaths].some((start) => path.startsWith(start))
+}
+
+/** What a feature shows on every page of the storefront. */
+export type StorefrontParts = {
+  readonly header?: ReturnType<typeof html>
+  readonly footer?: ReturnType<typeof html>
+  readonly footerLinks?: readonly { readonly label: string; readonly href: string }[]
+  readonly styles?: readonly AssetSource[]
+}

@@ -1,0 +1,14 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
+import { cartRoutes } from './api.ts'
+import { cartPages } from './storefront/pages.ts'
+
+/** The shopping cart. */
+export const cartsFeature = defineFeature({
+  routes: [...tagged('cart', cartRoutes), ...cartPages],
+  assets: [
+    appendTo('shop.css', new URL('./storefront/cart.css', import.meta.url)),
+    appendTo('shop.js', new URL('./storefront/cart.js', import.meta.url)),
+  ],
+})

@@ -1,0 +1,55 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
+import { bulkPages } from './admin/bulk-page.ts'
+import { productPages, productFormScript } from './admin/editor/page.ts'
+import { previewPages } from './admin/editor/preview.ts'
+import { historyPages } from './admin/history.ts'
+import { productListPages } from './admin/list.ts'
+import { bulkRoutes } from './api/bulk.ts'
+import { historyRoutes } from './api/history.ts'
+import { productRoutes } from './api/products.ts'
+import { catalogRoutes } from './api/store.ts'
+import { feedPages } from './feed/admin.ts'
+import { productFeed } from './feed/feed.ts'
+import { galleryScript, galleryStyles } from './storefront/gallery.ts'
+import { catalogPages } from './storefront/pages.ts'
+import { searchEngineFiles } from './storefront/sitemap.ts'
+
+/** Products: their pages, their editor and history, and the files for search engines. */
+export const catalogFeature = defineFeature({
+  routes: [
+    ...tagged('catalog', catalogRoutes),
+    ...productRoutes,
+    ...bulkRoutes,
+    ...historyRoutes,
+    ...catalogPages,
+    ...searchEngineFiles,
+    productFeed,
+    ...productListPages,
+    ...previewPages,
+    ...productPages,
+    ...bulkPages,
+    ...historyPages,
+    ...feedPages,
+  ],
+  menu: [
+    {
+      section: 'shop',
+      position: 50,
+      href: '/admin/products',
+      label: 'Products',
+      otherPaths: ['/admin/new', '/admin/bulk'],
+    },
+    { section: 'shop', position: 110, href: '/admin/history', label: 'History' },
+    { section: 'settings', position: 100, href: '/admin/feed', label: 'Product feed' },
+  ],
+  assets: [
+    productFormScript,
+    galleryScript,
+    galleryStyles,
+    appendTo('shop.css', new URL('./storefront/catalog.css', import.meta.url)),
+    appendTo('shop.css', new URL('./storefront/product.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/editor/product-form.css', import.meta.url)),
+  ],
+})

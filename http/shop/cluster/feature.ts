@@ -1,0 +1,23 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { memberPages } from './admin.ts'
+import { joinTokenRoutes } from './api/join-tokens.ts'
+import { clusterRoutes } from './api/routes.ts'
+import { systemRoutes } from './api/system.ts'
+import { consoleScript, consoleStyles } from './console/console.ts'
+import { clusterPages } from './console/pages.ts'
+
+/** What operators use: the console, membership, backups, probes, metrics and the API reference. */
+export const clusterFeature = defineFeature({
+  routes: [
+    ...tagged('cluster', clusterRoutes, joinTokenRoutes),
+    ...tagged('system', systemRoutes),
+    ...clusterPages,
+    ...memberPages,
+  ],
+  menu: [
+    { section: 'system', position: 50, href: '/cluster', label: 'Cluster', otherPaths: ['/admin/cluster'] },
+    { section: 'system', position: 60, href: '/docs', label: 'API', otherPaths: ['/problems'] },
+  ],
+  assets: [consoleScript, consoleStyles],
+})

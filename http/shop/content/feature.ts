@@ -1,0 +1,25 @@
+import { defineFeature } from '../../core/feature.ts'
+import { brandPages } from './admin/brand.ts'
+import { adminContentPages } from './admin/content-pages.ts'
+import { legalPages } from './admin/legal.ts'
+import { brandRoutes } from './api/brand.ts'
+import { contentPageRoutes } from './api/content-pages.ts'
+import { storefrontContentPages, contentLinks } from './storefront.ts'
+
+/** The merchant's branding, content pages and legal texts. */
+export const contentFeature = defineFeature({
+  routes: [
+    ...brandRoutes,
+    ...contentPageRoutes,
+    ...storefrontContentPages,
+    ...brandPages,
+    ...adminContentPages,
+    ...legalPages,
+  ],
+  menu: [
+    { section: 'settings', position: 10, href: '/admin/shop', label: 'Storefront' },
+    { section: 'settings', position: 30, href: '/admin/pages', label: 'Pages' },
+    { section: 'settings', position: 80, href: '/admin/legal', label: 'Legal' },
+  ],
+  storefront: contentLinks,
+})

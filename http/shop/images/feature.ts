@@ -1,0 +1,11 @@
+import { defineFeature } from '../../core/feature.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
+import { imageUploadPages } from './admin/pages.ts'
+import { imageUploadRoutes } from './api.ts'
+import { imageFiles } from './storefront.ts'
+
+/** Uploads, resizes and serves images. */
+export const imagesFeature = defineFeature({
+  routes: [...imageUploadRoutes, ...imageUploadPages, ...imageFiles],
+  assets: [appendTo('admin.css', new URL('./admin/images.css', import.meta.url))],
+})

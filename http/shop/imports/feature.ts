@@ -1,0 +1,14 @@
+import { defineFeature } from '../../core/feature.ts'
+import { importPages, importScript } from './admin/pages.ts'
+import { importRoutes } from './api.ts'
+import { getImportJobs } from './jobs.ts'
+
+/** The import and export of products. */
+export const importsFeature = defineFeature({
+  routes: [...importRoutes, ...importPages],
+  menu: [
+    { section: 'shop', position: 90, href: '/admin/import', label: 'Import', otherPaths: ['/admin/export'] },
+  ],
+  assets: [importScript],
+  stop: (shop) => getImportJobs(shop).stop(),
+})

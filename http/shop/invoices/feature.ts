@@ -1,0 +1,21 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { adminInvoiceRoutes } from './admin-api.ts'
+import { invoiceListPages } from './admin/list.ts'
+import { adminInvoicePages } from './admin/pages.ts'
+import { invoiceStyles } from './document.ts'
+import { invoiceRoutes } from './store-api.ts'
+import { invoicePages } from './storefront.ts'
+
+/** Invoices and credit notes. */
+export const invoicesFeature = defineFeature({
+  routes: [
+    ...tagged('orders', invoiceRoutes),
+    ...adminInvoiceRoutes,
+    ...invoiceListPages,
+    ...invoicePages,
+    ...adminInvoicePages,
+  ],
+  menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: 'Invoices' }],
+  assets: [invoiceStyles],
+})

@@ -1,0 +1,11 @@
+import { defineFeature } from '../../core/feature.ts'
+import { mailStyles } from './admin/message.ts'
+import { mailPages } from './admin/page.ts'
+import { mailRoutes } from './api.ts'
+
+/** The settings, previews and delivery state of e-mails. */
+export const mailFeature = defineFeature({
+  routes: [...mailRoutes, ...mailPages],
+  menu: [{ section: 'system', position: 10, href: '/admin/mail', label: 'Email' }],
+  assets: [mailStyles],
+})

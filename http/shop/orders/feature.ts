@@ -1,0 +1,44 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
+import { orderAddressPages } from './admin/address.ts'
+import { cancelPages } from './admin/cancel.ts'
+import { orderListPages } from './admin/list.ts'
+import { adminOrderPages } from './admin/page.ts'
+import { printPages } from './admin/print.ts'
+import { refundPages } from './admin/refund.ts'
+import { reviewPages } from './admin/review.ts'
+import { shipPages } from './admin/ship.ts'
+import { adminOrderRoutes } from './api/admin.ts'
+import { orderChangeRoutes } from './api/changes.ts'
+import { reviewRoutes } from './api/review.ts'
+import { orderRoutes } from './api/store.ts'
+import { checkoutStyles, checkoutScript } from './checkout/view.ts'
+import { orderPages } from './storefront/pages.ts'
+
+/** The checkout, and orders for shoppers and staff. */
+export const ordersFeature = defineFeature({
+  routes: [
+    ...tagged('orders', orderRoutes),
+    ...adminOrderRoutes,
+    ...orderChangeRoutes,
+    ...reviewRoutes,
+    ...orderPages,
+    ...orderListPages,
+    ...shipPages,
+    ...cancelPages,
+    ...printPages,
+    ...reviewPages,
+    ...adminOrderPages,
+    ...refundPages,
+    ...orderAddressPages,
+  ],
+  menu: [{ section: 'shop', position: 20, href: '/admin/orders', label: 'Orders' }],
+  assets: [
+    checkoutStyles,
+    checkoutScript,
+    appendTo('shop.css', new URL('./checkout/checkout.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
+    appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
+  ],
+})

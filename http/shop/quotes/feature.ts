@@ -1,0 +1,25 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { checkoutSettingsRoutes } from './admin-api.ts'
+import { countryPickerScript } from './admin/country-picker.ts'
+import { generalPages } from './admin/general.ts'
+import { shippingPages } from './admin/shipping.ts'
+import { taxPages } from './admin/tax.ts'
+import { quoteRoutes } from './store-api.ts'
+
+/** A cart's totals, and the settings for checkout, shipping and tax. */
+export const quotesFeature = defineFeature({
+  routes: [
+    ...tagged('cart', quoteRoutes),
+    ...checkoutSettingsRoutes,
+    ...generalPages,
+    ...shippingPages,
+    ...taxPages,
+  ],
+  menu: [
+    { section: 'settings', position: 40, href: '/admin/checkout', label: 'Checkout' },
+    { section: 'settings', position: 60, href: '/admin/shipping', label: 'Shipping' },
+    { section: 'settings', position: 70, href: '/admin/tax', label: 'Tax' },
+  ],
+  assets: [countryPickerScript],
+})

@@ -1,0 +1,19 @@
+import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
+import { adminWithdrawalRoutes } from './admin-api.ts'
+import { adminWithdrawalPages } from './admin.ts'
+import { withdrawalRoutes } from './store-api.ts'
+import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefront.ts'
+
+/** The withdrawal function of EU consumer law. */
+export const withdrawalsFeature = defineFeature({
+  routes: [
+    ...tagged('orders', withdrawalRoutes),
+    ...adminWithdrawalRoutes,
+    ...withdrawalPages,
+    ...adminWithdrawalPages,
+  ],
+  menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: 'Withdrawals' }],
+  assets: [withdrawalStyles],
+  storefront: withdrawalButton,
+})

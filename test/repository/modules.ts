@@ -2,7 +2,7 @@
 
 import type { Module } from '../../node/core/module.ts'
 import { application } from '../../node/shop/modules.ts'
-import type { SourceInfo, Import } from './sources.ts'
+import { type SourceInfo, type Import, analyzeFile } from './sources.ts'
 
 type Layer = {
   /** A file, or a folder that ends in a slash. A file belongs to the layer with the longest matching path. */
@@ -75,22 +75,29 @@ function nodeFiles(...names: readonly string[]): RegExp {
   return new RegExp(`^node/(${names.join('|')})\\.ts$`)
 }
 
-/** Files with only value types and their schemas, which http/ and pure files may import. */
-const values = nodeFiles(
-  'core/cluster/(member|user-events)',
-  'shop/catalog/(product|queries|synonyms|unit-price|variant)',
-  'shop/monitoring/(event|stats|status)',
-  'shop/(carts/cart|orders/order(-number)?|erasure/erasure|events/event|webhooks/webhook)',
-  'shop/(events/delivery/delivery|mail/(mail|status))',
-  'shop/orders/(holds|ledger|order-change|payment-methods|state-machine)',
-  'shop/payments/payment',
-  'shop/quotes/(checkout-settings|quote|rounding|totals|validation)',
-  'shop/(discounts/discount|invoices/(invoice|retention)|stock/stock|withdrawals/withdrawal)',
-  'shop/(images/image|remote-images/status|accounts/account|settings/setting)',
-)
-/** The files outside http/ that it may import, besides `values`. */
-const knownToHttp =
-  /^(node\/(api|util\/.+|shop\/catalog\/(canonical|diff|merge|variant-matching))|crdt\/order-details)\.ts$/
+/** The value files outside `node/shop/`. */
+const baseValues = /^(node\/(util\/.+|core\/cluster\/(member|user-events))|crdt\/order-details)\.ts$/
+const values = new Map<string, boolean>()
+
+/**
+ * Whether a file has only types, schemas and functions of values, so that http/ and pure files may import it. A file of a shop
+ * module does if it has no class, and loads only zod, hashing and other such files. That excludes services, tables, commands and RPCs.
+ */
+function isValueFile(path: string): boolean {
+  if (!/^node\/shop\/.+\//.test(path)) return baseValues.test(path)
+  if (!values.has(path)) {
+    // Ends the recursion in an import cycle, which another test reports.
+    values.set(path, false)
+    const { hasClass, imports } = analyzeFile(path)
+    const isAllowed = ({ target, typeOnly, names }: Import): boolean =>
+      typeOnly || target === 'zod' || isHashing(target, names) || isValueFile(target)
+    values.set(path, !hasClass && imports.every(isAllowed))
+  }
+  return values.get(path) === true
+}
+
+/** The files outside http/ that it may import, besides value files. */
+const knownToHttp = nodeFiles('api', 'shop/monitoring/status')
 /** The files of node/ that the CLI may import. It reaches nodes over HTTP; only commands such as `start` load one. */
 const knownToCli = nodeFiles(
   'main',
@@ -190,6 +197,10 @@ const impureUse =
 const impureImport = /^(random.+|getRandomValues|webcrypto|\*)$/
 const hashing = /^(crc32|hash|createHash|createHmac|timingSafeEqual|Hash|Hmac)$/
 
+function isHashing(target: string, names: readonly string[]): boolean {
+  return /^node:(crypto|zlib)$/.test(target) && names.every((name) => hashing.test(name))
+}
+
 /** `createHistogram` is only a data structure, and reads no clock. */
 function isHistogram(target: string, names: readonly string[]): boolean {
   return target === 'node:perf_hooks' && names.join() === 'createHistogram'
@@ -225,8 +236,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
     path.startsWith('http/') &&
     !target.startsWith('http/') &&
     !knownToHttp.test(target) &&
-    !values.test(target) &&
-    target !== 'crdt/order-details.ts'
+    !isValueFile(target)
   )
     return 'http/ uses a node only through node/api.ts'
   if (typeOnly) return null
@@ -234,7 +244,7 @@ function checkFileImport(path: string, { target, typeOnly }: Import): string | n
     return target.startsWith('cli/') || knownToCli.test(target) ? null : 'the CLI uses a node only over HTTP'
   if (replaced.some(({ files, usedBy }) => files.test(target) && !usedBy.test(path)))
     return 'the simulator replaces it, so use a port'
-  if (isPure(path) && !isPure(target) && !usedByPure.test(target) && !values.test(target))
+  if (isPure(path) && !isPure(target) && !usedByPure.test(target) && !isValueFile(target))
     return 'a pure file may import only pure files and types'
   return null
 }
@@ -253,8 +263,7 @@ function checkPackageImport(path: string, { target, typeOnly, names }: Import): 
   }
   if (isHistogram(target, names)) return null
   if (typeOnly || (layer.usesNode === true && !mustBePure)) return null
-  const isHashing = /^node:(crypto|zlib)$/.test(target) && names.every((name) => hashing.test(name))
-  return isHashing ? null : 'this file may use Node.js only for hashing'
+  return isHashing(target, names) ? null : 'this file may use Node.js only for hashing'
 }
 
 /** Returns the files that are part of an import cycle. */

@@ -28,7 +28,11 @@ export type Import = {
 /** A use of a name, such as `Date` or `process.hrtime`, as a value or as a type. */
 type Use = { readonly name: string; readonly line: number }
 
-export type SourceInfo = { readonly imports: readonly Import[]; readonly uses: readonly Use[] }
+export type SourceInfo = {
+  readonly imports: readonly Import[]
+  readonly uses: readonly Use[]
+  readonly hasClass: boolean
+}
 
 type SyntaxNode = { readonly type: string; readonly start: number; readonly [field: string]: unknown }
 
@@ -41,9 +45,11 @@ export function analyzeSource(path: string, source: string): SourceInfo {
   const program: unknown = parseAst(source, { lang: path.endsWith('x') ? 'tsx' : 'ts' })
   const imports: Import[] = []
   const uses: Use[] = []
+  let hasClass = false
   const lineStarts = [...source.matchAll(/^/gm)].map(({ index }) => index)
   const lineOf = (node: SyntaxNode): number => lineStarts.findLastIndex((start) => start <= node.start) + 1
   const visit = (node: SyntaxNode): void => {
+    hasClass ||= node.type === 'ClassBody'
     const found = toImport(path, node)
     if (found !== null) imports.push({ ...found, line: lineOf(node) })
     const name = getUsedName(node)
@@ -51,7 +57,7 @@ export function analyzeSource(path: string, source: string): SourceInfo {
     for (const child of getChildren(node)) visit(child)
   }
   if (isNode(program)) visit(program)
-  return { imports, uses }
+  return { imports, uses, hasClass }
 }
 
 const analyzed = new Map<string, SourceInfo>()

@@ -1,6 +1,6 @@
 import type { NodeApi } from '../../../node/api.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { WayToPay } from '../../../node/shop/payments/methods.ts'
+import type { WayToPay } from '../../../node/shop/orders/payment-methods.ts'
 import type { OrderLinks } from '../orders/order-links.ts'
 import type { PaymentProvider } from './provider.ts'
 

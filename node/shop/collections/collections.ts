@@ -1,8 +1,8 @@
 import { SoukError } from '../../util/errors.ts'
 import { invalidField, requireValid, type FieldError } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
-import { CatalogService } from '../catalog/catalog.ts'
-import { SettingsService } from '../settings/settings.ts'
+import type { CatalogService } from '../catalog/catalog.ts'
+import type { SettingsService } from '../settings/settings.ts'
 import {
   chosenProductsMax,
   collectionSchema,

@@ -1,7 +1,7 @@
 import { invalidField } from '../../util/field-errors.ts'
 import { type CheckoutSettings, listShippingCountries } from '../quotes/checkout-settings.ts'
-import { QuoteService } from '../quotes/quotes.ts'
-import { SettingsService } from '../settings/settings.ts'
+import type { QuoteService } from '../quotes/quotes.ts'
+import type { SettingsService } from '../settings/settings.ts'
 import { type ContentPage, contentPagesSetting } from './content-page.ts'
 import { legalSetting, type LegalPageKind, legalPageKinds, type Legal } from './legal.ts'
 

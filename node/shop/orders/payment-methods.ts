@@ -56,3 +56,16 @@ export function getInstructions(
     method
   ]
 }
+
+/** A way to pay what is due for an order. */
+export type WayToPay = {
+  readonly method: PaymentMethod
+  /** In minor units of the order's currency. */
+  readonly amount: number
+  /** What a transfer must name: the order number. */
+  readonly reference: string
+  /** The merchant's plain text, with line breaks. It may be empty. */
+  readonly instructions: string
+  /** When the order expires without a payment. */
+  readonly payBy: string | null
+}

@@ -6,22 +6,10 @@ import {
   type PaymentSettings,
   paymentSetting,
   getInstructions,
+  type WayToPay,
 } from '../orders/payment-methods.ts'
 import type { SettingValue } from '../settings/setting.ts'
-import { SettingsService } from '../settings/settings.ts'
-
-/** A way to pay what is due for an order. */
-export type WayToPay = {
-  readonly method: PaymentMethod
-  /** In minor units of the order's currency. */
-  readonly amount: number
-  /** What a transfer must name: the order number. */
-  readonly reference: string
-  /** The merchant's plain text, with line breaks. It may be empty. */
-  readonly instructions: string
-  /** When the order expires without a payment. */
-  readonly payBy: string | null
-}
+import type { SettingsService } from '../settings/settings.ts'
 
 /** The shop's payment methods, and how an order is paid with them. */
 export class PaymentMethodService {

@@ -1,13 +1,13 @@
 import type { Core } from '../../core/wiring.ts'
 import { every } from '../../util/timing.ts'
 import type { CatalogRows } from '../catalog/rows.ts'
-import { SettingsService } from '../settings/settings.ts'
-import { ProductFacetCounts } from './facets.ts'
-import { TextIndex } from './index/text-index.ts'
-import { ProductLists } from './lists.ts'
+import type { SettingsService } from '../settings/settings.ts'
+import type { ProductFacetCounts } from './facets.ts'
+import type { TextIndex } from './index/text-index.ts'
+import type { ProductLists } from './lists.ts'
 import { ProductLoader } from './loader.ts'
 import type { ProductQuery, ProductPage, ProductFacets } from './product-query.ts'
-import { ProductRanking } from './ranking.ts'
+import type { ProductRanking } from './ranking.ts'
 import { synonyms } from './synonyms.ts'
 
 /** How often changed products are loaded, in the background, into the in-memory index for lists and search. */

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest'
+import { collectionSchema } from '../../../../node/shop/collections/collection.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+
+const named = (handle: string) => () => collectionSchema.parse({ handle, title: handle, sort: 'manual' })
+
+test('concurrent edits of different collections on several nodes all take effect', async () => {
+  const cluster = await startCluster({ nodes: 3 })
+  const services = cluster.hosts.map(({ api }) => api.collections)
+  await cluster.run(Promise.all(services.map((service, at) => service.put(`c${at}`, named(`c${at}`)))))
+  expect(await cluster.until(() => services.every(({ all }) => all.length === 3), 1_000)).toBe(true)
+})
+
+test('the home page names only collections that exist', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { collections } = cluster.hosts[0]!.api
+  const feature = () => cluster.run(collections.putHome({ ...collections.home, collections: ['sale'] }))
+  await expect(feature()).rejects.toMatchObject({ code: 'invalid-request' })
+  await cluster.run(collections.put('sale', named('sale')))
+  expect((await feature()).collections).toEqual(['sale'])
+  await cluster.run(collections.delete('sale'))
+  expect(collections.home.collections).toEqual([])
+})

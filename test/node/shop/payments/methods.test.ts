@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest'
+import { PaymentMethodService } from '../../../../node/shop/payments/methods.ts'
+import { startCluster } from '../../../fixtures/simulated-cluster.ts'
+
+test('the checkout offers the enabled methods, and a transfer needs instructions', async () => {
+  const cluster = await startCluster({ nodes: 1 })
+  const { payments, settings } = cluster.hosts[0]!.api
+  const enable = (instructions: string) => {
+    const method = { enabled: true, instructions }
+    return cluster.run(payments.configure({ bankTransfer: method, onDelivery: method }, 0))
+  }
+  await expect(enable('')).rejects.toMatchObject({
+    data: { errors: [{ path: 'bankTransfer.instructions' }] },
+  })
+  expect(payments.listMethods()).toEqual([])
+  await enable('Account 1')
+  expect(payments.listMethods()).toEqual(['bank-transfer', 'on-delivery'])
+  expect(payments.listMethods(false)).toEqual(['bank-transfer'])
+  expect(new PaymentMethodService(settings, true).listMethods(false)).toEqual(['online', 'bank-transfer'])
+})

@@ -2,13 +2,9 @@
 
 import type { Context } from 'hono'
 import { z } from 'zod'
-import type { Setting } from '../../../node/shop/settings/setting.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../context.ts'
 import { readHeader } from './input.ts'
-
-type SettingRequest = { shop: AppContext; context: Context; body: { revision?: number | undefined } }
 
 /** The `headers` of an endpoint that evaluates If-Match. */
 export const ifMatchHeader = z.object({
@@ -20,12 +16,6 @@ export const replaceSpec = {
   headers: ifMatchHeader,
   problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
 } as const
-
-/** The `revision` in the JSON of a setting. */
-export const revisionField = z
-  .int()
-  .min(0)
-  .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
 
 /** A revision that no resource has. */
 export const unmatchedRevision = Number.MAX_SAFE_INTEGER
@@ -39,39 +29,6 @@ export function toEtagHeader(revision: number | string): { ETag: string } {
 export function readIfMatch(context: Context): number | null {
   const tag = context.req.header('if-match')?.trim() ?? '*'
   return tag === '*' ? null : Number(/^"(\d{1,15})"$/.exec(tag)?.[1] ?? unmatchedRevision)
-}
-
-/**
- * Calls `write` with the revision of a setting that the request requires, by If-Match or by `revision` in its body. If it has
- * both, both must hold. `If-Match: *` alone replaces any revision.
- * @throws `invalid-request` if the request has neither, and what `write` throws.
- */
-export async function writeIfMatch<Value, Result>(
-  { shop, context, body }: SettingRequest,
-  setting: Setting<Value>,
-  write: (revision: number) => Promise<Result>,
-): Promise<Result> {
-  const matched = readIfMatch(context)
-  const required = body.revision ?? matched
-  if (required !== null) return await write((matched ?? required) === required ? required : unmatchedRevision)
-  if (readHeader(context, 'if-match') === undefined)
-    throw invalidField('revision', 'required without an If-Match header')
-  const { settings } = shop.node
-  return await settings.readModifyWrite(
-    () => settings.read(setting),
-    ({ revision }) => write(revision),
-  )
-}
-
-/** Writes `value` to a setting like `writeIfMatch`, and responds with the request's body and the new revision. */
-export async function replaceSetting<Value>(
-  request: SettingRequest,
-  setting: Setting<Value>,
-  value: Value,
-): Promise<Response> {
-  const { node, responses } = request.shop
-  const revision = await writeIfMatch(request, setting, (seen) => node.settings.write(setting, value, seen))
-  return responses.json({ ...request.body, revision }, 200, toEtagHeader(revision))
 }
 
 /** Waits briefly for a catalog version. @throws `behind` if this node does not reach it. */

@@ -1,5 +1,4 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import {
   bodySchemas,
   collectionHandleSchema,
@@ -13,8 +12,9 @@ import {
 } from '../../../node/shop/collections/collection.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { check, requireSameAsPath } from '../../core/routes/input.ts'
+import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { ifMatchHeader, readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
 import { homeResponse } from './store-api.ts'
 
@@ -38,23 +38,13 @@ function serializeCollection({ node }: AppContext, collection: Collection): obje
   return { ...collection, position: (index < 0 ? node.collections.all.length : index) + 1 }
 }
 
-function toResponse(shop: AppContext, collection: Collection): Response {
-  return shop.responses.json(
-    serializeCollection(shop, collection),
-    200,
-    toEtagHeader(getRevision(collection)),
-  )
+function toResult(shop: AppContext, collection: Collection): JsonResult {
+  return new JsonResult(serializeCollection(shop, collection), toEtagHeader(getRevision(collection)))
 }
 
-function toHomeResponse({ responses }: AppContext, home: HomePage): Response {
-  return responses.json(home, 200, toEtagHeader(getRevision(home)))
-}
+const withRevision = (value: HomePage) => ({ value, revision: getRevision(value) })
 
-async function put(
-  shop: AppContext,
-  context: Context,
-  body: z.output<typeof collectionBody>,
-): Promise<Response> {
+async function put({ shop, context, body }: AdminRequest & { body: z.output<typeof collectionBody> }) {
   const path = z.object({ handle: collectionHandleSchema })
   const { handle } = check(path, { handle: context.req.param('handle') }, 'path')
   requireSameAsPath('handle', handle, body.handle)
@@ -69,7 +59,7 @@ async function put(
     requireRevision(current, next, readIfMatch(context))
     return next
   }
-  return toResponse(shop, await shop.node.collections.put(handle, change, body.position))
+  return toResult(shop, await shop.node.collections.put(handle, change, body.position))
 }
 
 /** The endpoints that read and change collections and the home page. */
@@ -85,7 +75,7 @@ export const adminCollectionRoutes = [
     summary: 'Get a collection',
     responses: { 200: collectionResponse },
     handler: ({ shop, context }) =>
-      toResponse(shop, shop.node.collections.require(context.req.param('handle'))),
+      toResult(shop, shop.node.collections.require(context.req.param('handle'))),
   }),
   administrator('catalog:write').put(`${listPath}/{handle}`, {
     ...replaceSpec,
@@ -93,7 +83,7 @@ export const adminCollectionRoutes = [
     body: collectionBody,
     bodySizeBytesMax,
     responses: { 200: collectionResponse },
-    handler: async ({ shop, context, body }) => await put(shop, context, body),
+    handler: put,
   }),
   administrator('catalog:write').delete(`${listPath}/{handle}`, {
     summary: 'Delete a collection, and take it off the home page. Its products stay',
@@ -103,17 +93,16 @@ export const adminCollectionRoutes = [
     handler: ({ shop, context }) =>
       shop.node.collections.delete(context.req.param('handle') ?? '', readIfMatch(context)),
   }),
-  administrator('catalog:read').get('/api/admin/home', {
-    summary: 'Get the home page: its welcome and its collections',
-    responses: { 200: homeResponse },
-    handler: ({ shop }) => toHomeResponse(shop, shop.node.collections.home),
-  }),
-  administrator('catalog:write').put('/api/admin/home', {
-    ...replaceSpec,
-    summary: 'Replace the home page. An empty object restores the default',
+  ...singletonEndpoints('/api/admin/home', {
+    get: { permission: 'catalog:read', summary: 'Get the home page: its welcome and its collections' },
+    put: {
+      permission: 'catalog:write',
+      summary: 'Replace the home page. An empty object restores the default',
+    },
     body: bodySchemas.home,
-    responses: { 200: homeResponse },
-    handler: async ({ shop, context, body }) =>
-      toHomeResponse(shop, await shop.node.collections.putHome(body, readIfMatch(context))),
+    response: homeResponse,
+    read: ({ node }) => withRevision(node.collections.home),
+    write: async ({ shop, body }, ifMatch) =>
+      withRevision(await shop.node.collections.putHome(body, ifMatch)),
   }),
 ]

@@ -2,8 +2,7 @@ import { defineFeature } from '../../core/feature.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
-import { brandRoutes } from './api/brand.ts'
-import { contentPageRoutes } from './api/content-pages.ts'
+import { brandRoutes, contentPageRoutes, legalRoutes } from './api.ts'
 import { storefrontContentPages, contentLinks } from './storefront.ts'
 
 /** The merchant's branding, content pages and legal texts. */
@@ -11,6 +10,7 @@ export const contentFeature = defineFeature({
   routes: [
     ...brandRoutes,
     ...contentPageRoutes,
+    ...legalRoutes,
     ...storefrontContentPages,
     ...brandPages,
     ...adminContentPages,

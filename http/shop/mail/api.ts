@@ -1,10 +1,10 @@
 import { z } from '@hono/zod-openapi'
 import { defaultMailLimits, mailLimitMax, mailSetting } from '../../../node/shop/mail/mail.ts'
 import { mailProblems } from '../../../node/shop/mail/status.ts'
-import { administrator, JsonResult } from '../../core/routes/endpoint.ts'
+import { administrator } from '../../core/routes/endpoint.ts'
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject, createListSchema } from '../../core/routes/response-schemas.ts'
-import { ifMatchHeader, replaceSetting, revisionField, toEtagHeader } from '../../core/routes/versions.ts'
+import { settingEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { serializeDelivery } from '../events/schemas.ts'
 import {
   audienceField,
@@ -19,7 +19,7 @@ const timestamp = z.iso.datetime()
 const limitField = z.int().min(1).max(mailLimitMax).optional()
 const problemField = z.enum(mailProblems).nullable()
 
-const settingsBody = requestObject('MailSettings', {
+const settingFields = {
   senderAddress: emailField.nullable().describe('The From address. Emails wait until it is set'),
   merchantAddress: emailField.nullable().describe('Gets a copy of new orders and withdrawals'),
   unverifiedPerAddressMax: limitField.describe(
@@ -28,8 +28,7 @@ const settingsBody = requestObject('MailSettings', {
   unverifiedPerHourMax: limitField.describe(
     `The most emails per hour about unpaid orders, and as many about accounts. Default: ${defaultMailLimits.unverifiedPerHourMax}`,
   ),
-  revision: revisionField,
-})
+}
 
 const deliveryResponse = responseObject('MailDelivery', {
   at: timestamp,
@@ -92,21 +91,18 @@ export const mailRoutes = [
       }
     },
   }),
-  administrator('orders:read').get('/api/admin/mail/settings', {
-    summary: 'Get the sender’s and the merchant’s email address, and the limits',
-    responses: { 200: settingsBody },
-    handler: ({ shop }) => {
-      const { value, revision } = shop.node.settings.read(mailSetting)
-      return new JsonResult({ ...value, revision }, toEtagHeader(revision))
+  ...settingEndpoints('/api/admin/mail/settings', mailSetting, {
+    get: {
+      permission: 'orders:read',
+      summary: 'Get the sender’s and the merchant’s email address, and the limits',
     },
-  }),
-  administrator('system').put('/api/admin/mail/settings', {
-    summary: 'Set the sender’s and the merchant’s email address, and the limits',
-    headers: ifMatchHeader,
-    body: settingsBody.partial({ revision: true }).openapi('MailSettingsInput'),
-    responses: { 200: settingsBody },
-    problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
-    handler: (request) => replaceSetting(request, mailSetting, request.body),
+    put: {
+      permission: 'system',
+      summary: 'Set the sender’s and the merchant’s email address, and the limits',
+      problems: ['precondition-failed', 'no-primary', 'outcome-unknown'],
+    },
+    name: 'MailSettings',
+    fields: settingFields,
   }),
   administrator('system').post('/api/admin/mail/test', {
     summary: 'Send a test email from this node, and wait up to a minute for the SMTP server',

@@ -4,12 +4,8 @@ import {
   shippingRatesMax,
   taxRateSchema,
   taxRatesMax,
-  type CheckoutSettings,
 } from '../../../node/shop/quotes/checkout-settings.ts'
-import type { SettingValue } from '../../../node/shop/settings/setting.ts'
-import type { AppContext } from '../../core/context.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
 import {
   optionalMoneyBody,
   optionalMoneyResponse,
@@ -18,7 +14,7 @@ import {
   moneyBody,
   encode,
 } from '../../core/routes/money.ts'
-import { readIfMatch, replaceSpec, toEtagHeader } from '../../core/routes/versions.ts'
+import { singletonEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { prepareSettings } from '../addresses/tax-places.ts'
 
 // These schemas give types and defaults. `prepareSettings` normalizes and checks the values.
@@ -133,34 +129,23 @@ export const checkoutSettingsResponse = requireAll(settingsBody, {
   ),
 }).openapi('CheckoutSettings')
 
-function toResponse(
-  { node, responses }: AppContext,
-  { value, revision }: SettingValue<CheckoutSettings>,
-): Response {
-  return responses.json(
-    encode(checkoutSettingsResponse, value, node.catalog.currency()),
-    200,
-    toEtagHeader(revision),
-  )
-}
-
 /** The endpoints that read and replace the checkout settings. */
-export const checkoutSettingsRoutes = [
-  administrator('settings:read').get('/api/admin/checkout-settings', {
+export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-settings', {
+  get: {
+    permission: 'settings:read',
     summary: 'Get the checkout settings: location, seller, shipping rates and tax rates',
-    responses: { 200: checkoutSettingsResponse },
-    handler: ({ shop }) => toResponse(shop, shop.node.quotes.settings()),
-  }),
-  administrator('settings:write').put('/api/admin/checkout-settings', {
-    ...replaceSpec,
+  },
+  put: {
+    permission: 'settings:write',
     summary: 'Replace the checkout settings. Omitted fields get their defaults',
-    body: settingsBody,
     bodySizeBytesMax: productSizeBytesMax,
-    responses: { 200: checkoutSettingsResponse },
-    handler: async ({ shop, context, body }) => {
-      const value = prepareSettings(body)
-      const revision = await shop.node.quotes.configure(value, readIfMatch(context) ?? undefined)
-      return toResponse(shop, { value, revision })
-    },
-  }),
-]
+  },
+  body: settingsBody,
+  response: checkoutSettingsResponse,
+  read: ({ node }) => node.quotes.settings(),
+  write: async ({ shop, body }, ifMatch) => {
+    const value = prepareSettings(body)
+    return { value, revision: await shop.node.quotes.configure(value, ifMatch ?? undefined) }
+  },
+  serialize: ({ value }, { node }) => encode(checkoutSettingsResponse, value, node.catalog.currency()),
+})

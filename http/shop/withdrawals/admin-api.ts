@@ -1,11 +1,8 @@
 import { z } from '@hono/zod-openapi'
-import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
-import { requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
-import { replaceSpec, revisionField, toEtagHeader, writeIfMatch } from '../../core/routes/versions.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'
 import {
   serializeWithdrawal,
@@ -15,38 +12,7 @@ import {
   withdrawalPatchBody,
 } from './schemas.ts'
 
-const legalBody = requestObject('LegalSettings', {
-  ...legalSchema.shape,
-  pages: z
-    .strictObject(legalSchema.shape.pages.shape)
-    .describe('The `name` of the content page that holds each text'),
-  revision: revisionField,
-  missing: z
-    .array(z.enum(legalPageKinds))
-    .optional()
-    .describe('The texts that still need a page. Ignored in a request'),
-  offersWithdrawal: z
-    .boolean()
-    .optional()
-    .describe('The effect of `withdrawalFunction`. Ignored in a request'),
-})
-
-function respondWithLegal({ node, responses }: AppContext): Response {
-  const { value, revision } = node.settings.read(legalSetting)
-  const existing = Object.entries(value.pages).filter(([, chosen]) =>
-    node.content.pages.some(({ name }) => name === chosen),
-  )
-  const legal = {
-    ...value,
-    pages: Object.fromEntries(existing),
-    revision,
-    missing: node.content.listMissingLegalPages(),
-    offersWithdrawal: node.content.offersWithdrawal(),
-  }
-  return responses.json(legal, 200, toEtagHeader(revision))
-}
-
-/** The admin endpoints for withdrawals and the legal settings. */
+/** The admin endpoints for withdrawals. */
 export const adminWithdrawalRoutes = [
   administrator('orders:read').get('/api/admin/withdrawals', {
     summary: 'List withdrawals, newest first',
@@ -83,22 +49,6 @@ export const adminWithdrawalRoutes = [
       const id = pathWithdrawal(context)
       await changeWithdrawal(shop, id, body)
       return serializeWithdrawal(await shop.node.withdrawals.get(id))
-    },
-  }),
-  administrator('settings:read').get('/api/admin/legal', {
-    summary: 'Get the legal settings: which page holds which text, and the withdrawal function',
-    responses: { 200: legalBody },
-    handler: ({ shop }) => respondWithLegal(shop),
-  }),
-  administrator('settings:write').put('/api/admin/legal', {
-    ...replaceSpec,
-    summary: 'Replace the legal settings',
-    body: legalBody.partial({ revision: true }).openapi('LegalSettingsInput'),
-    responses: { 200: legalBody },
-    handler: async (request) => {
-      const { shop, body } = request
-      await writeIfMatch(request, legalSetting, (required) => shop.node.content.saveLegal(body, required))
-      return respondWithLegal(shop)
     },
   }),
 ]

@@ -1,10 +1,7 @@
 import { z } from '@hono/zod-openapi'
-import { instructionsLengthMax, type PaymentSettings } from '../../../../node/shop/orders/payment-methods.ts'
-import type { SettingValue } from '../../../../node/shop/settings/setting.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { administrator } from '../../../core/routes/endpoint.ts'
+import { instructionsLengthMax } from '../../../../node/shop/orders/payment-methods.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
-import { readIfMatch, replaceSpec, toEtagHeader } from '../../../core/routes/versions.ts'
+import { singletonEndpoints } from '../../../core/routes/setting-endpoints.ts'
 
 const methodBody = z
   .strictObject({
@@ -18,28 +15,19 @@ const methodBody = z
   })
   .default({ enabled: false, instructions: '' })
 const methodResponse = z.object({ enabled: z.boolean(), instructions: z.string() })
-const settingsResponse = responseObject('PaymentSettings', {
-  bankTransfer: methodResponse,
-  onDelivery: methodResponse,
-})
-
-function toResponse({ responses }: AppContext, { value, revision }: SettingValue<PaymentSettings>): Response {
-  return responses.json(value, 200, toEtagHeader(revision))
-}
 
 /** The endpoints for the manual payment methods. Only operators write them, because they say where the money goes. */
-export const paymentMethodRoutes = [
-  administrator('catalog:read').get('/api/admin/payment-methods', {
-    summary: 'Get the settings for bank transfer and payment on delivery',
-    responses: { 200: settingsResponse },
-    handler: ({ shop }) => toResponse(shop, shop.node.payments.settings()),
-  }),
-  administrator('system').put('/api/admin/payment-methods', {
-    ...replaceSpec,
+export const paymentMethodRoutes = singletonEndpoints('/api/admin/payment-methods', {
+  get: { permission: 'catalog:read', summary: 'Get the settings for bank transfer and payment on delivery' },
+  put: {
+    permission: 'system',
     summary: 'Replace the settings for bank transfer and payment on delivery. An omitted method is disabled',
-    body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
-    responses: { 200: settingsResponse },
-    handler: async ({ shop, context, body: value }) =>
-      toResponse(shop, { value, revision: await shop.node.payments.configure(value, readIfMatch(context)) }),
+  },
+  body: z.strictObject({ bankTransfer: methodBody, onDelivery: methodBody }),
+  response: responseObject('PaymentSettings', { bankTransfer: methodResponse, onDelivery: methodResponse }),
+  read: ({ node }) => node.payments.settings(),
+  write: async ({ shop, body }, ifMatch) => ({
+    value: body,
+    revision: await shop.node.payments.configure(body, ifMatch),
   }),
-]
+})

@@ -1,0 +1,113 @@
+/** GET and PUT for what the merchant sets, with its revision as the ETag (RFC 9110, section 13.1.1). */
+
+import { z } from '@hono/zod-openapi'
+import type { SettingValue, Setting } from '../../../node/shop/settings/setting.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import type { Permission } from '../auth/roles.ts'
+import type { AppContext } from '../context.ts'
+import { type EndpointSpec, type AdminRequest, JsonResult, administrator } from './endpoint.ts'
+import type { RouteFacts } from './facts.ts'
+import { readHeader } from './input.ts'
+import { requestObject } from './request-schemas.ts'
+import { toEtagHeader, replaceSpec, readIfMatch, unmatchedRevision } from './versions.ts'
+
+type Operation = Pick<EndpointSpec, 'summary' | 'problems'> & RouteFacts & { readonly permission: Permission }
+type Operations = { readonly get: Operation; readonly put: Operation }
+
+type Singleton<Value, Body extends z.ZodType> = Operations & {
+  readonly body: Body
+  readonly response: z.ZodType
+  readonly read: (shop: AppContext) => SettingValue<Value>
+  /** Stores the body, and returns what it stored. `ifMatch` is the revision that the header requires, or null for any. */
+  readonly write: (
+    request: AdminRequest & { body: z.output<Body> },
+    ifMatch: number | null,
+  ) => Promise<SettingValue<Value>>
+  /** Returns the response body. By default it is the value. */
+  readonly serialize?: (stored: SettingValue<Value>, shop: AppContext) => unknown
+}
+
+/** Returns the endpoints of a resource that exists once, and that a service of the node stores. */
+export function singletonEndpoints<Value, Body extends z.ZodType>(
+  path: string,
+  singleton: Singleton<Value, Body>,
+) {
+  const { get, put, body, read, write, serialize = ({ value }) => value } = singleton
+  const responses = { 200: singleton.response }
+  const toResult = (shop: AppContext, stored: SettingValue<Value>): JsonResult =>
+    new JsonResult(serialize(stored, shop), toEtagHeader(stored.revision))
+  return [
+    administrator(get.permission).get(path, {
+      ...get,
+      responses,
+      handler: ({ shop }) => toResult(shop, read(shop)),
+    }),
+    administrator(put.permission).put(path, {
+      ...replaceSpec,
+      ...put,
+      body,
+      responses,
+      handler: async (request) => toResult(request.shop, await write(request, readIfMatch(request.context))),
+    }),
+  ]
+}
+
+type Fields<Shape extends z.ZodRawShape> = z.output<z.ZodObject<Shape>>
+type Conversion<Value, Json> = {
+  readonly fromJson: (body: Json) => Value
+  readonly toJson: (value: Value, shop: AppContext) => object
+}
+
+type SettingOptions<Value, Shape extends z.ZodRawShape> = Operations & {
+  /** The name of its schema in the OpenAPI document. */
+  readonly name: string
+  /** The fields of its JSON, besides `revision`. Unless they are those of the value, it needs `fromJson` and `toJson`. */
+  readonly fields: Shape
+  /** Replaces `settings.write`, for a setting with rules beyond its schema. */
+  readonly write?: (shop: AppContext, value: Value, revision: number) => Promise<number>
+} & Partial<Conversion<Value, Fields<Shape>>>
+
+const revisionField = z
+  .int()
+  .min(0)
+  .describe('The revision that you last read; initially 0. A request needs this field or If-Match')
+
+/**
+ * Returns the endpoints of a setting. A PUT names the revision that it replaces, by If-Match or by `revision` in its body. If
+ * it has both, both must hold. `If-Match: *` alone replaces any revision.
+ */
+export function settingEndpoints<Value, Shape extends z.ZodRawShape>(
+  path: string,
+  setting: Setting<Value>,
+  options: SettingOptions<Value, Shape> &
+    (Fields<Shape> extends Value ? unknown : Conversion<Value, Fields<Shape>>),
+) {
+  const {
+    name,
+    fields,
+    write,
+    fromJson,
+    toJson = (value) => value as object,
+  }: SettingOptions<Value, Shape> = options
+  return singletonEndpoints(path, {
+    ...options,
+    body: requestObject(`${name}Input`, { ...(fields as object), revision: revisionField.optional() }),
+    response: requestObject(name, { ...fields, revision: revisionField }),
+    read: ({ node }) => node.settings.read(setting),
+    serialize: ({ value, revision }, shop) => ({ ...toJson(value, shop), revision }),
+    write: async ({ shop, context, body: { revision: inBody, ...json } }, ifMatch) => {
+      const { settings } = shop.node
+      const value = fromJson === undefined ? (json as Value) : fromJson(json as Fields<Shape>)
+      const replace = async ({ revision }: { revision: number }) => ({
+        value,
+        revision: await (write?.(shop, value, revision) ?? settings.write(setting, value, revision)),
+      })
+      const required = inBody ?? ifMatch
+      if (required !== null)
+        return await replace({ revision: (ifMatch ?? required) === required ? required : unmatchedRevision })
+      if (readHeader(context, 'if-match') === undefined)
+        throw invalidField('revision', 'required without an If-Match header')
+      return await settings.readModifyWrite(() => settings.read(setting), replace)
+    },
+  })
+}

@@ -2,16 +2,12 @@ import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
-import { OrderLimiter } from '../shop/orders/order-limiter.ts'
-import { OrderLinks } from '../shop/orders/order-links.ts'
-import { Payments } from '../shop/payments/payments.ts'
-import { createPaymentPage } from '../shop/payments/provider.ts'
-import { createStripeProvider } from '../shop/payments/stripe.ts'
 import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
 import { defaultTimeouts, type Timeouts } from './limits.ts'
+import type { Audience, PublicAccess } from './routes/audience.ts'
 import { ChannelRegistry, StreamRegistry } from './routes/event-streams.ts'
 import type { ServedRoute } from './routes/facts.ts'
 import { ResponseFactory } from './routes/responses.ts'
@@ -59,17 +55,6 @@ export type HttpOptions = {
   readonly timeouts?: Timeouts
   /** Overrides the rate limits that are computed from `shoppersPerAddress`. A limit that is left out is not enforced. */
   readonly budgets?: Partial<Budgets>
-}
-
-/** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
-export type Audience = 'everybody' | 'shoppers'
-
-/** What the `--https` port shows to anonymous clients. */
-export type PublicAccess = {
-  /** The origin of the public URL, which stands in for the URLs of the nodes. */
-  readonly origin: string
-  /** The value of `--public-paths`. */
-  readonly publicPaths: readonly string[]
 }
 
 /** The services that all ports of a node share. */
@@ -121,15 +106,12 @@ export function createServices(
     (user) => node.getHomeAddress(user)?.node ?? null,
   )
   const apiKeys = new ApiKeys(node.settings, { signer, now, logger })
-  const orderLinks = new OrderLinks(signer, options.shopUrl ?? publicUrl ?? node.self.url, now)
   const metrics = new RequestMetrics(node)
   node.cluster.logLevelRequested.on((level) => (logger.level = level))
   const isPublicUrlSecure = publicUrl?.startsWith('https:') === true
   const clientIps = new ClientIpResolver({ trustedProxies, isPublicUrlSecure }, logger)
   const limits = computeIpLimits(options.shoppersPerAddress)
   const branding = new Branding(node)
-  const page = paymentUrl === null ? null : createPaymentPage(paymentUrl, orderLinks)
-  const provider = node.stripe.hasKey ? createStripeProvider(node, orderLinks, branding) : page
   const limiter = new RateLimiter(options.budgets ?? computeBudgets(options.shoppersPerAddress), logger)
   return {
     node,
@@ -141,8 +123,9 @@ export function createServices(
     signer,
     tokens,
     apiKeys,
-    orderLinks,
-    payments: new Payments(node, orderLinks, provider),
+    /** The base of links that leave the shop. */
+    shopUrl: options.shopUrl ?? publicUrl ?? node.self.url,
+    paymentUrl,
     clientIps,
     cors: new Cors(options.corsOrigins, corsPaths),
     responses: new ResponseFactory(node),
@@ -158,7 +141,6 @@ export function createServices(
     limiter,
     /** Spreads product lists and searches over event loop ticks, so that they do not block other requests. */
     searches: new TimeSlicer(),
-    orderLimiter: new OrderLimiter(limiter, node.orders),
     metrics,
     loadShedder: new LoadShedder(node, metrics, logger),
     timeouts,

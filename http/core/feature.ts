@@ -68,9 +68,11 @@ export function combineFeatures(features: readonly Feature[]) {
   for (const [what, declared] of Object.entries(names)) assertUnique(what, declared)
   for (const file of names.file) assert(existsSync(new URL(file)), `${file} exists`)
   for (const asset of definedAssets) assert(assets.includes(asset), `a feature lists the asset ${asset.name}`)
-  // The path decides which ports serve a route, and whether browsers send the admin cookie.
-  for (const { path, permission, cost } of routes)
+  for (const { path, permission, cost } of routes) {
+    assert(cost !== undefined, `${path} has a cost`)
+    // The path decides which ports serve a route, and whether browsers send the admin cookie.
     if (permission !== undefined && cost === 'free')
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
+  }
   return { routes, menu: buildMenu(items, routes), assets }
 }

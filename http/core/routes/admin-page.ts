@@ -38,7 +38,7 @@ export type AdminVisit = { readonly shop: AppContext; readonly context: Context;
 
 /** Defines admin pages. Each checks the origin (CSRF), the API key and `permission`, then renders in the admin layout. */
 export function adminPage(permission: Permission) {
-  const shared = { permission }
+  const shared = { permission, cost: 'free' } as const
   return createPageBuilder<AdminVisit, [RouteFacts] | []>(async (shop, context, handler) => {
     const { path } = context.req
     shop.auth.requireSameOrigin(context)

@@ -1,5 +1,17 @@
 import type { NodeAddress } from '../../../node/core/cluster/member.ts'
-import type { AppContext } from '../context.ts'
+
+/** The clients that a port serves. With --admin-http, the public port serves only shoppers. */
+export type Audience = 'everybody' | 'shoppers'
+
+/** What the `--https` port shows to anonymous clients. */
+export type PublicAccess = {
+  /** The origin of the public URL, which stands in for the URLs of the nodes. */
+  readonly origin: string
+  /** The value of `--public-paths`. */
+  readonly publicPaths: readonly string[]
+}
+
+type Port = { readonly publicAccess: PublicAccess | null }
 
 /**
  * Matches the routes for staff and operators. Test it on route patterns, not on raw URLs, which can spell one path in many
@@ -26,7 +38,7 @@ const restricted = {
 }
 
 /** Returns whether a route that is otherwise open to everybody needs staff credentials at this port. */
-export function isRestricted({ publicAccess }: AppContext, path: string): boolean {
+export function isRestricted({ publicAccess }: Port, path: string): boolean {
   if (publicAccess === null) return false
   return Object.entries(restricted).some(
     ([name, routes]) => routes.test(path) && !publicAccess.publicPaths.includes(name),
@@ -34,6 +46,6 @@ export function isRestricted({ publicAccess }: AppContext, path: string): boolea
 }
 
 /** Returns a node's address as this port shows it to shoppers. The `--https` port hides the node's own URL. */
-export function toVisibleAddress({ publicAccess }: AppContext, address: NodeAddress): NodeAddress {
+export function toVisibleAddress({ publicAccess }: Port, address: NodeAddress): NodeAddress {
   return publicAccess === null ? address : { node: address.node, url: publicAccess.origin }
 }

@@ -160,10 +160,11 @@ function createEndpointBuilder<Identity extends Caller, const Shared extends Pic
       path: string,
       definition: EndpointDefinition<Identity, Query, Body, Responses> & Facts,
     ): Endpoint & Shared => {
-      const { handler, ...spec }: EndpointDefinition<Identity, Query, Body, Responses> = definition
+      const { handler, ...spec } = definition as EndpointDefinition<Identity, Query, Body, Responses> &
+        PublicFacts
       const status = Number(Object.keys(spec.responses)[0])
       const problems = listDefaultProblems(name, path)
-      const endpoint = { cost: 'free' as const, problems, ...spec, ...shared, method: name, path }
+      const endpoint = { problems, ...spec, ...shared, method: name, path }
       const parameters = Object.keys(endpoint.query?.shape ?? {})
       const headers = Object.keys(endpoint.headers?.shape ?? {})
       // Unknown query parameters are rejected, except on probes such as /healthz, where monitoring tools append their own.

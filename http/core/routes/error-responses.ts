@@ -1,12 +1,12 @@
 import type { Context } from 'hono'
 import type { AppContext } from '../context.ts'
 import { toProblemOrInternal, type Problem } from './problems.ts'
-import type { Route } from './serve.ts'
+import type { RequestEnv } from './serve.ts'
 
 /** Converts a handler's error to a problem, counts it in the metrics, and logs it if it is unexpected. */
 export function reportError({ logger, metrics }: AppContext, context: Context, error: unknown): Problem {
   // Log the route pattern, never the URL, which may contain a payment token or personal data.
-  const { method, path } = (context.env as { route?: Route }).route ?? metrics.noRoute
+  const { method, path } = (context.env as RequestEnv).route?.recorder ?? metrics.noRoute
   const problem = toProblemOrInternal(logger, error, { method, route: path })
   metrics.countProblem(problem.code)
   return problem

@@ -34,14 +34,14 @@ type PageHandler<Visit> = (visit: Visit) => PageResult
  */
 export function createPageBuilder<Visit, Facts extends [RouteFacts] | [] = [PublicFacts]>(
   wrap: (shop: AppContext, context: Context, handler: PageHandler<Visit>) => Promise<Response>,
-  shared: Pick<Page, 'permission'> = {},
+  shared: Partial<Page> = {},
 ) {
   const define =
     (method: 'get' | 'post') =>
     (path: string, ...rest: [...Facts, PageHandler<Visit>]): Page => {
       const [handler, facts] = rest.toReversed() as [PageHandler<Visit>, RouteFacts?]
       const respond = asPage((shop, context) => wrap(shop, context, handler))
-      return { method, path, cost: 'free', ...facts, ...shared, respond }
+      return { method, path, ...(facts as PublicFacts), ...shared, respond }
     }
   return { get: define('get'), post: define('post') }
 }

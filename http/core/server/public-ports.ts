@@ -7,8 +7,9 @@ import { createServer as createHttpsServer, type Server as HttpsServer } from 'n
 import { createServer as createListener, type Socket } from 'node:net'
 import type { SecureContextOptions } from 'node:tls'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
-import type { AppContext, PublicAccess } from '../context.ts'
+import type { AppContext } from '../context.ts'
 import { throttledLogIntervalMs } from '../limits.ts'
+import type { PublicAccess } from '../routes/audience.ts'
 import { createHttpServer, rejectAll, type Fence } from './server.ts'
 import type { Address } from './shared-port.ts'
 

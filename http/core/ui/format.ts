@@ -1,12 +1,12 @@
 import { html } from 'hono/html'
+import type { HtmlEscapedString } from 'hono/utils/html'
 import type { Collection } from '../../../node/shop/collections/collection.ts'
 import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
-import type { Html } from './layouts/layout.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */
 export function escapeHtml(text: string): string {
-  return (html`${text}` as Awaited<Html>).toString()
+  return (html`${text}` as HtmlEscapedString).toString()
 }
 
 /** Returns the path of a product's page in the storefront. */

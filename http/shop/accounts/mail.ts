@@ -1,13 +1,14 @@
 /** The e-mails about an account. They leave out its name, which whoever registered the address may have chosen. */
 
 import type { ShopEvent } from '../../../node/api.ts'
+import type { AppContext } from '../../core/context.ts'
 import { formatEmail } from '../../core/ui/email.ts'
-import { paragraph, type Content, type MailContext } from '../../core/ui/mail/content.ts'
+import { paragraph, type Content } from '../../core/ui/mail/content.ts'
 import { formatZonedTime } from '../orders/mail/blocks.ts'
 
 /** Returns the e-mail with a password reset link, or null if the link has expired or can no longer be used. */
 export function describeReset(
-  { i18n, branding, passwordLinks }: MailContext,
+  { i18n, branding, passwordLinks }: AppContext,
   event: ShopEvent,
 ): Content | null {
   const link = passwordLinks.forEvent(event)
@@ -26,7 +27,7 @@ export function describeReset(
 }
 
 /** Returns the notice to an account's previous address. */
-export function describeEmailChange({ i18n, branding }: MailContext, at: string, previous: string): Content {
+export function describeEmailChange({ i18n, branding }: AppContext, at: string, previous: string): Content {
   const shop = branding.brand.name
   const values = { shop, email: formatEmail(previous), time: formatZonedTime(i18n, at) }
   return {

@@ -1,9 +1,10 @@
 /** The seller, the legal links and the legal texts in e-mails. */
 
 import { legalPageKinds } from '../../../node/shop/content/legal.ts'
+import type { AppContext } from '../../core/context.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
 import { contentPageHref } from '../../core/ui/format.ts'
-import { paragraph, section, type Block, type Frame, type MailContext } from '../../core/ui/mail/content.ts'
+import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
 import { withdrawPath } from './legal.ts'
 
 /** Converts a page's HTML to text that keeps its paragraphs, list numbers and link targets. */
@@ -52,17 +53,17 @@ function toLines(markup: string, shopUrl: string): string {
  * Returns the withdrawal notice and the terms in full, if the shop sells in the EEA. The confirmation of a contract must be
  * on a durable medium (Directive 2011/83/EU, article 8(7)), and a link is none.
  */
-export function listLegalTexts({ node, orderLinks }: MailContext): Block[] {
+export function listLegalTexts({ node, shopUrl }: AppContext): Block[] {
   if (!node.content.sellsInEea()) return []
   const pages = new Set([node.content.findLegalPage('withdrawal'), node.content.findLegalPage('terms')])
   return [...pages].flatMap((page) =>
-    page === null ? [] : section(page.title, paragraph(toLines(page.text, orderLinks.shopUrl))),
+    page === null ? [] : section(page.title, paragraph(toLines(page.text, shopUrl))),
   )
 }
 
 /** Returns the shop's name, its seller and a link to it. Customers also get the legal links. */
-export function createFrame(shop: MailContext, isForCustomer: boolean): Frame {
-  const { node, i18n, branding, orderLinks } = shop
+export function createFrame(shop: AppContext, isForCustomer: boolean): Frame {
+  const { node, i18n, branding, shopUrl } = shop
   const { name, footer } = branding.brand
   const { seller } = node.quotes.settings().value
   const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
@@ -74,6 +75,6 @@ export function createFrame(shop: MailContext, isForCustomer: boolean): Frame {
   return {
     name,
     footer: (seller === null ? `${name}\n${footer?.text ?? ''}` : `${seller.name}\n${seller.address}`).trim(),
-    links: links.map(({ label, path }) => ({ label, url: orderLinks.shopUrl + path })),
+    links: links.map(({ label, path }) => ({ label, url: shopUrl + path })),
   }
 }

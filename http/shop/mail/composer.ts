@@ -3,7 +3,7 @@ import { mailSetting, type Audience, type InlineAttachment, type Mail } from '..
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
-import type { Content, MailContext } from '../../core/ui/mail/content.ts'
+import type { Content } from '../../core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
 import type { ResolvedBrand } from '../../core/ui/theme/brand.ts'
@@ -18,7 +18,7 @@ import { describeReceipt, describeWithdrawal } from '../withdrawals/mail.ts'
 type Draft = { readonly content: Content | null; readonly customer: string | undefined }
 type AttachedLogo = Logo & { readonly attachment: InlineAttachment }
 
-function draftForCustomer(shop: MailContext, event: ShopEvent): Draft | null {
+function draftForCustomer(shop: AppContext, event: ShopEvent): Draft | null {
   const { type, at, order, account, previousEmail } = event
   if (order !== undefined)
     return { content: describeOrderEvent(shop, type, order), customer: order.contact?.email }
@@ -28,7 +28,7 @@ function draftForCustomer(shop: MailContext, event: ShopEvent): Draft | null {
   return draftWithdrawal(shop, event, describeReceipt)
 }
 
-function draftForMerchant(shop: MailContext, event: ShopEvent): Draft | null {
+function draftForMerchant(shop: AppContext, event: ShopEvent): Draft | null {
   const { type, order } = event
   if (type === 'order.placed' && order !== undefined)
     return { content: describeNewOrder(shop, order), customer: order.contact?.email }
@@ -36,7 +36,7 @@ function draftForMerchant(shop: MailContext, event: ShopEvent): Draft | null {
 }
 
 function draftWithdrawal(
-  shop: MailContext,
+  shop: AppContext,
   { type, withdrawal }: ShopEvent,
   describe: typeof describeReceipt,
 ): Draft | null {
@@ -58,10 +58,10 @@ function toHeaderText(text: string): string {
 
 /** Renders the e-mails about events, in the shop's current language and branding. */
 export class MailComposer {
-  readonly #shop: MailContext & Pick<AppContext, 'logger'>
+  readonly #shop: AppContext
   readonly #logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
-  constructor(shop: MailContext & Pick<AppContext, 'logger'>) {
+  constructor(shop: AppContext) {
     this.#shop = shop
   }
 

@@ -13,6 +13,7 @@ import { requireOfferedMethod } from '../payments/actions.ts'
 import { explainNotShippable } from '../quotes/actions.ts'
 import { discountRefusalResponse } from '../quotes/schemas.ts'
 import { requireRecipient } from './order-contact.ts'
+import { getOrderLimiter } from './order-limiter.ts'
 import { orderBody } from './schemas.ts'
 import { serializeOrderForShopper } from './serializers.ts'
 
@@ -91,7 +92,7 @@ export async function placeOrder(
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
     await requireRecipient(shop, { user, key }, body.contact)
   const request = { key, ...body, ...defaults, client: computeClientId(shop.signer, address) }
-  const result = await shop.orderLimiter
+  const result = await getOrderLimiter(shop)
     .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {
       throw isSoukError(error) && error.code === 'out-of-stock' ? outOfStock(readShortages(error)) : error

@@ -6,6 +6,7 @@ import type { PlaceOrderResult, OrderRequest } from '../../../node/shop/orders/o
 import { ignoreNotFound, isSoukError } from '../../../node/util/errors.ts'
 import type { OrderId, UserId } from '../../../node/util/ids.ts'
 import { LruMap } from '../../../node/util/lru.ts'
+import { defineService } from '../../core/context.ts'
 import type { Budget } from '../../core/server/rate-limits/budgets.ts'
 import type { Client, RateLimiter } from '../../core/server/rate-limits/rate-limiter.ts'
 
@@ -109,3 +110,6 @@ export class OrderLimiter {
     return this.#admit(shopper, id, budgets) ?? { isOutcomeCharged: false }
   }
 }
+
+/** Returns the node's limiter of orders. */
+export const getOrderLimiter = defineService(({ limiter, node }) => new OrderLimiter(limiter, node.orders))

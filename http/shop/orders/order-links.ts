@@ -2,6 +2,7 @@ import { z } from 'zod'
 import { isClosed, type OrderRecord } from '../../../node/shop/orders/order.ts'
 import { orderIdSchema } from '../../../node/util/id-schemas.ts'
 import { signToken, verifyToken, type TokenSigner } from '../../core/auth/tokens.ts'
+import { defineService } from '../../core/context.ts'
 import { sessionLifetimeMs } from '../../core/limits.ts'
 
 /**
@@ -109,3 +110,8 @@ export class OrderLinks {
     return url.href
   }
 }
+
+/** Returns the node's order links. */
+export const getOrderLinks = defineService(
+  ({ signer, shopUrl, node }) => new OrderLinks(signer, shopUrl, () => node.clusterTime.calendarMs()),
+)

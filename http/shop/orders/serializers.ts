@@ -7,6 +7,7 @@ import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
+import { findWayToPay } from '../payments/payments.ts'
 import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
@@ -80,8 +81,9 @@ export function serializeOrderForShopper(
 }
 
 /** Adds `paymentUrl` or `paymentInstructions` to a serialized order for which money is due. */
-export function withHowToPay({ node, payments }: AppContext, order: OrderRecord, body: object): object {
-  const way = payments.howToPay(order)
+export function withHowToPay(shop: AppContext, order: OrderRecord, body: object): object {
+  const { node } = shop
+  const way = findWayToPay(shop, order)
   if (way === null) return body
   if (way.url !== null) return { ...body, paymentUrl: way.url }
   const amount = serializeMoney(way.amount, node.catalog.currency())

@@ -1,46 +1,37 @@
-import type { NodeApi } from '../../../node/api.ts'
+/** Adds the provider's links to the ways to pay for an order. */
+
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { WayToPay } from '../../../node/shop/orders/payment-methods.ts'
-import type { OrderLinks } from '../orders/order-links.ts'
-import type { PaymentProvider } from './provider.ts'
+import { defineService, type AppContext } from '../../core/context.ts'
+import { getOrderLinks } from '../orders/order-links.ts'
+import { createPaymentPage } from './provider.ts'
+import { createStripeProvider } from './stripe.ts'
 
 /** A way to pay. `url` is where to pay online, and null for the other methods. */
 export type HowToPay = WayToPay & { readonly url: string | null }
 
-/** Adds the provider's links to the ways to pay for an order. */
-export class Payments {
-  /** Null if the shop takes no online payments. */
-  readonly provider: PaymentProvider | null
-  readonly #methods: NodeApi['payments']
-  readonly #links: OrderLinks
+/** Returns the payment provider, or null if the shop takes no online payments. */
+export const getPaymentProvider = defineService((shop) => {
+  const { node, branding, paymentUrl } = shop
+  if (node.stripe.hasKey) return createStripeProvider(node, getOrderLinks(shop), branding)
+  return paymentUrl === null ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
+})
 
-  constructor({ payments }: NodeApi, links: OrderLinks, provider: PaymentProvider | null) {
-    this.provider = provider
-    this.#methods = payments
-    this.#links = links
-  }
+/** Returns the ways to pay for an order, its own method first. */
+export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {
+  const link = (): string =>
+    getPaymentProvider(shop)?.link?.(order) ??
+    `${shop.shopUrl}/orders/${order.id}/pay?token=${getOrderLinks(shop).sign('payment', order)}`
+  const ways = shop.node.payments.listWays(order)
+  return ways.map((way) => ({ ...way, url: way.method === 'online' ? link() : null }))
+}
 
-  /** Returns the ways to pay for an order, its own method first. */
-  listWays(order: OrderRecord): HowToPay[] {
-    const ways = this.#methods.listWays(order)
-    return ways.map((way) => ({ ...way, url: way.method === 'online' ? this.#link(order) : null }))
-  }
+/** Returns how to pay for an order, or null if nothing is due or the shop has no way to take the payment. */
+export function findWayToPay(shop: AppContext, order: OrderRecord): HowToPay | null {
+  return listWaysToPay(shop, order)[0] ?? null
+}
 
-  /** Returns how to pay for an order, or null if nothing is due or the shop has no way to take the payment. */
-  howToPay(order: OrderRecord): HowToPay | null {
-    return this.listWays(order)[0] ?? null
-  }
-
-  /** Returns the URL at which to pay for an order, or null unless it awaits an online payment. */
-  urlFor(order: OrderRecord): string | null {
-    return this.howToPay(order)?.url ?? null
-  }
-
-  #link(order: OrderRecord): string {
-    const links = this.#links
-    return (
-      this.provider?.link?.(order) ??
-      `${links.shopUrl}/orders/${order.id}/pay?token=${links.sign('payment', order)}`
-    )
-  }
+/** Returns the URL at which to pay for an order, or null unless it awaits an online payment. */
+export function findPaymentUrl(shop: AppContext, order: OrderRecord): string | null {
+  return findWayToPay(shop, order)?.url ?? null
 }

@@ -15,20 +15,20 @@ import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
 import { amountRow } from '../quotes/totals.ts'
-import type { HowToPay } from './payments.ts'
+import { type HowToPay, findPaymentUrl, listWaysToPay, getPaymentProvider } from './payments.ts'
 import type { PaymentProvider } from './provider.ts'
 
 /** The styles of a page with `paymentNotice`. */
 export const paymentStyles = defineAsset('payment.css', new URL('./storefront.css', import.meta.url))
 
 /** Makes a link to the shop relative, because the shopper may use another host than the configured one. */
-function toHref({ orderLinks: { shopUrl } }: AppContext, url: string): string {
+function toHref({ shopUrl }: AppContext, url: string): string {
   return url.startsWith(`${shopUrl}/orders/`) ? url.slice(shopUrl.length) : url
 }
 
 /** Renders "Pay now" if the order is payable. It is a link, because the CSP blocks forms that lead to another site. */
 export function payLink(shop: AppContext, order: OrderRecord, isButton = true): Html | '' {
-  const url = shop.payments.urlFor(order)
+  const url = findPaymentUrl(shop, order)
   if (url === null) return ''
   return isButton
     ? html`<a role="button" class="pay" href="${toHref(shop, url)}">${shop.i18n.t('pay.now')}</a>`
@@ -58,14 +58,14 @@ function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay):
  * may still be on its way.
  */
 export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = false): Html | '' {
-  const { i18n, payments } = shop
+  const { i18n } = shop
   const { payment } = order
   if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
   if (payment === 'paid' && isAwaited)
     return html`<p class="notice" role="status">${i18n.t('pay.arrived')}</p>`
   if (order.isPaymentProcessing === true)
     return html`<p class="notice" role="status">${i18n.t('pay.processing')}</p>`
-  const ways = payments.listWays(order)
+  const ways = listWaysToPay(shop, order)
   const [own] = ways
   const deadline = deadlineHtml(i18n, order)
   if (own === undefined) return deadline && html`<div class="notice">${deadline}</div>`
@@ -133,8 +133,8 @@ export const payPages = [
         shop,
         `/orders/${pathOrder(context)}${toQueryString({ token: context.req.query('token') })}`,
       )
-    const { provider } = shop.payments
-    const isPayable = shop.payments.listWays(access.found.order).some(({ method }) => method === 'online')
+    const provider = getPaymentProvider(shop)
+    const isPayable = listWaysToPay(shop, access.found.order).some(({ method }) => method === 'online')
     if (provider === null || !isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))
     return withoutReferrer(access, await forwardView(shop, access, provider))
   }),

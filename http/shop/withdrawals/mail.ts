@@ -1,11 +1,12 @@
 /** The e-mails about a withdrawal. */
 
 import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
-import { paragraph, table, type Block, type Content, type MailContext } from '../../core/ui/mail/content.ts'
+import type { AppContext } from '../../core/context.ts'
+import { paragraph, table, type Block, type Content } from '../../core/ui/mail/content.ts'
 import { findOrderNumber } from './actions.ts'
 import { listReceiptFacts } from './storefront.ts'
 
-function receiptPanel(shop: MailContext, { id, receivedAt }: Withdrawal, statement: Statement): Block {
+function receiptPanel(shop: AppContext, { id, receivedAt }: Withdrawal, statement: Statement): Block {
   const rows = listReceiptFacts(shop, { id, receivedAt, statement }).map(([label, value]) => ({
     label,
     value,
@@ -14,7 +15,7 @@ function receiptPanel(shop: MailContext, { id, receivedAt }: Withdrawal, stateme
 }
 
 /** Returns the consumer's receipt. It says nothing about the order, because the sender is not verified. */
-export function describeReceipt(shop: MailContext, withdrawal: Withdrawal, typed: Statement): Content {
+export function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
   // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed text.
@@ -39,8 +40,8 @@ export function describeReceipt(shop: MailContext, withdrawal: Withdrawal, typed
 }
 
 /** Returns the merchant's copy of a withdrawal. */
-export function describeWithdrawal(shop: MailContext, withdrawal: Withdrawal, statement: Statement): Content {
-  const { i18n, orderLinks } = shop
+export function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Content {
+  const { i18n, shopUrl } = shop
   const { id, order, isLate } = withdrawal
   const title =
     order === null
@@ -56,7 +57,7 @@ export function describeWithdrawal(shop: MailContext, withdrawal: Withdrawal, st
       {
         kind: 'button',
         label: i18n.t('mail.merchant.open'),
-        url: `${orderLinks.shopUrl}/admin/withdrawals/${id}`,
+        url: `${shopUrl}/admin/withdrawals/${id}`,
       },
     ],
   }

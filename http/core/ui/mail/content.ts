@@ -1,13 +1,5 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
-import type { AppContext } from '../../context.ts'
-
-/** The services that e-mails are composed from. */
-export type MailContext = Pick<
-  AppContext,
-  'node' | 'i18n' | 'branding' | 'orderLinks' | 'passwordLinks' | 'payments'
->
-
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }
 

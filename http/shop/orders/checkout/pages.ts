@@ -30,6 +30,7 @@ import { changeCart, quantityChange } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { wantsFragment } from '../../carts/storefront/pages.ts'
 import { isMethodRefusal } from '../../payments/actions.ts'
+import { findPaymentUrl } from '../../payments/payments.ts'
 import { placeOrder, readShortages } from '../actions.ts'
 import { findOrderByKey } from '../order-contact.ts'
 import { orderBody } from '../schemas.ts'
@@ -165,7 +166,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
     const placed = await placeOrder(shop, context, user, key, body)
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
       await saveAddress(checkout, contact)
-    const isPayable = shop.payments.urlFor(placed) !== null
+    const isPayable = findPaymentUrl(shop, placed) !== null
     const next = `/orders/${placed.id}${isPayable ? '/pay' : '?new=true'}`
     return seeOther(shop, next, itemCountCookie(shop, context, { items: [] }))
   } catch (error) {

@@ -2,11 +2,13 @@
 
 import { getDeadline, getQuote } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext } from '../../../core/context.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { paragraph, section, table, type Block, type MailContext } from '../../../core/ui/mail/content.ts'
+import { paragraph, section, table, type Block } from '../../../core/ui/mail/content.ts'
 import { addressLines } from '../../addresses/address.ts'
+import { findWayToPay, findPaymentUrl } from '../../payments/payments.ts'
 import { listTotals } from '../../quotes/totals.ts'
-import { isLinkable } from '../order-links.ts'
+import { isLinkable, getOrderLinks } from '../order-links.ts'
 import { shippingMethodText } from '../storefront/components.ts'
 
 /** The reader may be in another time zone than the shop. */
@@ -25,9 +27,9 @@ export function formatZonedTime(i18n: I18n, at: string): string {
 }
 
 /** Returns the signed link to an order, or nothing once its customer is erased. */
-export function orderLink(shop: MailContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
+export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' | 'link'): Block[] {
   if (!isLinkable(order)) return []
-  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: shop.orderLinks.url(order) }]
+  return [{ kind, label: shop.i18n.t('mail.viewOrder'), url: getOrderLinks(shop).url(order) }]
 }
 
 /** Lists lines with their quantities, but without prices. */
@@ -53,7 +55,7 @@ export function orderSummary(i18n: I18n, order: OrderRecord): Block[] {
 }
 
 /** Lists the address, the shipping and payment methods, the note and the date. */
-export function orderDetails({ i18n, node }: MailContext, order: OrderRecord): Block[] {
+export function orderDetails({ i18n, node }: AppContext, order: OrderRecord): Block[] {
   const { contact, note = '', placedAt, total } = order
   const method = total === 0 ? null : node.payments.getMethod(order)
   const facts = table('facts', [
@@ -70,12 +72,13 @@ export function orderDetails({ i18n, node }: MailContext, order: OrderRecord): B
 }
 
 /** Returns how and by when to pay what is due, or nothing if nothing is. */
-export function howToPay({ i18n, payments }: MailContext, order: OrderRecord): Block[] {
+export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
+  const { i18n } = shop
   const payBy = getDeadline(order)
   const deadline = paragraph(
     payBy === null ? '' : i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }),
   )
-  const way = payments.howToPay(order)
+  const way = findWayToPay(shop, order)
   if (way === null) return deadline
   const { method, amount, reference, instructions, url } = way
   const blocks = [
@@ -93,7 +96,7 @@ export function howToPay({ i18n, payments }: MailContext, order: OrderRecord): B
 }
 
 /** Returns how to pay, and the link to the order. An e-mail has at most one button. */
-export function nextSteps(shop: MailContext, order: OrderRecord): Block[] {
-  const isPayable = shop.payments.urlFor(order) !== null
+export function nextSteps(shop: AppContext, order: OrderRecord): Block[] {
+  const isPayable = findPaymentUrl(shop, order) !== null
   return [...howToPay(shop, order), ...orderLink(shop, order, isPayable ? 'link' : 'button')]
 }

@@ -5,16 +5,10 @@ import type { EventType } from '../../../../node/api.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted, listShippedLines } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import {
-  paragraph,
-  section,
-  table,
-  type Block,
-  type Content,
-  type MailContext,
-} from '../../../core/ui/mail/content.ts'
+import { paragraph, section, table, type Block, type Content } from '../../../core/ui/mail/content.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
@@ -22,7 +16,7 @@ import { isLinkable } from '../order-links.ts'
 import { listRefusalDetails } from '../storefront/components.ts'
 import { howToPay, nextSteps, orderDetails, orderLink, orderSummary, quantities } from './blocks.ts'
 
-type Compose = (shop: MailContext, order: OrderRecord, number: string) => Content | null
+type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content | null
 
 function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
@@ -68,7 +62,7 @@ const paid: Compose = (shop, order, number) => {
   }
 }
 
-function shipment(shop: MailContext, order: OrderRecord): Block[] {
+function shipment(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const { shipment: { carrier = '', tracking = '' } = {}, contact = {} } = order
   const url = trackingUrl(order.shipment ?? {})
@@ -182,7 +176,7 @@ const reopened: Compose = (shop, order, number) => ({
   blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
 })
 
-function refused({ i18n, orderLinks, branding }: MailContext, order: OrderRecord): Content {
+function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): Content {
   const { reason = 'cart-changed', lines } = order
   return {
     subject: i18n.t('mail.refused.subject', { shop: branding.brand.name }),
@@ -191,7 +185,7 @@ function refused({ i18n, orderLinks, branding }: MailContext, order: OrderRecord
     blocks: [
       ...listRefusalDetails(i18n, order).flatMap(paragraph),
       ...paragraph(i18n.t('mail.refused.text')),
-      { kind: 'button', label: i18n.t('cart.show'), url: `${orderLinks.shopUrl}/cart` },
+      { kind: 'button', label: i18n.t('cart.show'), url: `${shopUrl}/cart` },
       ...section(i18n.t('checkout.summary'), quantities(lines)),
     ],
   }
@@ -218,7 +212,7 @@ function omitTypedText(order: OrderRecord): OrderRecord {
 }
 
 /** Returns what the customer is told about an event of their order, or null if nothing. */
-export function describeOrderEvent(shop: MailContext, type: string, record: OrderRecord): Content | null {
+export function describeOrderEvent(shop: AppContext, type: string, record: OrderRecord): Content | null {
   const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
   // At `order.refused`, nobody knows yet whether the response will report the refusal.
   if (order.isRefusedLate === true) return type === 'order.changed' ? refused(shop, order) : null
@@ -226,8 +220,8 @@ export function describeOrderEvent(shop: MailContext, type: string, record: Orde
 }
 
 /** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
-export function describeNewOrder(shop: MailContext, order: OrderRecord): Content {
-  const { i18n, orderLinks, node } = shop
+export function describeNewOrder(shop: AppContext, order: OrderRecord): Content {
+  const { i18n, shopUrl, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
@@ -242,7 +236,7 @@ export function describeNewOrder(shop: MailContext, order: OrderRecord): Content
       {
         kind: 'button',
         label: i18n.t('mail.merchant.open'),
-        url: `${orderLinks.shopUrl}/admin/orders/${id}`,
+        url: `${shopUrl}/admin/orders/${id}`,
       },
       ...orderSummary(i18n, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),

@@ -6,7 +6,7 @@ import type { Visit } from '../../../core/routes/page.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
-import { isCurrentLink, isLinkable, type LinkScope } from '../order-links.ts'
+import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
 import { pathOrder } from '../schemas.ts'
 
 /** The signed link by which a visitor has opened an order. */
@@ -26,7 +26,7 @@ export async function openOwnOrder({ shop, context, shopper }: Visit): Promise<O
 export async function openLinkedOrder({ shop, context }: Visit): Promise<OrderAccess | null> {
   const id = pathOrder(context)
   const token = context.req.query('token') ?? ''
-  const claims = shop.orderLinks.verify(token)
+  const claims = getOrderLinks(shop).verify(token)
   if (claims?.id !== id) return null
   const { scope } = claims
   const found = await requireOrder(shop, null, id).catch(ignoreNotFound)

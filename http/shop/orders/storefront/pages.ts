@@ -25,10 +25,12 @@ import { addressLines } from '../../addresses/address.ts'
 import { changeCart, deriveIdempotencyKey } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
+import { findWayToPay, getPaymentProvider } from '../../payments/payments.ts'
 import { payLink, paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
 import { checkoutPages } from '../checkout/pages.ts'
+import { getOrderLinks } from '../order-links.ts'
 import { pathOrder, ordersQuery } from '../schemas.ts'
 import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAccess } from './access.ts'
 import {
@@ -106,14 +108,9 @@ function headline(shop: AppContext, order: OrderRecord): Html {
  * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is awaited.
  * Otherwise returns none, because `hx-get` without a trigger would fire on every click.
  */
-function pollingAttributes(
-  { payments }: AppContext,
-  access: OrderAccess,
-  isNew: boolean,
-  paying: number,
-): Html | '' {
+function pollingAttributes(shop: AppContext, access: OrderAccess, isNew: boolean, paying: number): Html | '' {
   const { order } = access.found
-  const isAwaited = paying > 0 && paying < paymentPollsMax && payments.howToPay(order) !== null
+  const isAwaited = paying > 0 && paying < paymentPollsMax && findWayToPay(shop, order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
   const path = orderPath(access, '', {
     ...(isNew ? { new: 'true' } : {}),
@@ -196,8 +193,8 @@ async function orderPage(
   const isNew = context.req.query('new') === 'true'
   // The confirmation of an unpaid order, which every purchase loads, does without a second read.
   const omitsInvoices = link?.scope === 'payment' || (isNew && found.order.status === 'placed')
-  if (context.req.query('paying') !== undefined && shop.payments.howToPay(found.order) !== null)
-    shop.payments.provider?.refresh?.(found.order)
+  if (context.req.query('paying') !== undefined && findWayToPay(shop, found.order) !== null)
+    getPaymentProvider(shop)?.refresh?.(found.order)
   return orderView(shop, access, {
     isNew,
     invoices: omitsInvoices ? [] : await loadInvoiceHeads(shop, found),
@@ -294,7 +291,7 @@ async function showOrder(visit: Visit): Promise<View | Response> {
   const { shop, context, shopper } = visit
   const own = await openOwnOrder(visit)
   if (own !== null) return await orderPage(visit, own)
-  const otherUrl = shop.payments.provider && shop.orderLinks.findOtherReturnUrl(context.req.url)
+  const otherUrl = getPaymentProvider(shop) && getOrderLinks(shop).findOtherReturnUrl(context.req.url)
   if (otherUrl !== null) return seeOther(shop, otherUrl)
   const linked = await openLinkedOrder(visit)
   if (linked !== null) return await orderPage(visit, linked)

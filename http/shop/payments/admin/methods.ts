@@ -20,6 +20,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { doneNotice, settingsView } from '../../quotes/admin/editing.ts'
+import { getPaymentProvider } from '../payments.ts'
 import { stripeSection } from './stripe.ts'
 
 const path = '/admin/payments'
@@ -68,7 +69,7 @@ function methodSection(form: SettingsForm, name: Method): Html {
 
 /** Renders the status of the payment provider, which the operator sets with flags. */
 async function providerSection({ shop, staff }: AdminVisit): Promise<Html> {
-  const { provider } = shop.payments
+  const provider = getPaymentProvider(shop)
   const status =
     provider === null
       ? html`<p>Not connected.</p>`

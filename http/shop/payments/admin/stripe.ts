@@ -156,8 +156,8 @@ export async function stripeSection(shop: AppContext): Promise<Html> {
       <summary>Set up the webhook</summary>
       <p>
         In the Stripe Dashboard, add the endpoint
-        <code>${shop.orderLinks.shopUrl}/api/stripe/webhook</code> with these snapshot events, and give its
-        signing secret to every node with <code>--stripe-webhook-secret-file</code>.
+        <code>${shop.shopUrl}/api/stripe/webhook</code> with these snapshot events, and give its signing
+        secret to every node with <code>--stripe-webhook-secret-file</code>.
       </p>
       <p>${webhookEvents.map((name) => html`<small>${name}</small><br />`)}</p>
     </details>`

@@ -5,7 +5,7 @@ import { anybody } from '../../../core/routes/endpoint.ts'
 import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
 import { pickFields } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { isCurrentLink } from '../../orders/order-links.ts'
+import { isCurrentLink, getOrderLinks } from '../../orders/order-links.ts'
 import { orderResponse } from '../../orders/schemas.ts'
 import { serializeOrder } from '../../orders/serializers.ts'
 import { methodResponse, describeMethod } from '../actions.ts'
@@ -45,7 +45,8 @@ export const paymentRoutes = [
     responses: { 200: paymentResponseSchema },
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context }) => {
-      const { orderLinks, node } = shop
+      const { node } = shop
+      const orderLinks = getOrderLinks(shop)
       const claims = orderLinks.verify(context.req.param('reference') ?? '')
       const order = claims?.scope === 'payment' ? (await node.orders.get(claims.id)).order : null
       if (claims === null || order === null || !isCurrentLink(claims, order))

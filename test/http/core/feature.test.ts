@@ -1,0 +1,66 @@
+/** What a feature or a route forgets fails to compile, or stops the node at its start. */
+
+import { expect, test } from 'vitest'
+import { type Feature, combineFeatures } from '../../../http/core/feature.ts'
+import { adminPage } from '../../../http/core/routes/admin-page.ts'
+import { anybody, shopper, tagged } from '../../../http/core/routes/endpoint.ts'
+import { visitors } from '../../../http/core/routes/page.ts'
+import { costs } from '../../../http/core/server/rate-limits/costs.ts'
+import { appendTo } from '../../../http/core/ui/assets/sources.ts'
+import { features } from '../../../http/shop/features.ts'
+import { fetchFrom, startShop } from '../../fixtures/shop.ts'
+
+const empty = (): Response => new Response()
+const page = adminPage('settings:read').get('/admin/example', empty)
+const item = { section: 'settings', href: '/admin/example', label: 'Example' } as const
+const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
+
+test.each<[string, Partial<Feature>]>([
+  ['/admin/example has a menu item', { routes: [page] }],
+  ['a feature has the page /admin/example', { menu: [item] }],
+  ['the menu item /admin/example is declared only once', { routes: [page], menu: [item, item] }],
+  [
+    'the route get /admin/orders/* is declared only once',
+    { routes: [{ ...page, path: '/admin/orders/:other' }] },
+  ],
+  ['the staff route /example is below /admin', { routes: [{ ...page, path: '/example' }] }],
+  ['missing.css exists', { assets: [appendTo('shop.css', new URL('missing.css', import.meta.url))] }],
+])('the start checks that %s', (message, parts) => {
+  expect(() => add(parts)).toThrow(message)
+})
+
+test('the start checks that a feature lists each asset', () => {
+  const without = features.map((feature) => ({ ...feature, assets: [] }))
+  expect(() => combineFeatures(without)).toThrow('a feature lists the asset')
+})
+
+test('a menu item has the permission of its page, and comes last without a position', () => {
+  expect(add({ routes: [page], menu: [item] }).menu.at(-1)).toEqual({ ...item, permission: 'settings:read' })
+})
+
+test('a public route needs a cost, and a public endpoint a tag', () => {
+  const spec = { summary: 'Example', responses: {}, handler: empty }
+  const routes: Feature['routes'] = [
+    // @ts-expect-error It has no facts.
+    visitors.get('/a', empty),
+    // @ts-expect-error It has no cost.
+    ...tagged('cart', [shopper.get('/api/b', spec)]),
+    // @ts-expect-error It has no tag.
+    anybody.get('/api/c', { ...spec, cost: costs.local }),
+  ]
+  // Node.js runs the sources without checking their types.
+  expect(() => add({ routes: routes.slice(0, 1) })).toThrow('/a has a cost')
+  expect(() => add({ routes: routes.slice(1, 2) })).toThrow('/api/b has a cost')
+})
+
+test('Cache-Control is that of the route, except for errors', async () => {
+  const { app } = await startShop()
+  const read = async (path: string) => (await fetchFrom(app, path)).headers.get('cache-control')
+  const paths = ['/sitemap.xml', '/sitemap.xml?page=0', '/api/home', '/cart']
+  expect(await Promise.all(paths.map(read))).toEqual([
+    'public, max-age=3600',
+    'no-store',
+    'no-cache',
+    'no-store',
+  ])
+})

@@ -1,10 +1,16 @@
+/** The HTML controls of forms, with their labels, hints and errors. */
+
 import { html, raw } from 'hono/html'
 import type { Html } from '../layouts/layout.ts'
 
+/** What a template can render: markup, text, or a list of them. */
+export type Content = Html | string | readonly Content[]
 /** The submitted values, by field name. */
 export type FormValues = { readonly [name: string]: string }
-/** Error messages for the shopper, by field name. */
+/** Error messages, by field name. */
 export type Errors = { readonly [name: string]: string }
+/** The value and label of an option or a radio button, and a hint for the latter. */
+export type Choice<Value = string> = readonly [value: Value, label: string, hint?: string | undefined]
 
 /** The state that all fields of one form share. */
 export type FormState = {
@@ -18,23 +24,57 @@ export type FormState = {
 export type Field = {
   readonly name: string
   readonly label: string
-  readonly type?: 'text' | 'email' | 'tel' | 'password' | 'date'
+  readonly type?: 'text' | 'email' | 'tel' | 'password' | 'date' | 'url' | 'color' | 'file' | 'search'
   /** The autofill token for browsers (HTML, section 4.10.18.7). */
   readonly autocomplete?: string
-  readonly inputMode?: 'decimal' | 'numeric'
-  readonly lengthMax: number
+  readonly inputMode?: 'decimal' | 'numeric' | 'email'
+  readonly lengthMax?: number
   readonly isOptional?: boolean
+  /** The text after the label, instead of the form's text for optional fields. */
+  readonly marker?: string
   readonly hint?: string
+  readonly placeholder?: string
+  /** Values that the browser offers while the user types. */
+  readonly suggestions?: readonly string[]
+  /** Renders a textarea. */
   readonly rows?: number
-  /** Renders a select with these options instead of an input. */
+  /** Lets a script turn the textarea into an editor for HTML. */
+  readonly isRich?: boolean
+  /** Renders a select. */
+  readonly choices?: readonly Choice[]
+  /** Renders a select with options that are rendered already. */
   readonly options?: Html
+  /** The id of the error's element. The default is `NAME-error`. */
+  readonly errorId?: string
   /** Further attributes of the control. */
   readonly attributes?: Html
 }
 
+/** The hint of a field with `isRich`. */
+export const richTextHint =
+  'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
+
+function attribute(name: string, value: string | number | undefined): Html | '' {
+  return value === undefined || value === '' ? '' : html` ${name}="${value}"`
+}
+
+/** Renders the options of a select. */
+export function selectOptions(choices: readonly Choice[], chosen: string): Html[] {
+  return choices.map(
+    ([value, text]) => html`<option value="${value}" ${value === chosen ? 'selected' : ''}>${text}</option>`,
+  )
+}
+
+/** Renders the suggestions for inputs whose `list` is `id`. */
+export function datalist(id: string, values: readonly string[]): Html {
+  return html`<datalist id="${id}">
+    ${values.map((value) => html`<option value="${value}"></option>`)}
+  </datalist>`
+}
+
 /** Renders a field's input, select or textarea. A textarea gets a leading newline, because browsers drop one. */
-function control(field: Field, value: string, attributes: Html): Html {
-  const { type = 'text', rows, options } = field
+function control(spec: Field, value: string, attributes: Html): Html {
+  const { type = 'text', rows, choices, options = choices && selectOptions(choices, value) } = spec
   if (options !== undefined)
     return html`<select ${attributes}>
       ${options}
@@ -44,22 +84,95 @@ function control(field: Field, value: string, attributes: Html): Html {
   return html`<input type="${type}" value="${type === 'password' ? '' : value}" ${attributes} />`
 }
 
-/** Renders a form field with its label, hint and error message. */
+/** Renders a field's error, if it has one. */
+export function fieldError(id: string, error: string | undefined): Html | '' {
+  return error === undefined ? '' : html`<small id="${id}" class="error">${error}</small>`
+}
+
+/** Renders a form field with its label, hint and error message. The first invalid field gets the focus. */
 export function field({ typed, errors = {}, optional }: FormState, spec: Field): Html {
-  const { name, label, autocomplete = 'off', lengthMax, isOptional = false, hint } = spec
+  const { name, label, autocomplete = 'off', isOptional = false, hint, suggestions } = spec
+  const id = name.replaceAll('.', '-')
+  const { marker = isOptional ? optional : '', errorId = `${id}-error` } = spec
   const error = errors[name]
-  const isFirst = Object.keys(errors)[0] === name
-  const described = [...(error === undefined ? [] : [`${name}-error`]), ...(hint ? [`${name}-hint`] : [])]
-  const attributes = html`id="${name}" name="${name}" autocomplete="${autocomplete}" maxlength="${lengthMax}"
-  ${raw(isOptional ? '' : 'required')} ${raw(error === undefined ? '' : 'aria-invalid="true"')}
-  ${raw(isFirst ? 'autofocus' : '')}${spec.inputMode === undefined ? '' : html` inputmode="${spec.inputMode}"`}
-  ${spec.attributes} ${described.length === 0 ? '' : html`aria-describedby="${described.join(' ')}"`}`
-  return html`<div class="field field-${name}">
-    <label for="${name}">${label}${isOptional ? html` <small>${optional}</small>` : ''}</label>
-    ${control(spec, typed[name] ?? '', attributes)}
-    ${error === undefined ? '' : html`<small id="${name}-error" class="error">${error}</small>`}
-    ${hint ? html`<small id="${name}-hint">${hint}</small>` : ''}
-  </div>`
+  const more = [
+    attribute('maxlength', spec.lengthMax),
+    isOptional ? '' : ' required',
+    error && raw(` aria-invalid="true"${Object.keys(errors)[0] === name ? ' autofocus' : ''}`),
+    attribute('inputmode', spec.inputMode),
+    attribute('placeholder', spec.placeholder),
+    attribute('list', suggestions && `${id}-list`),
+    // The editor would hide the textarea, and its error with it.
+    attribute('class', spec.isRich === true && error === undefined ? 'rich' : ''),
+    attribute('aria-describedby', `${error ? errorId : ''} ${hint ? `${id}-hint` : ''}`.trim()),
+  ]
+  const attributes = html`id="${id}" name="${name}" autocomplete="${autocomplete}"${more} ${spec.attributes}`
+  const parts = [
+    html`<label for="${id}">${label}${marker && html` <small>${marker}</small>`}</label>`,
+    control(spec, typed[name] ?? '', attributes),
+    fieldError(errorId, error),
+    hint && html`<small id="${id}-hint">${hint}</small>`,
+    suggestions && datalist(`${id}-list`, suggestions),
+  ]
+  return html`<div class="field field-${id}">${parts}</div>`
+}
+
+/** Renders a checkbox or a radio button that submits the value of `choice`. */
+export function checkable(
+  type: 'checkbox' | 'radio',
+  name: string,
+  choice: Choice,
+  isChecked: boolean,
+): Html {
+  const [value, label, hint] = choice
+  return html`<label class="check">
+    <input type="${type}" name="${name}" value="${value}" ${isChecked ? 'checked' : ''} />
+    <span>${label}${hint && html` <small>${hint}</small>`}</span>
+  </label>`
+}
+
+/** Renders a checkbox with its error. */
+export function checkbox({ typed, errors }: FormState, name: string, label: string, hint?: string): Html {
+  const box = checkable('checkbox', name, ['on', label, hint], Boolean(typed[name]))
+  return html`${box}${fieldError(`${name}-error`, errors?.[name])}`
+}
+
+/** Renders controls that belong together, with the error of `name`. */
+export function fieldGroup({ errors }: FormState, name: string, legend: string, controls: Content): Html {
+  const error = errors?.[name]
+  return html`<fieldset ${attribute('aria-describedby', error && `${name}-error`)}>
+    <legend>${legend}</legend>
+    ${error && html`<p id="${name}-error" class="error">${error}</p>`} ${controls}
+  </fieldset>`
+}
+
+/** Renders a group of radio buttons. */
+export function radios(form: FormState, name: string, legend: string, choices: readonly Choice[]): Html {
+  const buttons = choices.map((choice) => checkable('radio', name, choice, choice[0] === form.typed[name]))
+  return fieldGroup(form, name, legend, buttons)
+}
+
+/** Renders fields in two columns. */
+export function pair(...fields: Content[]): Html {
+  return html`<div class="pair">${fields}</div>`
+}
+
+/** Renders a section of a form. */
+export function section(title: string, content: Content, intro = ''): Html {
+  return html`<section class="box">
+    <h2>${title}</h2>
+    ${intro && html`<p class="intro">${intro}</p>`} ${content}
+  </section>`
+}
+
+/** Returns the rest of each name that starts with `prefix`, such as the values of a set of checked boxes. */
+export function listChecked(typed: FormValues, prefix: string): string[] {
+  return Object.keys(typed).flatMap((name) => (name.startsWith(prefix) ? name.slice(prefix.length) : []))
+}
+
+/** Returns the form values that check a set of boxes. It is the inverse of `listChecked`. */
+export function toChecked(values: readonly string[], prefix: string): FormValues {
+  return Object.fromEntries(values.map((value) => [prefix + value, 'on']))
 }
 
 /** Returns whether any field has an error. */

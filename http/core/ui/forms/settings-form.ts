@@ -10,7 +10,15 @@ import { capitalize, describeError } from '../admin-components.ts'
 import { alert } from '../components.ts'
 import { parsePrice } from '../i18n/price.ts'
 import type { Html, View } from '../layouts/layout.ts'
-import { field, hasErrors, type Errors, type Field, type FormState, type FormValues } from './fields.ts'
+import {
+  field,
+  hasErrors,
+  type Errors,
+  type Field,
+  type FormState,
+  type FormValues,
+  type Choice,
+} from './fields.ts'
 import { formatAmount, readDecimal } from './numbers.ts'
 
 /** A form's values and errors, and the message above it. */
@@ -99,9 +107,6 @@ export function numberField(form: FormState, spec: Omit<Field, 'lengthMax'>): Ht
   return field(form, { lengthMax: 20, inputMode: 'decimal', ...spec })
 }
 
-/** The value and label of an option or a radio button, and a hint for the latter. */
-export type Choice = readonly [value: string, label: string, hint?: string]
-
 /** Renders a select. */
 export function selectField(
   form: FormState,
@@ -114,51 +119,6 @@ export function selectField(
       html`<option value="${value}" ${raw(value === chosen ? 'selected' : '')}>${label}</option>`,
   )
   return field(form, { lengthMax: 100, options: html`${options}`, ...spec })
-}
-
-function choice(
-  type: 'checkbox' | 'radio',
-  name: string,
-  [value, label, hint]: Choice,
-  isChecked: boolean,
-): Html {
-  return html`<label class="check">
-    <input type="${type}" name="${name}" value="${value}" ${raw(isChecked ? 'checked' : '')} />
-    <span>${label}${hint === undefined ? '' : html` <small>${hint}</small>`}</span>
-  </label>`
-}
-
-/** Renders a checkbox. */
-export function checkbox({ typed }: FormState, name: string, label: string, hint?: string): Html {
-  return choice(
-    'checkbox',
-    name,
-    hint === undefined ? ['on', label] : ['on', label, hint],
-    typed[name] !== undefined,
-  )
-}
-
-/** Renders inputs that belong together, with the error of `name`. */
-export function fieldGroup({ errors = {} }: FormState, name: string, legend: string, inputs: Html): Html {
-  const error = errors[name]
-  return html`<fieldset ${error === undefined ? '' : html`aria-describedby="${name}-error"`}>
-    <legend>${legend}</legend>
-    ${error === undefined ? '' : html`<p id="${name}-error" class="error">${error}</p>`} ${inputs}
-  </fieldset>`
-}
-
-/** Renders a group of radio buttons. */
-export function radios(form: FormState, name: string, legend: string, choices: readonly Choice[]): Html {
-  const inputs = choices.map((one) => choice('radio', name, one, one[0] === form.typed[name]))
-  return fieldGroup(form, name, legend, html`${inputs}`)
-}
-
-/** Renders a section of a form. */
-export function section(title: string, inputs: Html, intro = ''): Html {
-  return html`<section class="box">
-    <h2>${title}</h2>
-    ${intro === '' ? '' : html`<p class="intro">${intro}</p>`} ${inputs}
-  </section>`
 }
 
 /** Renders a "Delete" button that asks for confirmation. */

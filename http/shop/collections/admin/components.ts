@@ -7,9 +7,9 @@ import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert } from '../../../core/ui/components.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
 import { field, type FormState } from '../../../core/ui/forms/fields.ts'
+import { settingsView } from '../../../core/ui/forms/form-page.ts'
 import { deleteButton } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { settingsView } from '../../quotes/admin/editing.ts'
 
 /** The styles of these pages. */
 export const adminCollectionStyles = defineAsset(

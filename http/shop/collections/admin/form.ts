@@ -20,18 +20,22 @@ import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { slugify } from '../../../core/ui/format.ts'
-import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
 import {
+  field,
+  type FormValues,
   checkbox,
-  createForm,
   fieldGroup,
-  numberField,
   radios,
   section,
+  type Choice,
+} from '../../../core/ui/forms/fields.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import {
+  createForm,
+  numberField,
   selectField,
   submit,
   toAmountInput,
-  type Choice,
   type FormReader,
   type SettingsForm,
 } from '../../../core/ui/forms/settings-form.ts'
@@ -39,7 +43,6 @@ import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
 import { productsQuery } from '../../catalog/schemas.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
-import { doneNotice } from '../../quotes/admin/editing.ts'
 import {
   addPath,
   collectionHead,

@@ -14,20 +14,13 @@ import { check } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
-import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
-import {
-  createForm,
-  section,
-  selectField,
-  submit,
-  type Choice,
-  type SettingsForm,
-} from '../../../core/ui/forms/settings-form.ts'
+import { field, type FormValues, section, type Choice } from '../../../core/ui/forms/fields.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { createForm, selectField, submit, type SettingsForm } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { plainTextToHtml } from '../../../core/ui/markdown.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
-import { doneNotice } from '../../quotes/admin/editing.ts'
 import { addPath, richTextField, staleAlert, toView } from './components.ts'
 import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
 

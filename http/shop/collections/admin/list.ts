@@ -11,10 +11,10 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/settings-form.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { doneNotice } from '../../quotes/admin/editing.ts'
 import { addPath, editHref, listPath, toView } from './components.ts'
 
 /** Says which products a collection has. */

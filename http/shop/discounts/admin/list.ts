@@ -10,10 +10,10 @@ import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { capitalize, searchInput } from '../../../core/ui/admin-components.ts'
 import { nextPageLink, table } from '../../../core/ui/components.ts'
+import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/settings-form.ts'
 import { toDay } from '../../../core/ui/i18n/days.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { doneNotice } from '../../quotes/admin/editing.ts'
 import { toLastDay } from './days.ts'
 
 /** The path of the list of discounts. */

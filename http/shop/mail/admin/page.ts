@@ -16,12 +16,11 @@ import { emailField } from '../../../core/routes/request-schemas.ts'
 import { notice, relativeTime, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, descriptionList, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import { field } from '../../../core/ui/forms/fields.ts'
+import { field, section } from '../../../core/ui/forms/fields.ts'
 import {
   createForm,
   FormReader,
   numberField,
-  section,
   submit,
   type SettingsForm,
 } from '../../../core/ui/forms/settings-form.ts'

@@ -3,8 +3,13 @@
 import { html } from 'hono/html'
 import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import type { FormState, FormValues } from '../../../core/ui/forms/fields.ts'
-import { checkbox, fieldGroup, type Choice } from '../../../core/ui/forms/settings-form.ts'
+import {
+  type FormState,
+  type FormValues,
+  checkbox,
+  fieldGroup,
+  type Choice,
+} from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { englishName, euCountries, listCountryChoices } from './places.ts'
 

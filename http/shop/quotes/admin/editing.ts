@@ -6,9 +6,8 @@ import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-set
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { notice } from '../../../core/ui/admin-components.ts'
 import { alert } from '../../../core/ui/components.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
@@ -79,21 +78,10 @@ export function staleRateAlert(listPath: string): Html | '' {
   )
 }
 
-/** Renders the confirmation after a redirect with `?done=saved` or `?done=deleted`. */
-export function doneNotice({ context }: AdminVisit, what: string): Html | '' {
-  const done = context.req.query('done')
-  return done === 'saved' || done === 'deleted' ? notice(`${what} ${done}.`) : ''
-}
-
 /** Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is set. */
 export function countryReminder({ country }: CheckoutSettings): Html | '' {
   if (country !== null) return ''
   return html`<p class="notice warning">
     <a href="/admin/checkout">Choose your shop’s country</a> before you add shipping or tax rates.
   </p>`
-}
-
-/** Returns the view of a page with the forms of `settings-form.ts`. */
-export function settingsView(title: string, body: Html): View {
-  return { title, body: html`<div class="settings">${body}</div>` }
 }

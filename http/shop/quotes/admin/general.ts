@@ -13,13 +13,12 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
-import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { field, type FormValues, radios, section } from '../../../core/ui/forms/fields.ts'
+import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import {
   createForm,
   FormReader,
   numberField,
-  radios,
-  section,
   selectField,
   submit,
   type SettingsForm,
@@ -27,7 +26,7 @@ import {
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
-import { doneNotice, fingerprint, requireUnchanged, settingsView } from './editing.ts'
+import { fingerprint, requireUnchanged } from './editing.ts'
 import { listCountryChoices, listRegionChoices, regionLabel } from './places.ts'
 
 const path = '/admin/checkout'

@@ -3,7 +3,7 @@
 import { otherCountries } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { countryCodes } from '../../../../node/util/countries.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
-import type { Choice } from '../../../core/ui/forms/settings-form.ts'
+import type { Choice } from '../../../core/ui/forms/fields.ts'
 import { findRegion, listRegions } from '../../addresses/regions.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
 

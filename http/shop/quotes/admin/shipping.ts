@@ -7,11 +7,12 @@ import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { capitalize, renderWithError } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
+import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import { createForm, formatMoney } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { toCountryValues } from './country-picker.ts'
-import { countryReminder, deleteRate, doneNotice, fingerprint, requireRate, settingsView } from './editing.ts'
+import { countryReminder, deleteRate, fingerprint, requireRate } from './editing.ts'
 import { describeCountries } from './places.ts'
 import {
   saveShippingRate,

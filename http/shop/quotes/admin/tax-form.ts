@@ -8,21 +8,20 @@ import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { field, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { field, type FormValues, radios, section } from '../../../core/ui/forms/fields.ts'
+import { settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal } from '../../../core/ui/forms/numbers.ts'
 import {
   deleteButton,
   FormReader,
   numberField,
-  radios,
-  section,
   selectField,
   submit,
   type SettingsForm,
 } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { getAddressRules } from '../../addresses/rules.ts'
-import { countryReminder, putRate, settingsView, staleRateAlert } from './editing.ts'
+import { countryReminder, putRate, staleRateAlert } from './editing.ts'
 import { englishName, listRegionChoices, regionLabel } from './places.ts'
 
 /** The path of the list of countries with tax rates. */

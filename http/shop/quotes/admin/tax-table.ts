@@ -13,6 +13,7 @@ import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field } from '../../../core/ui/forms/fields.ts'
+import { settingsView } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal } from '../../../core/ui/forms/numbers.ts'
 import {
   createForm,
@@ -23,7 +24,7 @@ import {
 } from '../../../core/ui/forms/settings-form.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
-import { countryReminder, fingerprint, requireUnchanged, settingsView } from './editing.ts'
+import { countryReminder, fingerprint, requireUnchanged } from './editing.ts'
 import { taxPath } from './tax-form.ts'
 
 const path = `${taxPath}/table`

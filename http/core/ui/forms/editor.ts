@@ -1,0 +1,227 @@
+/** The life cycle of an admin form that edits a setting or a record (Post/Redirect/Get). */
+
+import { html } from 'hono/html'
+import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import type { Permission } from '../../auth/roles.ts'
+import { type AdminVisit, adminPage } from '../../routes/admin-page.ts'
+import { seeOther, readForm, type PageResult, type Page } from '../../routes/page.ts'
+import { capitalize } from '../admin-components.ts'
+import { alert } from '../components.ts'
+import type { View } from '../layouts/layout.ts'
+import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
+import { doneNotice, type FormPage, formPageView } from './form-page.ts'
+import {
+  type Inputs,
+  type InputFor,
+  type InputValues,
+  type InputFields,
+  parseInputs,
+  Invalid,
+  formatInputs,
+  renderInputs,
+} from './input.ts'
+import { InputTypes, createInputs } from './inputs.ts'
+import {
+  attempt,
+  readSubmission,
+  correctFields,
+  assignErrors,
+  hasUploads,
+  describeConflict,
+} from './submission.ts'
+
+/** Route patterns. Their parameters are filled in from the request. */
+type Paths = {
+  readonly path: string
+  /** The form for a new record. It lacks a parameter of `path`. */
+  readonly addPath?: string
+  /** Where saving, deleting and "Cancel" lead. Without it, the form is a tab of the settings. */
+  readonly listPath?: string
+}
+
+type Access = { readonly read: Permission; readonly write: Permission }
+
+/** What a form edits. Without a revision, the last save wins. */
+type Loaded<Value = object> = { readonly value: Value; readonly revision?: number }
+type ValueIn<Stored extends Loaded | null> = NonNullable<Stored>['value']
+/** Inputs whose types fit the fields of the same names. */
+type InputsFor<Value> = Inputs & { readonly [key in keyof Value]?: InputFor<Value[key]> }
+
+/** A request to a form. `stored` is null for a new record. */
+type Edit<Stored> = AdminVisit & { readonly stored: Stored }
+/** A submission, with the revision that its form was rendered at. That is 0 if it had none. */
+type Submit<Stored> = Edit<Stored> & { readonly revision: number; readonly typed: FormValues }
+
+type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
+  readonly route: Paths
+  /** What messages call it, such as "legal settings" or "rate". */
+  readonly noun: string
+  /** Returns null if the record that the path names does not exist. */
+  readonly load: (visit: AdminVisit) => Stored | Promise<Stored>
+  /** Returns what the form of a new record starts with. */
+  readonly initial?: (visit: AdminVisit) => Loaded
+  readonly inputs: (input: InputTypes, edit: Edit<Stored>) => Of
+  /** Runs if all inputs are valid. @throws `precondition-failed` for a stale revision, or an error with field errors */
+  readonly save: (values: InputValues<Of>, submit: Submit<Stored>) => Promise<Result>
+  /** Returns the URL or the page that follows a save, instead of the usual redirect. */
+  readonly next?: (result: Result, submit: Submit<Stored>) => string | Promise<string | View>
+  /** Deletes the record. `not-found` counts as success, so that a form can be sent twice. */
+  readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
+  /** Further confirmations, by the value of `?done=`. */
+  readonly notices?: FormValues
+  /** Arranges the rendered inputs. */
+  readonly layout: (fields: InputFields<Of>, edit: Edit<Stored>) => Content | FormPage | Promise<FormPage>
+}
+
+type Shown = { readonly message: Content; readonly typed?: FormValues; readonly errors?: Errors }
+
+const parameter = /:(\w+)/g
+
+function fillPath(pattern: string, { context }: AdminVisit): string {
+  return pattern.replace(parameter, (_, name: string) => encodeURIComponent(context.req.param(name) ?? ''))
+}
+
+function parseFormRevision({ revision = '' }: FormValues): number {
+  return /^\d{1,15}$/.test(revision) ? Number(revision) : 0
+}
+
+/** The handlers of a form. Use `editPages`, unless the form shares its page with other actions. */
+export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<Stored>>, Result> {
+  readonly #form: Definition<Stored, Of, Result>
+
+  constructor(form: Definition<Stored, Of, Result>) {
+    this.#form = form
+  }
+
+  /** Renders the stored values below `message`, by default the confirmation of a change. @throws `not-found` */
+  readonly show = async (visit: AdminVisit, message?: Content): Promise<View> => {
+    const { noun, notices } = this.#form
+    const edit = await this.#load(visit)
+    if (this.#isGone(edit)) throw new SoukError('not-found', `there is no such ${noun}`)
+    return await this.render(edit, { message: message ?? doneNotice(visit, capitalize(noun), notices) })
+  }
+
+  /** Saves the form and redirects, or renders it again with what was typed and why nothing was saved. */
+  readonly save = async (visit: AdminVisit): Promise<View | Response> => {
+    const edit = await this.#load(visit)
+    const inputs = this.#form.inputs(createInputs(visit.shop), edit)
+    const { typed, errors: fileErrors } = await readSubmission(visit.context, inputs)
+    if (this.#isGone(edit)) return await this.#renderConflict(edit, typed)
+    const values = parseInputs(inputs, typed)
+    if (values instanceof Invalid || hasErrors(fileErrors)) {
+      const errors = { ...(values instanceof Invalid ? values.errors : {}), ...fileErrors }
+      return { ...(await this.render(edit, { typed, errors, message: alert(correctFields) })), status: 400 }
+    }
+    const submit = { ...edit, typed, revision: parseFormRevision(typed) }
+    return await attempt(
+      async () => {
+        const result = await this.#form.save(values, submit)
+        const next = (await this.#form.next?.(result, submit)) ?? this.#doneHref(visit, 'saved')
+        return typeof next === 'string' ? seeOther(visit.shop, next) : next
+      },
+      async (_, error) =>
+        error.code === 'precondition-failed'
+          ? await this.#renderConflict(await this.#load(visit), typed)
+          : await this.render(edit, { typed, ...assignErrors(inputs, error) }),
+    )
+  }
+
+  /** Deletes the record and redirects to the list. */
+  readonly remove = (visit: AdminVisit): Promise<View | Response> =>
+    this.act(visit, async () => {
+      const revision = parseFormRevision(await readForm(visit.context))
+      await this.#form.remove?.(visit, revision).catch((error: unknown) => {
+        if (!isSoukError(error) || error.code !== 'not-found') throw error
+      })
+      return seeOther(visit.shop, this.#doneHref(visit, 'deleted'))
+    })
+
+  /** Runs another action of the form's page. If it fails, renders the stored values below the reason. */
+  act(visit: AdminVisit, action: () => PageResult): Promise<View | Response> {
+    return attempt(action, async (message, error) => {
+      const edit = await this.#load(visit)
+      if (this.#isGone(edit)) throw error
+      return await this.render(edit, { message })
+    })
+  }
+
+  /** Renders the form with the stored values, or else with what was `typed`. */
+  async render(edit: Edit<Stored>, { message, errors = {}, ...shown }: Shown): Promise<View> {
+    const { noun, layout } = this.#form
+    const { path, addPath, listPath } = this.#form.route
+    const inputs = this.#form.inputs(createInputs(edit.shop), edit)
+    const { value, revision = '' } = this.#getCurrent(edit)
+    const typed = shown.typed ?? { ...formatInputs(inputs, value), revision: String(revision) }
+    const content = await layout(renderInputs(inputs, { typed, errors, optional: '(optional)' }), edit)
+    const isNew = edit.stored === null
+    const frame = {
+      title: addPath === undefined ? capitalize(noun) : `${isNew ? 'Add' : 'Edit'} ${noun}`,
+      action: fillPath(isNew ? (addPath ?? path) : path, edit),
+      listHref: listPath && fillPath(listPath, edit),
+      isMultipart: hasUploads(inputs),
+      revision: typed['revision'],
+    }
+    const page = typeof content === 'object' && 'fields' in content ? content : { fields: content }
+    return formPageView(edit.shop, { ...frame, noun, isNew, message }, page)
+  }
+
+  /** Renders what was typed at the current revision, so that saving again overwrites the other change. */
+  async #renderConflict(edit: Edit<Stored>, submitted: FormValues): Promise<View> {
+    const { path, addPath, listPath = path } = this.#form.route
+    const isGone = this.#isGone(edit)
+    const subject = `${addPath === undefined ? 'the' : 'this'} ${this.#form.noun}`
+    const href = fillPath(edit.stored === null ? listPath : path, edit)
+    const message = html`Not saved. ${describeConflict(subject, isGone)}
+      <a href="${href}" target="_blank">View their changes</a>, or save again to
+      ${isGone ? 'add yours as a new one' : 'overwrite them'}.`
+    // The path has the name of a deleted record, which the form for a new one needs.
+    const typed = {
+      ...edit.context.req.param(),
+      ...submitted,
+      revision: String(this.#getCurrent(edit).revision ?? ''),
+    }
+    return { ...(await this.render(edit, { typed, message: alert(message) })), status: 412 }
+  }
+
+  #isAdding({ context }: AdminVisit): boolean {
+    return this.#form.route.path
+      .matchAll(parameter)
+      .some(([, name]) => context.req.param(name!) === undefined)
+  }
+
+  #isGone(edit: Edit<Stored>): boolean {
+    return edit.stored === null && !this.#isAdding(edit)
+  }
+
+  async #load(visit: AdminVisit): Promise<Edit<Stored>> {
+    return { ...visit, stored: (this.#isAdding(visit) ? null : await this.#form.load(visit)) as Stored }
+  }
+
+  #getCurrent(edit: Edit<Stored>): Loaded {
+    return edit.stored ?? this.#form.initial?.(edit) ?? { value: {} }
+  }
+
+  #doneHref(visit: AdminVisit, done: 'saved' | 'deleted'): string {
+    return `${fillPath(this.#form.route.listPath ?? this.#form.route.path, visit)}?done=${done}`
+  }
+}
+
+/** Returns the usual paths of records: `LIST/new` and `LIST/:KEY`. */
+export function toRecordPaths(listPath: string, key: string): Paths {
+  return { listPath, addPath: `${listPath}/new`, path: `${listPath}/:${key}` }
+}
+
+/** Returns the routes that show and save a form, and those that add and delete a record. */
+export function editPages<Stored extends Loaded | null, Of extends InputsFor<ValueIn<Stored>>, Result>(
+  form: Definition<Stored, Of, Result> & { readonly route: Access },
+): Page[] {
+  const { path, addPath, read, write } = form.route
+  const { show, save, remove } = new Editor(form)
+  const [reader, writer] = [adminPage(read), adminPage(write)]
+  return [
+    ...(addPath === undefined ? [] : [writer.get(addPath, show), writer.post(addPath, save)]),
+    reader.get(path, show),
+    writer.post(path, save),
+    ...(form.remove === undefined ? [] : [writer.post(`${path}/delete`, remove)]),
+  ]
+}

@@ -1,0 +1,103 @@
+/** The page around an admin form. */
+
+import { html } from 'hono/html'
+import type { AppContext } from '../../context.ts'
+import type { AdminVisit } from '../../routes/admin-page.ts'
+import { notice, breadcrumb } from '../admin-components.ts'
+import { hidden } from '../components.ts'
+import type { View, Html } from '../layouts/layout.ts'
+import { settingsHead } from '../layouts/settings-head.ts'
+import type { Content, FormValues } from './fields.ts'
+
+/** The content of a form, and the parts in which its page differs from the usual one. */
+export type FormPage = Partial<Pick<View, 'title' | 'scripts' | 'styles'>> & {
+  readonly fields: Content
+  /** Replaces the tabs of a setting, or the breadcrumb, heading and "Delete" button of a record. */
+  readonly head?: Content
+  /** Follows the title in the heading of a record. */
+  readonly badge?: Content
+  /** The label of the link to the list. */
+  readonly listLabel?: string
+  /** What staff confirm before they delete the record. Without it, there is no "Delete" button. */
+  readonly deleteWarning?: string
+  /** Stands between the message and the form. */
+  readonly intro?: Content
+  /** Replaces "Save" and "Cancel". */
+  readonly buttons?: Content
+  readonly formClass?: string
+  /** Uses the whole width of the window. */
+  readonly isWide?: boolean
+  /** Replaces the whole page, if the form is only a part of it. */
+  readonly body?: (form: Html, message: Content) => Html
+}
+
+type Frame = {
+  readonly title: string
+  readonly noun: string
+  readonly action: string
+  readonly listHref: string | undefined
+  readonly isNew: boolean
+  readonly isMultipart: boolean
+  readonly revision: string | undefined
+  readonly message: Content
+}
+
+/** Returns a page in the narrow column of the settings. */
+export function settingsView(title: string, body: Html): View {
+  return { title, body: html`<div class="settings">${body}</div>` }
+}
+
+/** Renders the confirmation after a redirect with `?done=saved` (or `?saved`), `?done=deleted`, or a key of `others`. */
+export function doneNotice({ context }: AdminVisit, what: string, others: FormValues = {}): Html | '' {
+  const { saved, done = saved === undefined ? '' : 'saved' } = context.req.query()
+  const notices: FormValues = { saved: `${what} saved.`, deleted: `${what} deleted.`, ...others }
+  return Object.hasOwn(notices, done) ? notice(notices[done]!) : ''
+}
+
+/** Renders a form that ends in one button. */
+export function buttonForm(action: string, label: string, style = '', content: Content = ''): Html {
+  return html`<form method="post" action="${action}">
+    ${content}<button class="${style}">${label}</button>
+  </form>`
+}
+
+/** Renders a button that reveals `warning` and the button that submits. */
+export function confirmButton(
+  action: string,
+  labels: [string, string],
+  warning: string,
+  fields: Content = '',
+): Html {
+  const content = html`<p>${warning}</p>`
+  return html`<div class="toolbar">
+    <details class="confirm">
+      <summary role="button" class="secondary outline">${labels[0]}</summary>
+      ${buttonForm(action, labels[1], 'secondary', [fields, content])}
+    </details>
+  </div>`
+}
+
+/** Renders the page of a form. */
+export function formPageView(shop: AppContext, frame: Frame, page: FormPage): View {
+  const { noun, action, listHref, isNew, message } = frame
+  const { title = frame.title, formClass = 'settings-form', deleteWarning, scripts = [], styles = [] } = page
+  const revision = hidden({ revision: frame.revision })
+  const { buttons = html`<button>Save</button> ${listHref && html`<a href="${listHref}">Cancel</a>`}` } = page
+  const encoding = frame.isMultipart ? html`enctype="multipart/form-data"` : ''
+  const form = html`<form class="${formClass}" method="post" action="${action}" ${encoding}>
+    ${revision} ${page.fields} ${buttons && html`<div class="toolbar">${buttons}</div>`}
+  </form>`
+  if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }
+  const remove =
+    deleteWarning &&
+    confirmButton(`${action}/delete`, ['Delete', `Yes, delete ${noun}`], deleteWarning, revision)
+  const heading = html`<header class="page-head">
+    <h1>${title} ${page.badge}</h1>
+    ${isNew ? '' : remove}
+  </header>`
+  const head =
+    page.head ??
+    (listHref ? [breadcrumb(listHref, page.listLabel ?? 'Back'), heading] : settingsHead(shop, action))
+  const body = html`${head} ${message} ${page.intro} ${form}`
+  return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
+}

@@ -1,0 +1,216 @@
+/** The types of inputs. Each is required unless it is made `optional()`. */
+
+import { z } from 'zod'
+import { priceAmountMax, percentSchema, normalizePercent } from '../../../../node/util/money.ts'
+import type { AppContext } from '../../context.ts'
+import { emailField } from '../../routes/request-schemas.ts'
+import { hidden } from '../components.ts'
+import { formatEmail } from '../email.ts'
+import { parsePrice, formatPrice } from '../i18n/price.ts'
+import { plainTextToHtml } from '../markdown.ts'
+import {
+  checkbox,
+  field,
+  radios,
+  type Choice,
+  type Content,
+  type Field,
+  richTextHint,
+  type FormState,
+} from './fields.ts'
+import {
+  Input,
+  Invalid,
+  type Inputs,
+  type InputFields,
+  type InputValues,
+  formatInputs,
+  parseInputs,
+  renderInputs,
+} from './input.ts'
+import { readPercent, type AmountFormat, formatDecimal, readDecimal, getAmountFormat } from './numbers.ts'
+
+type Options = Partial<Omit<Field, 'label' | 'isOptional'>> & {
+  /** The error for an empty input. */
+  readonly missing?: string
+  /** Replaces the English errors for any other text that can't be parsed. */
+  readonly invalid?: string
+  /** Keeps the white space around the text. */
+  readonly isVerbatim?: boolean
+  /** Matches the paths of further field errors that the input shows. */
+  readonly errorPath?: RegExp
+}
+
+const daySchema = z.iso.date().startsWith('2')
+
+function control<Value>(
+  label: string,
+  options: Options,
+  parse: (text: string) => Value | Invalid,
+  format: (value: Value) => string = String,
+): Input<Value> {
+  const { missing = 'Fill in this field.', invalid, lengthMax = Infinity, isVerbatim = false } = options
+  return new Input<Value>({
+    ...options,
+    format: (value, name) => ({ [name]: value === null ? '' : format(value) }),
+    parse: (typed, name) => {
+      const text = (isVerbatim ? typed[name] : typed[name]?.trim()) ?? ''
+      if (text === '') return new Invalid(missing)
+      const value =
+        text.length > lengthMax ? new Invalid(`Enter at most ${lengthMax} characters.`) : parse(text)
+      return value instanceof Invalid && invalid !== undefined ? new Invalid(invalid) : value
+    },
+    render: (form, name) => field(form, { ...options, name, label, isOptional: form.isOptional ?? false }),
+  })
+}
+
+/** The range of a number, in units of 10^-`digits`. */
+type Range = { readonly digits: number; readonly min: number; readonly max: number }
+
+function parseNumber(decimal: string, { digits, min, max }: Range): number | Invalid {
+  if (/^[-−]/.test(decimal)) return new Invalid('Must not be negative.')
+  if (!/^\d+(?:\.\d*)?$/.test(decimal)) return new Invalid('Enter a number, without a unit or symbol.')
+  if (Number(decimal) > max / 10 ** digits) return new Invalid(`Must be at most ${max / 10 ** digits}.`)
+  const value = parsePrice(decimal, digits)
+  if (typeof value !== 'number')
+    return new Invalid(digits === 0 ? 'Enter a whole number.' : `Enter at most ${digits} decimal places.`)
+  return value < min ? new Invalid(`Must be at least ${min / 10 ** digits}.`) : value
+}
+
+/** A number is a text input, because a number input follows the browser's locale. */
+const numeric = { lengthMax: 20, inputMode: 'decimal', missing: 'Enter a number.' } as const
+
+/** Creates inputs that write numbers in the shop's locale, and money in its currency. */
+export class InputTypes {
+  readonly #format: AmountFormat
+
+  constructor(format: AmountFormat) {
+    this.#format = format
+  }
+
+  /** Trimmed text. With `choices`, it is a select whose value the caller checks. */
+  text(label: string, options: Options = {}): Input<string> {
+    return control(label, options, String)
+  }
+
+  /** HTML, which may be typed as Markdown, and may be empty. A script turns the control into an editor. */
+  richText(label: string, options: Options = {}): Input<string> {
+    return control(label, { rows: 5, hint: richTextHint, isRich: true, ...options }, plainTextToHtml).default(
+      '',
+    )
+  }
+
+  /** An e-mail address, in the form in which it is stored. */
+  email(label: string, options: Options = {}): Input<string> {
+    const parse = (text: string) =>
+      emailField.safeParse(text).data ?? new Invalid('Enter a valid email address.')
+    return control(label, { type: 'email', lengthMax: 254, ...options }, parse, formatEmail)
+  }
+
+  /** A day, such as `2027-01-31`. */
+  day(label: string, options: Options = {}): Input<string> {
+    const parse = (text: string) =>
+      daySchema.safeParse(text).data ?? new Invalid('Enter a date, such as 2027-01-31.')
+    return control(label, { type: 'date', ...options }, parse)
+  }
+
+  /** A number in units of 10^-`digits`, such as grams that are typed as kilograms. */
+  decimal(label: string, range: Range, options: Options = {}): Input<number> {
+    return this.#number(label, range, options, (value) => String(value / 10 ** range.digits))
+  }
+
+  /** A whole number from `min` through `max`. */
+  integer(label: string, min: number, max: number, options: Options = {}): Input<number> {
+    return this.decimal(label, { digits: 0, min, max }, { inputMode: 'numeric', ...options })
+  }
+
+  /** An amount in minor units. The label gets the currency. */
+  money(label: string, options: Options = {}): Input<number> {
+    const { code, digits } = this.#format
+    const range = { digits, min: 0, max: priceAmountMax }
+    return this.#number(`${label} (${code})`, range, options, (amount) => formatPrice(amount, digits))
+  }
+
+  /** A percentage as decimal text, such as `8.875`. */
+  percent(label: string, options: Options = {}): Input<string> {
+    const missing = 'Enter a percentage from 0 to 100, with at most four decimal places.'
+    return control<string>(
+      `${label} (%)`,
+      { ...numeric, missing, ...options },
+      (text) => percentSchema.safeParse(normalizePercent(readPercent(text))).data ?? new Invalid(missing),
+      (percent) => formatDecimal(percent, this.#format.locale),
+    )
+  }
+
+  /** One of `choices`, as a select. */
+  select<const Value extends string>(
+    label: string,
+    choices: readonly Choice<Value>[],
+    options: Options = {},
+  ) {
+    const { missing = 'Choose an option.' } = options
+    const parse = (text: string) => choices.find(([value]) => value === text)?.[0] ?? new Invalid(missing)
+    return control<Value>(label, { ...options, missing, choices }, parse)
+  }
+
+  /** One of `choices`, as radio buttons. */
+  radios<const Value extends string>(
+    label: string,
+    choices: readonly Choice<Value>[],
+    options: Options = {},
+  ) {
+    const { definition } = this.select(label, choices, options)
+    return new Input<Value>({ ...definition, render: (form, name) => radios(form, name, label, choices) })
+  }
+
+  /** Whether a box is checked. */
+  checkbox(label: string, options: Pick<Options, 'name' | 'hint'> = {}): Input<boolean> {
+    return new Input<boolean>({
+      name: options.name,
+      format: (isChecked, name) => (isChecked ? { [name]: 'on' } : {}),
+      parse: (typed, name) => Boolean(typed[name]),
+      render: (form, name) => checkbox(form, name, label, options.hint),
+    })
+  }
+
+  /** Text that the form carries unseen, such as an idempotency key. The caller checks it. */
+  hidden(): Input<string | undefined> {
+    return new Input<string | undefined>({
+      parts: {},
+      format: (value, name) => ({ [name]: value ?? '' }),
+      parse: (typed, name) => typed[name],
+      render: ({ typed }, name) => hidden({ [name]: typed[name] }),
+    })
+  }
+
+  /** A value without a control, such as the name of a record that can't be renamed. */
+  fixed<const Value>(value: Value): Input<Value> {
+    return new Input<Value>({ parts: {}, format: () => ({}), parse: () => value, render: () => '' })
+  }
+
+  /** An object with one input per field. The names of controls must be unique in the whole form. */
+  group<Of extends Inputs>(
+    parts: Of,
+    layout: (fields: InputFields<Of>, form: FormState) => Content = Object.values,
+  ): Input<InputValues<Of>> {
+    return new Input<InputValues<Of>>({
+      parts,
+      format: (values) => formatInputs(parts, values),
+      parse: (typed) => parseInputs(parts, typed),
+      render: (form) => layout(renderInputs(parts, form), form),
+    })
+  }
+
+  #number(label: string, range: Range, options: Options, toDecimal: (value: number) => string) {
+    const { locale } = this.#format
+    const parse = (text: string) => parseNumber(readDecimal(text, locale), range)
+    return control<number>(label, { ...numeric, ...options }, parse, (value) =>
+      formatDecimal(toDecimal(value), locale),
+    )
+  }
+}
+
+/** Returns the input types for the shop's current locale and currency. */
+export function createInputs(shop: Pick<AppContext, 'node' | 'i18n'>): InputTypes {
+  return new InputTypes(getAmountFormat(shop))
+}

@@ -8,7 +8,7 @@ import { createHttp, type HttpApp } from '../http/app.ts'
 import { PasswordLinks } from '../http/core/auth/password-links.ts'
 import type { HttpServer } from '../http/core/server/server.ts'
 import { currentTrace } from '../http/core/server/trace.ts'
-import { serializeEvent } from '../http/shop/events/event-serializer.ts'
+import { featureParts } from '../http/shop/features.ts'
 import { resizeImage } from '../http/shop/images/resize.ts'
 import { imageUploadSizeBytesMax } from '../http/shop/images/types.ts'
 import { readReloadableConfig } from './config-files.ts'
@@ -179,8 +179,13 @@ class NodeProcess {
       stripeGateway: this.#stripe,
       hasPaymentPage: flags.paymentUrl !== null,
       serializeEvent: (event, mayHaveLinks) =>
-        serializeEvent(event, this.#node.api.catalog.currency(), mayHaveLinks ? this.#passwordLinks : null),
+        featureParts.events.serialize(
+          event,
+          this.#node.api.catalog.currency(),
+          mayHaveLinks ? this.#passwordLinks : null,
+        ),
       smtp: () => this.#smtp,
+      mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.#httpApp.composeMail(event, audience),
       https: flags.https && createHttpsPorts(flags.https, keyring, this.#dns, () => this.#certificate),
       isSignedBy,

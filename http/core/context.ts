@@ -6,6 +6,7 @@ import { ApiKeys } from './auth/api-keys.ts'
 import { Authenticator } from './auth/auth.ts'
 import type { PasswordLinks } from './auth/password-links.ts'
 import { SessionTokens, type TokenSigner } from './auth/tokens.ts'
+import { combineEventFormats } from './events.ts'
 import { defaultTimeouts, type Timeouts } from './limits.ts'
 import type { Audience, PublicAccess } from './routes/audience.ts'
 import { ChannelRegistry, StreamRegistry } from './routes/event-streams.ts'
@@ -68,6 +69,7 @@ export type AppContext = Services & {
   readonly app: OpenAPIHono
   readonly routes: ServedRoute[]
   readonly menu: Menu
+  readonly events: ReturnType<typeof combineEventFormats>
   readonly listStorefrontParts: (menuPath?: string) => StorefrontParts[]
   /** Formats messages in the shop's current locale, with the merchant's overrides. */
   readonly i18n: I18n

@@ -1,8 +1,10 @@
 /** A feature is a folder of `http/shop/`. It declares its parts here, and nowhere else. */
 
 import { existsSync } from 'node:fs'
+import { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
 import type { AppContext } from './context.ts'
+import { type EventFormat, combineEventFormats } from './events.ts'
 import { isForOperators } from './routes/audience.ts'
 import type { TaggedEndpoint } from './routes/endpoint.ts'
 import { toRouterPath } from './routes/facts.ts'
@@ -10,6 +12,7 @@ import type { Page } from './routes/page.ts'
 import { assetRoute } from './ui/assets/routes.ts'
 import { type AssetSource, coreAssets, definedAssets } from './ui/assets/sources.ts'
 import { type MenuItem, type StorefrontParts, type Menu, belongsTo } from './ui/layouts/parts.ts'
+import type { MailRule } from './ui/mail/content.ts'
 
 /** The parts of a feature. */
 export type Feature = {
@@ -19,6 +22,12 @@ export type Feature = {
   readonly menu?: readonly MenuItem[]
   /** Its styles and scripts, from `defineAsset` or `appendTo`. */
   readonly assets?: readonly AssetSource[]
+  /** The JSON of the events that its module in `node/shop/` appends. */
+  readonly events?: EventFormat
+  /** Which event makes which e-mail, and for whom. */
+  readonly mails?: readonly MailRule[]
+  /** The fields that its errors add to a problem, for the OpenAPI document. */
+  readonly problemFields?: { readonly [name: string]: z.ZodOptional }
   /** Returns what it shows on every page of the storefront. `menuPath` is that of the page's view. */
   readonly storefront?: (shop: AppContext, menuPath?: string) => StorefrontParts
   /** Ends its background work when the node stops. */
@@ -51,7 +60,7 @@ function buildMenu(items: readonly MenuItem[], routes: Feature['routes']): Menu 
 }
 
 /**
- * Joins the routes, menu items and assets of all features.
+ * Joins the parts of all features.
  *
  * @throws InvariantError if a part is declared twice, or refers to one that is missing.
  */
@@ -59,11 +68,18 @@ export function combineFeatures(features: readonly Feature[]) {
   const routes = [assetRoute, ...features.flatMap((feature) => feature.routes)]
   const items = features.flatMap((feature) => feature.menu ?? [])
   const assets = [...Object.values(coreAssets), ...features.flatMap((feature) => feature.assets ?? [])]
+  const formats = features.flatMap((feature) => feature.events ?? [])
+  const mails = features.flatMap((feature) => feature.mails ?? [])
+  const problemFields = features.flatMap((feature) => Object.entries(feature.problemFields ?? {}))
   const names = {
     route: routes.map(({ method, path }) => `${method} ${toRouterPath(path).replace(/:\w+/g, '*')}`),
     'menu item': items.map(({ href }) => href),
     asset: definedAssets.map(({ name }) => name),
     file: assets.flatMap(({ files }) => files.map(String)),
+    'event subject': formats.map(({ subject }) => subject),
+    'event field': formats.flatMap(({ fields }) => Object.keys(fields)),
+    'e-mail': mails.map(({ on, to }) => `about ${on} for the ${to}`),
+    'problem field': problemFields.map(([name]) => name),
   }
   for (const [what, declared] of Object.entries(names)) assertUnique(what, declared)
   for (const file of names.file) assert(existsSync(new URL(file)), `${file} exists`)
@@ -74,5 +90,15 @@ export function combineFeatures(features: readonly Feature[]) {
     if (permission !== undefined && cost === 'free')
       assert(isForOperators(path), `the staff route ${path} is below /admin or /api/admin`)
   }
-  return { routes, menu: buildMenu(items, routes), assets }
+  const listMailed = (audience: MailRule['to']) =>
+    mails.filter(({ to }) => to === audience).map(({ on }) => on)
+  return {
+    routes,
+    menu: buildMenu(items, routes),
+    assets,
+    events: combineEventFormats(formats),
+    mails,
+    mailedEvents: { customer: listMailed('customer'), merchant: listMailed('merchant') },
+    problemFields: Object.fromEntries(problemFields),
+  }
 }

@@ -1,3 +1,4 @@
+import { combineFeatures } from '../core/feature.ts'
 import { accountsFeature } from './accounts/feature.ts'
 import { addressesFeature } from './addresses/feature.ts'
 import { cartsFeature } from './carts/feature.ts'
@@ -52,3 +53,6 @@ export const features = [
   dashboardFeature,
   clusterFeature,
 ]
+
+/** The parts of all features. A mistake in them stops the node at its start. */
+export const featureParts = combineFeatures(features)

@@ -54,8 +54,10 @@ export type EndpointSpec = {
   readonly isBodyOptional?: boolean
   /** The handler reads the body itself, as it does in a route with `uploadSizeBytesMax`. */
   readonly isBodyRaw?: boolean
-  /** The successful responses by status. A string describes a response without a body. */
-  readonly responses: { readonly [status: number]: z.ZodType | Media | string }
+  /** The successful responses by status. A string describes one without a body, and a function one that depends on all features. */
+  readonly responses: {
+    readonly [status: number]: z.ZodType | Media | string | ((shop: AppContext) => Media)
+  }
   readonly responseHeaders?: z.ZodObject
   /** The problems besides those of every endpoint. By default `not-found` with a path parameter, and `writeProblems` unless it is a GET. */
   readonly problems?: readonly ErrorCode[]

@@ -2,49 +2,22 @@
 
 import { z, type RouteConfig } from '@hono/zod-openapi'
 import { errorCodes, type ErrorCode } from '../../../node/util/errors.ts'
-import { cartResponse, priceChangesResponse } from '../../shop/carts/schemas.ts'
-import { variantFields } from '../../shop/catalog/response-schemas.ts'
-import { orderResponse } from '../../shop/orders/schemas.ts'
-import { refusalFields } from '../../shop/quotes/schemas.ts'
 import { sessionCookie } from '../auth/auth.ts'
 import { rolesByPermission } from '../auth/roles.ts'
 import type { AppContext } from '../context.ts'
 import { type EndpointSpec, type Endpoint, type Media, type TaggedEndpoint, tags } from './endpoint.ts'
 import { problemKinds } from './problems.ts'
 
-const problemResponse = z
-  .looseObject({
-    type: z.enum(errorCodes.map((code) => `/problems/${code}` as const)),
-    title: z.string(),
-    status: z.int(),
-    detail: z.string(),
-    errors: z
-      .array(z.object({ path: z.string(), message: z.string() }))
-      .optional()
-      .describe('invalid-request: the errors by field'),
-    changes: priceChangesResponse.optional().describe('price-changed, not-for-sale'),
-    variants: z
-      .array(z.string())
-      .optional()
-      .describe('conflict: the ids of the variants that have an ambiguous SKU'),
-    conflicts: z
-      .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
-      .optional()
-      .describe('precondition-failed: the current stock of the variants whose expectation failed'),
-    cart: cartResponse.optional().describe('cart-changed: the current cart'),
-    order: z
-      .union([z.string(), orderResponse])
-      .optional()
-      .describe('already-sold: the id of the order with these items; conflict: the order'),
-    max: z
-      .int()
-      .optional()
-      .describe(
-        'conflict: the limit of the field in `errors`, in units or minor units; unpaid-limit: the value of `limit`',
-      ),
-    ...refusalFields,
-  })
-  .openapi('Problem')
+const commonProblemFields = {
+  type: z.enum(errorCodes.map((code) => `/problems/${code}` as const)),
+  title: z.string(),
+  status: z.int(),
+  detail: z.string(),
+  errors: z
+    .array(z.object({ path: z.string(), message: z.string() }))
+    .optional()
+    .describe('invalid-request: the errors by field'),
+}
 
 const responseHeaders = z.object({
   'Souk-Node': z.string().describe('The node that responded'),
@@ -111,10 +84,11 @@ function getResponseHeaders({ caller }: EndpointMetadata): z.ZodObject {
   return security[caller].includes('session' as never) ? shopperResponseHeaders : responseHeaders
 }
 
-function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
+function successes(shop: AppContext, endpoint: EndpointMetadata): RouteConfig['responses'] {
   const headers = getResponseHeaders(endpoint).extend(endpoint.responseHeaders?.shape ?? {})
   const response = (body: EndpointSpec['responses'][number]): RouteConfig['responses'][string] => {
     if (typeof body === 'string') return { description: body, headers }
+    if (typeof body === 'function') return response(body(shop))
     const media = body instanceof z.ZodType ? { 'application/json': body } : body
     return { description: endpoint.summary, headers, content: toContent(media) }
   }
@@ -127,7 +101,7 @@ function successes(endpoint: EndpointMetadata): RouteConfig['responses'] {
 const commonProblems = ['invalid-request', 'behind', 'internal', 'overloaded', 'too-many-requests'] as const
 
 /** Returns the error responses by status. */
-function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
+function failures(endpoint: EndpointMetadata, schema: z.ZodType): RouteConfig['responses'] {
   const codes = new Set<ErrorCode>([...commonProblems, ...(endpoint.problems ?? [])])
   if (endpoint.caller !== 'anybody') codes.add('unauthorized').add('forbidden')
   if (endpoint.body !== undefined) codes.add('unsupported-type').add('too-large').add('too-slow')
@@ -135,15 +109,14 @@ function failures(endpoint: EndpointMetadata): RouteConfig['responses'] {
   const response = (names: readonly ErrorCode[]): RouteConfig['responses'][string] => ({
     description: names.map((name) => `${name}: ${problemKinds[name].title}`).join('; '),
     headers: getResponseHeaders(endpoint),
-    content: { 'application/problem+json': { schema: problemResponse } },
+    content: { 'application/problem+json': { schema } },
   })
   return Object.fromEntries([...byStatus].map(([status, names]) => [status, response(names)]))
 }
 
-/** Adds an endpoint to the document. */
-function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetadata): void {
+function toRoute(shop: AppContext, tag: string, endpoint: EndpointMetadata, problem: z.ZodType): RouteConfig {
   const { method, path, summary, query, headers } = endpoint
-  shop.app.openAPIRegistry.registerPath({
+  return {
     method,
     path,
     operationId: toOperationId(endpoint),
@@ -156,25 +129,31 @@ function registerEndpoint(shop: AppContext, tag: string, endpoint: EndpointMetad
       headers: requestHeaders.extend(headers?.shape ?? {}),
       ...requestBody(endpoint),
     },
-    responses: { ...successes(endpoint), ...failures(endpoint) },
-  })
+    responses: { ...successes(shop, endpoint), ...failures(endpoint, problem) },
+  }
 }
 
-/** Adds an HTML page to the document. */
-function registerPage(shop: AppContext, path: string, summary: string): void {
-  const page = { method: 'get', caller: 'anybody', responses: { 200: { 'text/html': z.string() } } } as const
-  const problems = path.includes('{') ? (['not-found'] as const) : []
-  registerEndpoint(shop, 'system', { ...page, path, summary, problems })
-}
+const page = { method: 'get', caller: 'anybody', responses: { 200: { 'text/html': z.string() } } } as const
+const documentedPages: readonly EndpointMetadata[] = [
+  { ...page, path: '/docs', summary: 'Show this document as a page' },
+  { ...page, path: '/problems/{name}', summary: 'Explain a problem type', problems: ['not-found'] },
+]
 
 const description =
   'The API of a clustered shop. Any node serves any request, and names itself in `Souk-Node`. Every response has `Souk-Catalog-Version`; send it back for monotonic reads across nodes. Responses to a shopper name the home server in `Souk-Home`, which a client may call directly to save a hop. Retry a write at any node with the same `Idempotency-Key`: 503 means that it did not happen, 504 that its outcome is unknown. Errors are RFC 9457 problem details.'
 
 /** Returns the OpenAPI document of `endpoints`. Call it at most once per app, because it fills the app's registry. */
-export function buildOpenApiDocument(shop: AppContext, endpoints: readonly TaggedEndpoint[]): object {
-  for (const tag of tags)
-    for (const endpoint of endpoints) if (endpoint.tag === tag) registerEndpoint(shop, tag, endpoint)
+export function buildOpenApiDocument(
+  shop: AppContext,
+  endpoints: readonly TaggedEndpoint[],
+  problemFields: z.ZodRawShape,
+): object {
   const registry = shop.app.openAPIRegistry
+  const problem = z.looseObject({ ...commonProblemFields, ...problemFields }).openapi('Problem')
+  for (const tag of tags)
+    for (const endpoint of endpoints)
+      if (endpoint.tag === tag) registry.registerPath(toRoute(shop, tag, endpoint, problem))
+  for (const one of documentedPages) registry.registerPath(toRoute(shop, 'system', one, problem))
   const bearer = { type: 'http', scheme: 'bearer' } as const
   registry.registerComponent('securitySchemes', 'session', { ...bearer, description: 'A session token' })
   registry.registerComponent('securitySchemes', 'administrator', {
@@ -187,8 +166,6 @@ export function buildOpenApiDocument(shop: AppContext, endpoints: readonly Tagge
     name: sessionCookie,
     description: 'Set with every new session. Writes accept it only from the same origin',
   })
-  registerPage(shop, '/docs', 'Show this document as a page')
-  registerPage(shop, '/problems/{name}', 'Explain a problem type')
   return shop.app.getOpenAPI31Document({
     openapi: '3.1.0',
     info: { title: 'Souk', version: shop.version, description },

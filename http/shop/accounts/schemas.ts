@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { toStoredEmail } from '../../../node/util/email.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { emailField, requestObject } from '../../core/routes/request-schemas.ts'
 
 /** The body of a registration. */
@@ -36,3 +37,29 @@ export const emailBody = requestObject('NewEmail', {
   email: accountBody.shape.email,
   password: deleteAccountBody.shape.password,
 })
+
+/** The `data` of the `account.*` events. */
+export const accountEvents: EventFormat = {
+  subject: 'account',
+  fields: {
+    account: z
+      .object({ id: z.string(), email: z.string().optional(), name: z.string().optional() })
+      .optional()
+      .describe('Has no `email` if the account has been deleted'),
+    previousEmail: z
+      .string()
+      .optional()
+      .describe('For `account.email-changed`: the address before the change. Absent if it was erased'),
+    reset: z
+      .object({ url: z.string(), expiresAt: z.iso.datetime() })
+      .optional()
+      .describe(
+        'For `account.password-forgotten`: the password reset link. Send it only to the account’s email. Absent once used or expired, and for roles other than `operator`',
+      ),
+  },
+  serialize: (event, _currency, links) => ({
+    account: event.account ?? { id: event.subject },
+    previousEmail: event.previousEmail,
+    reset: links?.forEvent(event) ?? undefined,
+  }),
+}

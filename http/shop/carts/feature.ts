@@ -2,6 +2,7 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
 import { cartRoutes } from './api.ts'
+import { cartProblemFields } from './schemas.ts'
 import { cartPages } from './storefront/pages.ts'
 
 /** The shopping cart. */
@@ -11,4 +12,5 @@ export const cartsFeature = defineFeature({
     appendTo('shop.css', new URL('./storefront/cart.css', import.meta.url)),
     appendTo('shop.js', new URL('./storefront/cart.js', import.meta.url)),
   ],
+  problemFields: cartProblemFields,
 })

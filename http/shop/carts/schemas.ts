@@ -40,3 +40,13 @@ export const cartResponse = responseObject('Cart', {
 export const priceChangesResponse = z.array(
   z.object({ ...variantFields, old: moneyResponse.nullable(), new: moneyResponse.nullable() }),
 )
+
+/** The fields of the problems about carts. */
+export const cartProblemFields = {
+  changes: priceChangesResponse.optional().describe('price-changed, not-for-sale'),
+  variants: z
+    .array(z.string())
+    .optional()
+    .describe('conflict: the ids of the variants that have an ambiguous SKU'),
+  cart: cartResponse.optional().describe('cart-changed: the current cart'),
+}

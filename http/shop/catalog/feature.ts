@@ -12,6 +12,7 @@ import { productRoutes } from './api/products.ts'
 import { catalogRoutes } from './api/store.ts'
 import { feedPages } from './feed/admin.ts'
 import { productFeed } from './feed/feed.ts'
+import { productEvents } from './serializers.ts'
 import { galleryScript, galleryStyles } from './storefront/gallery.ts'
 import { catalogPages } from './storefront/pages.ts'
 import { searchEngineFiles } from './storefront/sitemap.ts'
@@ -52,4 +53,5 @@ export const catalogFeature = defineFeature({
     appendTo('shop.css', new URL('./storefront/product.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/editor/product-form.css', import.meta.url)),
   ],
+  events: productEvents,
 })

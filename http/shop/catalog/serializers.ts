@@ -2,14 +2,17 @@ import { hash } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import type { NodeApi } from '../../../node/api.ts'
+import { expandProductJson } from '../../../node/shop/catalog/canonical.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Measurement } from '../../../node/shop/catalog/unit-price.ts'
 import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { isUnchanged } from '../../core/routes/versions.ts'
 import { toProductQuery } from './actions.ts'
+import { productResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
 import { serializePricePerUnit } from './unit-price.ts'
 
@@ -95,4 +98,20 @@ export function toProductResponse(shop: AppContext, context: Context, product: P
     200,
     headers,
   )
+}
+
+/** The `data` of the `product.*` events. */
+export const productEvents: EventFormat = {
+  subject: 'product',
+  fields: {
+    product: z
+      .object({ handle: z.string(), now: productResponse.nullable() })
+      .optional()
+      .describe('`now` is the current product, or null if it was deleted'),
+  },
+  serialize: ({ subject, product, soldOut }, currency) => {
+    const ids = new Set(soldOut)
+    const json = product && serializeProduct(expandProductJson(product), currency, (id) => ids.has(id))
+    return { product: { handle: subject, now: JSON.parse(json ?? 'null') as unknown } }
+  },
 }

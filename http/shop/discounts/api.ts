@@ -11,6 +11,7 @@ import {
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { administrator, writeProblems, JsonResult } from '../../core/routes/endpoint.ts'
 import { requireSameAsPath } from '../../core/routes/input.ts'
 import {
@@ -56,7 +57,7 @@ const discountBody = z.strictObject({
 })
 
 /** The response schema of a discount. */
-export const discountResponse = responseObject('Discount', {
+const discountResponse = responseObject('Discount', {
   code: z.string(),
   value: z.discriminatedUnion('type', [
     z.object({ type: z.literal('percent'), percent: z.string() }),
@@ -76,7 +77,7 @@ export const discountResponse = responseObject('Discount', {
 })
 
 /** Serializes a discount for the API and the feed, with its status at the instant `at`. */
-export function serializeDiscount(discount: Discount, currency: Currency, at: string) {
+function serializeDiscount(discount: Discount, currency: Currency, at: string) {
   const { isEnabled: enabled, isOncePerCustomer: oncePerCustomer } = discount
   const status = getDiscountStatus(discount, at)
   return encode(discountResponse, { ...discount, enabled, oncePerCustomer, status }, currency)
@@ -160,3 +161,19 @@ export const discountRoutes = [
     handler: ({ shop, context }) => shop.node.discounts.delete(pathCode(context), readRevision(context)),
   }),
 ]
+
+/** The `data` of the `discount.*` events. */
+export const discountEvents: EventFormat = {
+  subject: 'discount',
+  fields: {
+    discount: z
+      .object({ code: z.string(), now: z.union([discountResponse, z.null()]) })
+      .optional()
+      .describe(
+        '`now` is the current discount, or null if it was deleted. Its `status` is as of `timestamp`',
+      ),
+  },
+  serialize: ({ subject, discount, at }, currency) => ({
+    discount: { code: subject, now: discount ? serializeDiscount(discount, currency, at) : null },
+  }),
+}

@@ -8,7 +8,6 @@ import type { EventStream } from '../../core/routes/event-streams.ts'
 import { check } from '../../core/routes/input.ts'
 import { createLimitSchema } from '../../core/routes/request-schemas.ts'
 import { openStream, streamEndpoint } from '../../core/routes/streams.ts'
-import { eventResponse, serializeEvent } from './event-serializer.ts'
 import { parseFeedCursor, feedCursorSchema, eventTypeFilter } from './schemas.ts'
 
 /** The most events per page of the event feed. A page has fewer if its events are large. */
@@ -59,7 +58,7 @@ function streamFeed(
   stream: EventStream,
   query: Omit<FeedQuery, 'after'>,
   first: FeedPage,
-  serialize: (event: ShopEvent) => ReturnType<typeof serializeEvent>,
+  serialize: (event: ShopEvent) => { id: string; type: string },
 ): () => void {
   let cursor = first.next
   let isSending = false
@@ -105,14 +104,14 @@ export const feedRoutes = [
     query: feedQuery,
     headers: streamEndpoint.headers,
     responses: {
-      200: {
+      200: ({ events }) => ({
         'application/json': z.object({
-          items: z.array(eventResponse),
+          items: z.array(events.schema),
           next: z.string().describe('The next `after`, also if `items` is empty'),
           more: z.boolean().describe('Whether more events are available now'),
         }),
         ...streamEndpoint.responses[200],
-      },
+      }),
     },
     problems: ['too-old', 'other-timeline', 'conflict', 'no-primary', 'overloaded'],
     handler: async ({ shop, context, staff, query: { after: given, types, limit } }) => {
@@ -122,7 +121,8 @@ export const feedRoutes = [
       const after = parseFeedCursor(last === '' ? given : check(feedCursorSchema, last, 'Last-Event-ID'))
       const wanted = { types, limit }
       const page = await read(shop, { ...wanted, after })
-      const serialize = (event: ShopEvent) => serializeEvent(event, shop.node.catalog.currency(), links)
+      const serialize = (event: ShopEvent) =>
+        shop.events.serialize(event, shop.node.catalog.currency(), links)
       if (!isStream)
         return {
           items: page.events.map(serialize),

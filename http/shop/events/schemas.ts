@@ -1,5 +1,6 @@
 import { z } from '@hono/zod-openapi'
 import { eventTypes } from '../../../node/api.ts'
+import type { EventFormat } from '../../core/events.ts'
 
 /** Serializes an attempt to deliver an event, or an event that was given up. The API has event numbers as text. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
@@ -26,4 +27,18 @@ export const feedCursorSchema = z
 export function parseFeedCursor(text: string): number | 'latest' | null {
   if (text === 'latest') return text
   return text === 'oldest' ? null : Number(text)
+}
+
+/** The `data` of the `shop.*` events. */
+export const shopEvents: EventFormat = {
+  subject: 'shop',
+  fields: {
+    fork: z
+      .string()
+      .optional()
+      .describe(
+        'For `shop.restored`: the `id` of the last surviving event. Later events that you received before this one are lost',
+      ),
+  },
+  serialize: ({ fork }) => ({ fork: fork?.toString() }),
 }

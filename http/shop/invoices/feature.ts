@@ -4,6 +4,7 @@ import { adminInvoiceRoutes } from './admin-api.ts'
 import { invoiceListPages } from './admin/list.ts'
 import { adminInvoicePages } from './admin/pages.ts'
 import { invoiceStyles } from './document.ts'
+import { invoiceEvents } from './schemas.ts'
 import { invoiceRoutes } from './store-api.ts'
 import { invoicePages } from './storefront.ts'
 
@@ -18,4 +19,5 @@ export const invoicesFeature = defineFeature({
   ],
   menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: 'Invoices' }],
   assets: [invoiceStyles],
+  events: invoiceEvents,
 })

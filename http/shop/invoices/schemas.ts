@@ -14,6 +14,7 @@ import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
 import { addressSchema } from '../../../node/util/postal-address.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { moneyResponse, encode } from '../../core/routes/money.ts'
 import { pageQuery } from '../../core/routes/request-schemas.ts'
 import { createListSchema, timeField, responseObject } from '../../core/routes/response-schemas.ts'
@@ -126,4 +127,15 @@ export function serializeInvoiceForStaff(shop: AppContext, invoice: Invoice): ob
   const body = serializeInvoice(invoice, shop.node.catalog.currency())
   const buyerRetainedUntil = findBuyerRetainedUntil(shop, invoice)
   return buyerRetainedUntil === null ? body : { ...body, buyerRetainedUntil }
+}
+
+/** The `data` of the `invoice.*` events. */
+export const invoiceEvents: EventFormat = {
+  subject: 'invoice',
+  fields: {
+    invoice: invoiceResponse
+      .optional()
+      .describe('For `invoice.issued`. It has no `buyer` if the customer was erased'),
+  },
+  serialize: ({ invoice }, currency) => ({ invoice: invoice && serializeInvoice(invoice, currency) }),
 }

@@ -3,49 +3,15 @@ import { mailSetting, type Audience, type InlineAttachment, type Mail } from '..
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
-import type { Content } from '../../core/ui/mail/content.ts'
+import type { MailRule } from '../../core/ui/mail/content.ts'
 import { renderHtml, type Logo } from '../../core/ui/mail/html.ts'
 import { renderText } from '../../core/ui/mail/text.ts'
 import type { ResolvedBrand } from '../../core/ui/theme/brand.ts'
 import { computePalette } from '../../core/ui/theme/colors.ts'
-import { describeEmailChange, describeReset } from '../accounts/mail.ts'
 import { createFrame } from '../content/mail.ts'
 import { flattenLogo } from '../images/resize.ts'
-import { describeNewOrder, describeOrderEvent } from '../orders/mail/mails.ts'
-import { describeReceipt, describeWithdrawal } from '../withdrawals/mail.ts'
 
-/** An e-mail's content, and the customer's address if it is known. */
-type Draft = { readonly content: Content | null; readonly customer: string | undefined }
 type AttachedLogo = Logo & { readonly attachment: InlineAttachment }
-
-function draftForCustomer(shop: AppContext, event: ShopEvent): Draft | null {
-  const { type, at, order, account, previousEmail } = event
-  if (order !== undefined)
-    return { content: describeOrderEvent(shop, type, order), customer: order.contact?.email }
-  if (previousEmail !== undefined)
-    return { content: describeEmailChange(shop, at, previousEmail), customer: previousEmail }
-  if (account !== undefined) return { content: describeReset(shop, event), customer: account.email }
-  return draftWithdrawal(shop, event, describeReceipt)
-}
-
-function draftForMerchant(shop: AppContext, event: ShopEvent): Draft | null {
-  const { type, order } = event
-  if (type === 'order.placed' && order !== undefined)
-    return { content: describeNewOrder(shop, order), customer: order.contact?.email }
-  return draftWithdrawal(shop, event, describeWithdrawal)
-}
-
-function draftWithdrawal(
-  shop: AppContext,
-  { type, withdrawal }: ShopEvent,
-  describe: typeof describeReceipt,
-): Draft | null {
-  if (type !== 'withdrawal.received' || withdrawal?.statement === undefined) return null
-  const { statement, receipt } = withdrawal
-  return receipt === 'none'
-    ? null
-    : { content: describe(shop, withdrawal, statement), customer: statement.email }
-}
 
 /** Returns the text if it is exactly one address. The API accepts any text as an order's e-mail. */
 function toAddress(text: string | null | undefined): string | null {
@@ -59,9 +25,11 @@ function toHeaderText(text: string): string {
 /** Renders the e-mails about events, in the shop's current language and branding. */
 export class MailComposer {
   readonly #shop: AppContext
+  readonly #rules: readonly MailRule[]
   readonly #logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
-  constructor(shop: AppContext) {
+  constructor(shop: AppContext, rules: readonly MailRule[]) {
+    this.#rules = rules
     this.#shop = shop
   }
 
@@ -70,14 +38,14 @@ export class MailComposer {
     const shop = this.#shop
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
-    const draft = isForCustomer ? draftForCustomer(shop, event) : draftForMerchant(shop, event)
-    if (draft === null || draft.content === null) return null
+    const draft = this.#rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
+    if (!draft) return null
     const customer = toAddress(draft.customer)
     const { merchantAddress: merchant } = shop.node.settings.read(mailSetting).value
     const [to, replyTo] = isForCustomer ? [customer, merchant] : [merchant, customer]
     if (to === null) return null
     const closing = isForCustomer ? [{ kind: 'small', text: shop.i18n.t('mail.questions') } as const] : []
-    const content = { ...draft.content, blocks: [...draft.content.blocks, ...closing] }
+    const content = { ...draft, blocks: [...draft.blocks, ...closing] }
     const frame = createFrame(shop, isForCustomer)
     const logo = await this.#logos.getOrInsertComputed(brand, () => this.#attachLogo(brand))
     return {

@@ -14,6 +14,9 @@ import { orderChangeRoutes } from './api/changes.ts'
 import { reviewRoutes } from './api/review.ts'
 import { orderRoutes } from './api/store.ts'
 import { checkoutStyles, checkoutScript } from './checkout/view.ts'
+import { orderMails } from './mail/mails.ts'
+import { orderProblemFields } from './schemas.ts'
+import { orderEvents } from './serializers.ts'
 import { orderPages } from './storefront/pages.ts'
 
 /** The checkout, and orders for shoppers and staff. */
@@ -41,4 +44,7 @@ export const ordersFeature = defineFeature({
     appendTo('admin.css', new URL('./admin/orders.css', import.meta.url)),
     appendTo('admin.css', new URL('./admin/print.css', import.meta.url)),
   ],
+  events: orderEvents,
+  problemFields: orderProblemFields,
+  mails: orderMails,
 })

@@ -8,8 +8,10 @@ import {
   orderStatusSchema,
   holdSchema,
   refusalReasonSchema,
+  unpaidLimitSchema,
 } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
+import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
 import { idSchema } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
@@ -199,4 +201,34 @@ export const orderListResponse = createListSchema(orderResponse, { stale: staleF
 /** Returns the order id in the path. @throws `not-found` if it is malformed. */
 export function pathOrder(context: Context): OrderId {
   return pathId(context, 'id', parseOrderId, 'order')
+}
+
+/** The fields of the problems about orders. */
+export const orderProblemFields = {
+  order: z
+    .union([z.string(), orderResponse])
+    .optional()
+    .describe('already-sold: the id of the order with these items; conflict: the order'),
+  max: z
+    .int()
+    .optional()
+    .describe(
+      'conflict: the limit of the field in `errors`, in units or minor units; unpaid-limit: the value of `limit`',
+    ),
+  shortages: z
+    .array(
+      z.object({
+        ...variantFields,
+        requested: z.int(),
+        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
+      }),
+    )
+    .optional()
+    .describe('out-of-stock: the variants of which too little was left'),
+  limit: z
+    .enum(unpaidLimitSchema.shape.limit.options)
+    .optional()
+    .describe('unpaid-limit: the limit that the order would exceed'),
+  old: moneyResponse.optional().describe('total-changed: the total that the shopper agreed to'),
+  new: moneyResponse.optional().describe('total-changed: the current total'),
 }

@@ -3,6 +3,7 @@ import type { OrderRecord, OrderReadResult, OrderPage } from '../../../node/shop
 import { allocateTaxes } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
@@ -118,4 +119,11 @@ export function toOrderPageResponse(shop: AppContext, page: OrderPage, serialize
   const currency = shop.node.catalog.currency()
   const items = page.items.map((order) => serialize(order, currency))
   return markStale(shop, { items, next: page.next }, page)
+}
+
+/** The `data` of the `order.*` events. */
+export const orderEvents: EventFormat = {
+  subject: 'order',
+  fields: { order: orderResponse.optional().describe('With its status at the time of the event') },
+  serialize: ({ order }, currency) => ({ order: order && serializeOrder(order, currency) }),
 }

@@ -5,6 +5,7 @@ import {
   taxRateSchema,
   taxRatesMax,
 } from '../../../node/shop/quotes/checkout-settings.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import {
   optionalMoneyBody,
@@ -114,7 +115,7 @@ function requireAll({ shape }: z.ZodObject, replaced: z.ZodRawShape = {}): z.Zod
 }
 
 /** The response schema of the checkout settings. */
-export const checkoutSettingsResponse = requireAll(settingsBody, {
+const checkoutSettingsResponse = requireAll(settingsBody, {
   seller: requireAll(sellerBody).nullable(),
   shippingRates: z.array(
     requireAll(shippingRateBody, {
@@ -149,3 +150,12 @@ export const checkoutSettingsRoutes = singletonEndpoints('/api/admin/checkout-se
   },
   serialize: ({ value }, { node }) => encode(checkoutSettingsResponse, value, node.catalog.currency()),
 })
+
+/** The `data` of the `checkout-settings.*` events. */
+export const checkoutSettingsEvents: EventFormat = {
+  subject: 'checkout-settings',
+  fields: { checkoutSettings: checkoutSettingsResponse.optional().describe('The current settings') },
+  serialize: ({ checkoutSettings: settings }, currency) => ({
+    checkoutSettings: settings && encode(checkoutSettingsResponse, settings, currency),
+  }),
+}

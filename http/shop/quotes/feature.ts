@@ -1,10 +1,11 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
-import { checkoutSettingsRoutes } from './admin-api.ts'
+import { checkoutSettingsRoutes, checkoutSettingsEvents } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
 import { shippingPages } from './admin/shipping.ts'
 import { taxPages } from './admin/tax.ts'
+import { quoteProblemFields } from './schemas.ts'
 import { quoteRoutes } from './store-api.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
@@ -22,4 +23,6 @@ export const quotesFeature = defineFeature({
     { section: 'settings', position: 70, href: '/admin/tax', label: 'Tax' },
   ],
   assets: [countryPickerScript],
+  events: checkoutSettingsEvents,
+  problemFields: quoteProblemFields,
 })

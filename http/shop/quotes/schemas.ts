@@ -6,12 +6,9 @@ import {
   discountRefusalSchema,
   normalizeCode,
 } from '../../../node/shop/discounts/discount.ts'
-import { unpaidLimitSchema } from '../../../node/shop/orders/order.ts'
 import { shippingMethodLengthMax } from '../../../node/shop/quotes/checkout-settings.ts'
-import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
 import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
 import { timeField, responseObject } from '../../core/routes/response-schemas.ts'
-import { variantFields } from '../catalog/response-schemas.ts'
 
 /** The response schema of the taxes of a quote, a credit or an invoice. */
 export const taxesResponse = z
@@ -71,24 +68,8 @@ export const shippingRefusalResponse = responseObject('ShippingRefusal', {
     .describe('No rate has the country; none covers this weight and value; or the chosen method does not'),
 })
 
-/** The fields of the problems `out-of-stock`, `unpaid-limit`, `total-changed`, `discount-invalid` and `not-shippable`. */
-export const refusalFields = {
-  shortages: z
-    .array(
-      z.object({
-        ...variantFields,
-        requested: z.int(),
-        available: z.int().nullable().describe(`Null if more than ${lowQuantityMax} are left`),
-      }),
-    )
-    .optional()
-    .describe('out-of-stock: the variants of which too little was left'),
-  limit: z
-    .enum(unpaidLimitSchema.shape.limit.options)
-    .optional()
-    .describe('unpaid-limit: the limit that the order would exceed'),
-  old: moneyResponse.optional().describe('total-changed: the total that the shopper agreed to'),
-  new: moneyResponse.optional().describe('total-changed: the current total'),
+/** The fields of the problems `discount-invalid` and `not-shippable`. */
+export const quoteProblemFields = {
   ...discountRefusalResponse.shape,
   reason: z
     .enum([...discountRefusalResponse.shape.reason.options, ...shippingRefusalResponse.shape.reason.options])

@@ -17,6 +17,7 @@ import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, pathId } from '../../core/routes/input.ts'
@@ -27,7 +28,7 @@ import { catalogWriteProblems, skuField, variantField } from '../catalog/schemas
 import { listStock, readLevels, stockQuery, readConflicts } from './actions.ts'
 
 /** The response schema of a variant's stock. */
-export const stockResponse = responseObject('Stock', {
+const stockResponse = responseObject('Stock', {
   ...variantFields,
   handle: z.string(),
   title: z.string().describe('The titles of the product and the variant'),
@@ -41,7 +42,7 @@ export const stockResponse = responseObject('Stock', {
 })
 
 /** Serializes a variant's stock. */
-export function serializeStock({ level, ...item }: StockItem): z.output<typeof stockResponse> {
+function serializeStock({ level, ...item }: StockItem): z.output<typeof stockResponse> {
   const { quantity = null, allowsOversell = false } = level ?? {}
   const tracked = level !== null
   return stockResponse.encode({ ...item, tracked, quantity, allowsOversell, available: canSell(level) })
@@ -258,3 +259,25 @@ export const stockRoutes = [
     },
   }),
 ]
+
+/** The `data` of the `stock.*` events. */
+export const stockEvents: EventFormat = {
+  subject: 'stock',
+  fields: {
+    stock: z
+      .object({ variant: z.string(), now: stockResponse.nullable() })
+      .optional()
+      .describe('`now` is the variant’s current stock, or null if the variant was deleted'),
+  },
+  serialize: ({ subject, stock }) => ({
+    stock: { variant: subject, now: stock ? serializeStock(stock) : null },
+  }),
+}
+
+/** The fields of the problems about stock. */
+export const stockProblemFields = {
+  conflicts: z
+    .array(z.object({ ...variantFields, quantity: z.int().nullable() }))
+    .optional()
+    .describe('precondition-failed: the current stock of the variants whose expectation failed'),
+}

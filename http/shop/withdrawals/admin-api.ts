@@ -1,6 +1,5 @@
 import { z } from '@hono/zod-openapi'
 import { parseOrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { createListSchema } from '../../core/routes/response-schemas.ts'
 import { exportWithdrawals, changeWithdrawal } from './actions.ts'

@@ -2,6 +2,8 @@ import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { adminWithdrawalRoutes } from './admin-api.ts'
 import { adminWithdrawalPages } from './admin.ts'
+import { withdrawalMails } from './mail.ts'
+import { withdrawalEvents } from './schemas.ts'
 import { withdrawalRoutes } from './store-api.ts'
 import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefront.ts'
 
@@ -16,4 +18,6 @@ export const withdrawalsFeature = defineFeature({
   menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: 'Withdrawals' }],
   assets: [withdrawalStyles],
   storefront: withdrawalButton,
+  events: withdrawalEvents,
+  mails: withdrawalMails,
 })

@@ -1,8 +1,6 @@
-/** The e-mails about a withdrawal. */
-
 import type { Statement, Withdrawal } from '../../../node/shop/withdrawals/withdrawal.ts'
 import type { AppContext } from '../../core/context.ts'
-import { paragraph, table, type Block, type Content } from '../../core/ui/mail/content.ts'
+import { paragraph, table, type Block, type Content, type MailRule } from '../../core/ui/mail/content.ts'
 import { findOrderNumber } from './actions.ts'
 import { listReceiptFacts } from './storefront.ts'
 
@@ -15,7 +13,7 @@ function receiptPanel(shop: AppContext, { id, receivedAt }: Withdrawal, statemen
 }
 
 /** Returns the consumer's receipt. It says nothing about the order, because the sender is not verified. */
-export function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
+function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed: Statement): Content {
   const { i18n } = shop
   const isFull = withdrawal.receipt === 'full'
   // Anybody can name any address, so an address that matches no paid or shipped order gets none of the typed text.
@@ -40,7 +38,7 @@ export function describeReceipt(shop: AppContext, withdrawal: Withdrawal, typed:
 }
 
 /** Returns the merchant's copy of a withdrawal. */
-export function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Content {
+function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Content {
   const { i18n, shopUrl } = shop
   const { id, order, isLate } = withdrawal
   const title =
@@ -62,3 +60,16 @@ export function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, sta
     ],
   }
 }
+
+function withStatement(describe: typeof describeReceipt): MailRule['draft'] {
+  return (shop, { withdrawal }) => {
+    if (withdrawal?.statement === undefined || withdrawal.receipt === 'none') return null
+    return { ...describe(shop, withdrawal, withdrawal.statement), customer: withdrawal.statement.email }
+  }
+}
+
+/** The e-mails about a withdrawal. */
+export const withdrawalMails: readonly MailRule[] = [
+  { on: 'withdrawal.received', to: 'customer', draft: withStatement(describeReceipt) },
+  { on: 'withdrawal.received', to: 'merchant', draft: withStatement(describeWithdrawal) },
+]

@@ -8,6 +8,7 @@ import {
   withdrawalIdSchema,
   withdrawalsPerPageMax,
 } from '../../../node/shop/withdrawals/withdrawal.ts'
+import type { EventFormat } from '../../core/events.ts'
 import { listLimitDefault } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '../../core/routes/request-schemas.ts'
@@ -85,4 +86,11 @@ export const withdrawalPatchBody = requestObject('WithdrawalPatch', {
 /** Returns the withdrawal id in the path. @throws `not-found` if it is malformed */
 export function pathWithdrawal(context: Context): string {
   return pathId(context, 'id', (raw) => withdrawalIdSchema.parse(raw), 'withdrawal')
+}
+
+/** The `data` of the `withdrawal.*` events. */
+export const withdrawalEvents: EventFormat = {
+  subject: 'withdrawal',
+  fields: { withdrawal: withdrawalResponse.optional().describe('Its current state') },
+  serialize: ({ withdrawal }) => ({ withdrawal: withdrawal && serializeWithdrawal(withdrawal) }),
 }

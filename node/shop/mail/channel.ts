@@ -20,7 +20,7 @@ import type { SettingsService } from '../settings/settings.ts'
 import { classifyResponse, outcomes, redactAddresses } from './classify.ts'
 import { saveMailProgress } from './commands.ts'
 import { MailLimiter } from './limiter.ts'
-import { audiences, mailedEvents, mailSetting, type Audience, type Mail } from './mail.ts'
+import { audiences, mailSetting, type Audience, type Mail } from './mail.ts'
 import type { MailPorts } from './port.ts'
 import { failedMailsMax, type MailDelivery } from './status.ts'
 
@@ -74,7 +74,9 @@ export class MailChannel implements Channel<Attempt> {
 
   readers(): Reader[] {
     const run = this.#context.settings.read(mailRunSetting).value
-    return run === null ? [] : audiences.map((name) => ({ name, run, types: mailedEvents[name], mode: 'on' }))
+    return run === null
+      ? []
+      : audiences.map((name) => ({ name, run, types: this.#context.mailedEvents[name], mode: 'on' }))
   }
 
   table(): ProgressTable {

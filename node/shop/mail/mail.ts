@@ -8,24 +8,6 @@ export const audiences = ['customer', 'merchant'] as const
 /** Who an e-mail is for. */
 export type Audience = (typeof audiences)[number]
 
-/** The event types for which each audience may get an e-mail, as a filter for `matchesTypeFilter`. */
-export const mailedEvents: { readonly [audience in Audience]: readonly string[] } = {
-  customer: [
-    'order.placed',
-    'order.paid',
-    'order.shipped',
-    'order.cancelled',
-    'order.refunded',
-    'order.refund-failed',
-    'order.reopened',
-    'order.changed',
-    'withdrawal.received',
-    'account.password-forgotten',
-    'account.email-changed',
-  ],
-  merchant: ['order.placed', 'withdrawal.received'],
-}
-
 /** An image that the HTML of an e-mail shows as `cid:<cid>`. */
 export type InlineAttachment = {
   readonly cid: string

@@ -23,8 +23,8 @@ export const mailModule = defineModule({
     mail_attempts_limited_total: 'E-mail deliveries that a limit on unverified addresses prevented.',
     mails_undeliverable_total: 'E-mails that the SMTP server refused for good.',
   },
-  create: (core, { settings, feed }, { smtp, composeMail }: MailPorts) => {
-    const mail = new MailService({ ...core, settings, feed, smtp, composeMail })
+  create: (core, { settings, feed }, { smtp, mailedEvents, composeMail }: MailPorts) => {
+    const mail = new MailService({ ...core, settings, feed, smtp, mailedEvents, composeMail })
     core.metrics.collect(({ gauge }) => {
       const { waiting, failingMs } = mail.counts()
       gauge('mails_waiting', 'E-mails that are queued for delivery, on the primary.', waiting)

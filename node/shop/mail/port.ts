@@ -1,4 +1,4 @@
-import type { ComposeMail, Mail } from './mail.ts'
+import type { ComposeMail, Mail, Audience } from './mail.ts'
 
 /** An e-mail with everything that its delivery needs. */
 export type OutgoingMail = Mail & { readonly from: string; readonly messageId: string }
@@ -20,5 +20,7 @@ export type SendMail = (mail: OutgoingMail) => Promise<SmtpResponse>
 export type MailPorts = {
   /** Returns the client of this node's SMTP server, or null without one. After a reload it returns a new client. */
   readonly smtp: () => SendMail | null
+  /** The event types for which each audience may get an e-mail, as a filter for `matchesTypeFilter`. */
+  readonly mailedEvents: { readonly [audience in Audience]: readonly string[] }
   readonly composeMail: ComposeMail
 }

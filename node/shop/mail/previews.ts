@@ -2,7 +2,7 @@ import { SoukError } from '../../util/errors.ts'
 import { yieldToEventLoop } from '../../util/timing.ts'
 import { matchesTypeFilter, type FeedEvent } from '../events/event.ts'
 import type { MailContext } from './channel.ts'
-import { audiences, mailedEvents, type Audience, type Mail } from './mail.ts'
+import { audiences, type Audience, type Mail } from './mail.ts'
 import { defineMailEventsQuery, eventsPerQuery } from './messages.ts'
 
 /** Feed rows that one query scans, which takes a few milliseconds. */
@@ -60,7 +60,7 @@ export class MailPreviews {
   }
 
   async #render(event: FeedEvent, audience: Audience): Promise<Preview | null> {
-    if (!matchesTypeFilter(mailedEvents[audience], event.type)) return null
+    if (!matchesTypeFilter(this.#context.mailedEvents[audience], event.type)) return null
     const mail = await this.#context.composeMail(event, audience)
     return mail === null ? null : { event, audience, mail }
   }
@@ -72,7 +72,7 @@ export class MailPreviews {
 
   #readLocal(before: number, limit: number): { events: FeedEvent[]; next: number | null } {
     const { stores, feed } = this.#context
-    const types = Object.values(mailedEvents).flat()
+    const types = Object.values(this.#context.mailedEvents).flat()
     const rows = stores.shop.events.before(before, rowsPerQuery)
     const wanted = rows.filter(({ type }) => matchesTypeFilter(types, type))
     const found = wanted.slice(0, limit)

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
 import { currentTrace } from '../../../http/core/server/trace.ts'
-import { serializeEvent } from '../../../http/shop/events/event-serializer.ts'
+import { featureParts } from '../../../http/shop/features.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
 import { openStores } from '../../../node/core/state/databases.ts'
 import type { SerializedStores } from '../../../node/core/state/storage.ts'
@@ -244,8 +244,10 @@ export class Host {
       download: (url) => network.imageHosts.download(url, clock),
       ...this.ports,
       resizeImage: (bytes) => network.imageHosts.resize(bytes),
-      serializeEvent: (event): object => serializeEvent(event, replica.api.catalog.currency(), null),
+      serializeEvent: (event): object =>
+        featureParts.events.serialize(event, replica.api.catalog.currency(), null),
       smtp: () => (network.hasSmtp(this.name) ? sendMail : null),
+      mailedEvents: featureParts.mailedEvents,
       composeMail: (event, audience) => this.composeMail(event, audience),
       isSignedBy: (member, text, signature) => signature === signAs({ memberId: member }, text),
       currentTrace,

@@ -1,5 +1,9 @@
 /** What an e-mail says, without markup. Its HTML and its text are both rendered from this, so they can't disagree. */
 
+import type { EventType, ShopEvent } from '../../../../node/api.ts'
+import type { Audience } from '../../../../node/shop/mail/mail.ts'
+import type { AppContext } from '../../context.ts'
+
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }
 
@@ -47,4 +51,14 @@ export function section(title: string, blocks: readonly Block[]): Block[] {
 export function table(kind: 'items' | 'amounts' | 'facts', all: readonly Row[]): Block[] {
   const rows = all.filter(({ value }) => value !== '')
   return rows.length === 0 ? [] : [{ kind, rows }]
+}
+
+/** An e-mail with the customer's address, if it is known. The merchant's e-mails have it as Reply-To. */
+export type MailDraft = Content & { readonly customer: string | undefined }
+
+/** Declares that an audience gets an e-mail about each event of a type, unless `draft` returns null. */
+export type MailRule = {
+  readonly on: EventType
+  readonly to: Audience
+  readonly draft: (shop: AppContext, event: ShopEvent) => MailDraft | null
 }

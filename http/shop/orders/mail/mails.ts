@@ -1,14 +1,22 @@
 /** The e-mails about an order. Each gets the order as of its event, so the last history entry is the one that it reports. */
 
 import { orderDetailFields } from '../../../../crdt/order-details.ts'
-import type { EventType } from '../../../../node/api.ts'
+import type { ShopEvent } from '../../../../node/api.ts'
 import { hasHold } from '../../../../node/shop/orders/holds.ts'
 import { getLedger, isAborted, listShippedLines } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import { paragraph, section, table, type Block, type Content } from '../../../core/ui/mail/content.ts'
+import {
+  paragraph,
+  section,
+  table,
+  type Block,
+  type Content,
+  type MailDraft,
+  type MailRule,
+} from '../../../core/ui/mail/content.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { listLegalTexts } from '../../content/mail.ts'
 import { trackingUrl } from '../carriers.ts'
@@ -191,17 +199,6 @@ function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): C
   }
 }
 
-const byType: { readonly [type in EventType]?: Compose } = {
-  'order.placed': placed,
-  'order.paid': paid,
-  'order.shipped': shipped,
-  'order.changed': trackingChanged,
-  'order.cancelled': cancelled,
-  'order.refunded': refunded,
-  'order.refund-failed': refundFailed,
-  'order.reopened': reopened,
-}
-
 /** Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
 function omitTypedText(order: OrderRecord): OrderRecord {
   const details: ReadonlySet<string> = new Set(orderDetailFields)
@@ -211,21 +208,15 @@ function omitTypedText(order: OrderRecord): OrderRecord {
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 
-/** Returns what the customer is told about an event of their order, or null if nothing. */
-export function describeOrderEvent(shop: AppContext, type: string, record: OrderRecord): Content | null {
-  const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
-  // At `order.refused`, nobody knows yet whether the response will report the refusal.
-  if (order.isRefusedLate === true) return type === 'order.changed' ? refused(shop, order) : null
-  return order.number === null ? null : (byType[type as EventType]?.(shop, order, order.number) ?? null)
-}
-
 /** Returns the merchant's copy of a new order. It links to the admin, so forwarding it gives nobody access. */
-export function describeNewOrder(shop: AppContext, order: OrderRecord): Content {
+function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | null {
+  if (order === undefined) return null
   const { i18n, shopUrl, node } = shop
   const { id, contact = {}, total, currency } = order
   const values = { number: order.number ?? '', total: i18n.money(total, currency) }
   const customer = [contact.name, formatEmail(contact.email ?? ''), contact.phone].filter(Boolean).join('\n')
   return {
+    customer: contact.email,
     subject: i18n.t('mail.merchant.orderSubject', values),
     title: i18n.t('mail.merchant.orderTitle', values),
     intro: i18n.t(
@@ -244,3 +235,28 @@ export function describeNewOrder(shop: AppContext, order: OrderRecord): Content 
     ],
   }
 }
+
+/** Drafts a customer's e-mail with `ifPlaced`, or with `ifRefused` for a refusal that no response has reported. */
+function forOrder(ifPlaced: Compose, ifRefused?: typeof refused): MailRule['draft'] {
+  return (shop, { order: record }) => {
+    if (record === undefined) return null
+    const order = getLedger(record).paid > 0 ? record : omitTypedText(record)
+    const { isRefusedLate, number } = order
+    const content = isRefusedLate ? ifRefused?.(shop, order) : number && ifPlaced(shop, order, number)
+    return content ? { ...content, customer: record.contact?.email } : null
+  }
+}
+
+/** The e-mails about an order. */
+export const orderMails: readonly MailRule[] = [
+  { on: 'order.placed', to: 'merchant', draft: describeNewOrder },
+  { on: 'order.placed', to: 'customer', draft: forOrder(placed) },
+  { on: 'order.paid', to: 'customer', draft: forOrder(paid) },
+  { on: 'order.shipped', to: 'customer', draft: forOrder(shipped) },
+  // At `order.refused`, nobody knows yet whether the response will report the refusal.
+  { on: 'order.changed', to: 'customer', draft: forOrder(trackingChanged, refused) },
+  { on: 'order.cancelled', to: 'customer', draft: forOrder(cancelled) },
+  { on: 'order.refunded', to: 'customer', draft: forOrder(refunded) },
+  { on: 'order.refund-failed', to: 'customer', draft: forOrder(refundFailed) },
+  { on: 'order.reopened', to: 'customer', draft: forOrder(reopened) },
+]

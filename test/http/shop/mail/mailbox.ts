@@ -1,7 +1,8 @@
 /** Places orders in a test shop, and composes the e-mails about its events. */
 
 import { randomUUID } from 'node:crypto'
-import { mailedEvents, mailSetting, type Audience, type Mail } from '../../../../node/shop/mail/mail.ts'
+import { featureParts } from '../../../../http/shop/features.ts'
+import { mailSetting, type Audience, type Mail } from '../../../../node/shop/mail/mail.ts'
 import type { OrderRecord, OrderRequest } from '../../../../node/shop/orders/order.ts'
 import { paymentSetting } from '../../../../node/shop/orders/payment-methods.ts'
 import type { UserId } from '../../../../node/util/ids.ts'
@@ -47,7 +48,11 @@ export async function order(app: TestNode, more: Partial<OrderRequest> = {}): Pr
 
 /** Composes the audience's e-mails about all events so far. */
 export async function readMails({ app, node }: TestNode, audience: Audience = 'customer'): Promise<Mail[]> {
-  const { events } = await node.feed.read({ after: null, types: mailedEvents[audience], limit: 100 })
+  const { events } = await node.feed.read({
+    after: null,
+    types: featureParts.mailedEvents[audience],
+    limit: 100,
+  })
   const mails = await Promise.all(events.map((event) => app.composeMail(event, audience)))
   return mails.filter((mail) => mail !== null)
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { featureParts } from '../../../../http/shop/features.ts'
 import type { ShopEvent } from '../../../../node/api.ts'
-import { mailedEvents } from '../../../../node/shop/mail/mail.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { configure, putCode } from '../../../fixtures/checkout.ts'
 import { asAdmin, fetchFrom, type TestNode } from '../../../fixtures/shop.ts'
@@ -200,6 +200,7 @@ test('the customer is told of a refund that failed, but not of one that staff wi
     const entry = { status: 'refund-failed', at: placed.createdAt, by, amount: 500 } as const
     return composeFor(app, 'order.refund-failed', { ...placed, history: [...placed.history, entry] })
   }
+  const { mailedEvents } = featureParts
   expect(mailedEvents.customer).toContain('order.refund-failed')
   expectTexts((await compose('system'))?.text, 'We couldn’t return $5.00 for order S-000001')
   expect(await compose('admin')).toBeNull()

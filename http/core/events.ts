@@ -1,0 +1,40 @@
+/** The JSON of events, as the feed and webhooks deliver it. Each feature supplies the `data` of its own. */
+
+import { z } from '@hono/zod-openapi'
+import { type EventType, type ShopEvent, eventTypes } from '../../node/api.ts'
+import type { Currency } from '../../node/util/currencies.ts'
+import { assert } from '../../node/util/errors.ts'
+import { PasswordLinks } from './auth/password-links.ts'
+import { responseObject } from './routes/response-schemas.ts'
+
+type SubjectOf<Type> = Type extends `${infer Subject}.${string}` ? Subject : never
+
+/** The `data` of all events about one kind of subject. */
+export type EventFormat = {
+  /** The first part of their types: `order` for `order.placed`. */
+  readonly subject: SubjectOf<EventType>
+  /** The schemas of the fields that `serialize` returns. They are optional, because all events share one schema. */
+  readonly fields: { readonly [name: string]: z.ZodOptional }
+  /** `links` is null for a consumer who may not get password reset links, which grant access to accounts. */
+  readonly serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null) => object
+}
+
+/** Returns the schema and the serializer of all events. @throws InvariantError if a type of the node has no format. */
+export function combineEventFormats(formats: readonly EventFormat[]) {
+  const findFormat = (type: string) => formats.find(({ subject }) => type.startsWith(`${subject}.`))
+  for (const type of eventTypes)
+    assert(findFormat(type) !== undefined, `a feature has \`events\` for ${type}`)
+  return {
+    schema: responseObject('ShopEvent', {
+      id: z.string().describe('Unique. Pass it as `after` to resume after this event'),
+      type: z.string().describe(`One of ${eventTypes.join(', ')}. Later releases may add others`),
+      timestamp: z.iso.datetime(),
+      data: z.object(Object.fromEntries(formats.flatMap(({ fields }) => Object.entries(fields)))),
+    }),
+    serialize: (event: ShopEvent, currency: Currency, links: PasswordLinks | null) => {
+      // A webhook's test has no format, and neither has an event from a newer release.
+      const data = findFormat(event.type)?.serialize(event, currency, links) ?? {}
+      return { id: String(event.number), type: event.type, timestamp: event.at, data }
+    },
+  }
+}

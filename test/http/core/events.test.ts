@@ -1,0 +1,48 @@
+/** The events, e-mails and problem fields that features declare. */
+
+import { expect, test } from 'vitest'
+import { z } from 'zod'
+import { combineFeatures, type Feature } from '../../../http/core/feature.ts'
+import { featureParts, features } from '../../../http/shop/features.ts'
+
+const add = (parts: Partial<Feature>) => combineFeatures([...features, { routes: [], ...parts }])
+const draft = () => null
+
+test.each(features.flatMap(({ events }) => events?.subject ?? []))(
+  'the node does not start without the JSON of %s events',
+  (subject) => {
+    const without = features.map(({ events, ...rest }) =>
+      events === undefined || events.subject === subject ? rest : { ...rest, events },
+    )
+    expect(() => combineFeatures(without)).toThrow(`a feature has \`events\` for ${subject}.`)
+  },
+)
+
+test.each<[string, Partial<Feature>]>([
+  ['event subject order', { events: { subject: 'order', fields: {}, serialize: () => ({}) } }],
+  // @ts-expect-error The node has no such events.
+  [
+    'event field order',
+    { events: { subject: 'gift', fields: { order: z.int().optional() }, serialize: () => ({}) } },
+  ],
+  ['e-mail about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],
+  ['problem field cart', { problemFields: { cart: z.int().optional() } }],
+])('the node does not start with a second %s', (what, parts) => {
+  expect(() => add(parts)).toThrow(`the ${what} is declared only once`)
+})
+
+test('a declared e-mail subscribes its audience to the event, and only that audience', () => {
+  const { customer, merchant } = featureParts.mailedEvents
+  const { mailedEvents } = add({ mails: [{ on: 'stock.sold-out', to: 'merchant', draft }] })
+  expect(mailedEvents).toEqual({ customer, merchant: [...merchant, 'stock.sold-out'] })
+})
+
+test('an event from a newer release is delivered without data', () => {
+  const event = { number: 7, type: 'gift.wrapped', at: '2027-01-01T00:00:00.000Z', subject: 'g' }
+  expect(featureParts.events.serialize(event, { code: 'USD', digits: 2 }, null)).toEqual({
+    id: '7',
+    type: event.type,
+    timestamp: event.at,
+    data: {},
+  })
+})

@@ -92,7 +92,7 @@ export function tagged(tag: TaggedEndpoint['tag'], ...lists: (readonly Endpoint[
 
 type Caller = { readonly user: UserId | null }
 /** A handler's argument: the authenticated caller, and the validated query and body. */
-type Request<Identity, Query extends z.ZodType, Body extends z.ZodType> = Identity & {
+type Request<Identity, Query extends z.ZodType = z.ZodType, Body extends z.ZodType = z.ZodType> = Identity & {
   readonly shop: AppContext
   readonly context: Context
   readonly query: z.output<Query>
@@ -251,4 +251,10 @@ export function shopperOrAdministrator(permission: Permission) {
 }
 
 /** What every handler of `administrator` receives. */
-export type AdminRequest = { readonly shop: AppContext; readonly context: Context; readonly staff: Staff }
+export type AdminRequest<Body extends z.ZodType = z.ZodType> = Request<{ staff: Staff }, z.ZodType, Body>
+
+/** What every handler of `shopper` receives. */
+export type ShopperRequest = Request<{
+  user: UserId
+  session: ReturnType<AppContext['auth']['requireShopper']>
+}>

@@ -19,10 +19,7 @@ type Singleton<Value, Body extends z.ZodType> = Operations & {
   readonly response: z.ZodType
   readonly read: (shop: AppContext) => SettingValue<Value>
   /** Stores the body, and returns what it stored. `ifMatch` is the revision that the header requires, or null for any. */
-  readonly write: (
-    request: AdminRequest & { body: z.output<Body> },
-    ifMatch: number | null,
-  ) => Promise<SettingValue<Value>>
+  readonly write: (request: AdminRequest<Body>, ifMatch: number | null) => Promise<SettingValue<Value>>
   /** Returns the response body. By default it is the value. */
   readonly serialize?: (stored: SettingValue<Value>, shop: AppContext) => unknown
 }

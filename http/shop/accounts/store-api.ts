@@ -5,7 +5,7 @@ import { rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { Shopper } from '../../core/auth/auth.ts'
 import type { AppContext } from '../../core/context.ts'
 import { toVisibleAddress } from '../../core/routes/audience.ts'
-import { anybody, shopper, JsonResult } from '../../core/routes/endpoint.ts'
+import { anybody, shopper, JsonResult, type ShopperRequest } from '../../core/routes/endpoint.ts'
 import { homeHeader } from '../../core/routes/home-header.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, flagSchema } from '../../core/routes/request-schemas.ts'
@@ -77,20 +77,13 @@ function startSession(shop: AppContext, context: Context, authenticated: Authent
 }
 
 /** Responds with the session that replaces the revoked ones after `change`. */
-async function renewSession(
-  {
-    shop,
-    context,
-    session: { byCookie },
-  }: { shop: AppContext; context: Context; session: { byCookie: boolean } },
-  fresh: Shopper,
-  change: string,
-): Promise<Response> {
+async function renewSession(request: ShopperRequest, fresh: Shopper, change: string): Promise<JsonResult> {
+  const { shop, context, session } = request
   const described = await shop.node.users
     .describe(fresh.claims.user)
     .catch((error: unknown) => rethrowAfterSideEffect(change, error))
   const headers = { 'Set-Cookie': shop.auth.createSessionCookie(context, fresh) }
-  return shop.responses.json(serializeSession(shop, byCookie ? null : fresh.token, described), 200, headers)
+  return new JsonResult(serializeSession(shop, session.byCookie ? null : fresh.token, described), headers)
 }
 
 function loggedOutResponse(shop: AppContext, context: Context): Response {
@@ -99,7 +92,7 @@ function loggedOutResponse(shop: AppContext, context: Context): Response {
 
 const accountProblems = ['conflict', 'too-many-requests', 'no-primary', 'outcome-unknown'] as const
 
-/** The endpoints for guests, registration, sessions, passwords and addresses. */
+/** The endpoints for guests, registration, sessions and passwords. */
 export const accountRoutes = [
   anybody.post('/api/guests', {
     summary: 'Create a guest session',

@@ -10,14 +10,10 @@ import { serializePriceChanges } from './serializers.ts'
 /** Names a variant by its id or its SKU. */
 export type VariantSelector = { readonly variant: VariantId } | { readonly sku: Sku }
 
+type SelectorFields = { variant?: VariantId | undefined; sku?: Sku | undefined }
+
 /** Returns the selector for a request's fields. `variant` takes precedence. @throws `invalid-request` if it has neither */
-export function toSelector({
-  variant,
-  sku,
-}: {
-  variant?: VariantId | undefined
-  sku?: Sku | undefined
-}): VariantSelector {
+export function toSelector({ variant, sku }: SelectorFields): VariantSelector {
   if (variant !== undefined) return { variant }
   if (sku !== undefined) return { sku }
   throw invalidField('variant', 'missing; send `variant` or `sku`')

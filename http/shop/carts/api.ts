@@ -1,9 +1,9 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
-import { parseSku, type UserId } from '../../../node/util/ids.ts'
+import { parseSku } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
-import { shopper, JsonResult } from '../../core/routes/endpoint.ts'
+import { shopper, JsonResult, type ShopperRequest } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -25,10 +25,8 @@ function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
 }
 
-type CartRequest = { readonly shop: AppContext; readonly context: Context; readonly user: UserId }
-
 async function respondToChange(
-  { shop, context, user }: CartRequest,
+  { shop, context, user }: ShopperRequest,
   change: CartChange,
 ): Promise<JsonResult> {
   const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))

@@ -1,18 +1,16 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
+import { productRoutes } from './admin-api.ts'
 import { bulkPages } from './admin/bulk-page.ts'
 import { productPages, productFormScript } from './admin/editor/page.ts'
 import { previewPages } from './admin/editor/preview.ts'
 import { historyPages } from './admin/history.ts'
 import { productListPages } from './admin/list.ts'
-import { bulkRoutes } from './api/bulk.ts'
-import { historyRoutes } from './api/history.ts'
-import { productRoutes } from './api/products.ts'
-import { catalogRoutes } from './api/store.ts'
 import { feedPages } from './feed/admin.ts'
 import { productFeed } from './feed/feed.ts'
 import { productEvents } from './serializers.ts'
+import { catalogRoutes } from './store-api.ts'
 import { galleryScript, galleryStyles } from './storefront/gallery.ts'
 import { catalogPages } from './storefront/pages.ts'
 import { searchEngineFiles } from './storefront/sitemap.ts'
@@ -22,8 +20,6 @@ export const catalogFeature = defineFeature({
   routes: [
     ...tagged('catalog', catalogRoutes),
     ...productRoutes,
-    ...bulkRoutes,
-    ...historyRoutes,
     ...catalogPages,
     ...searchEngineFiles,
     productFeed,

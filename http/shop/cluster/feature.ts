@@ -1,7 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
 import { memberPages } from './admin.ts'
-import { joinTokenRoutes } from './api/join-tokens.ts'
 import { clusterRoutes } from './api/routes.ts'
 import { systemRoutes } from './api/system.ts'
 import { consoleScript, consoleStyles } from './console/console.ts'
@@ -10,7 +9,7 @@ import { clusterPages } from './console/pages.ts'
 /** What operators use: the console, membership, backups, probes, metrics and the API reference. */
 export const clusterFeature = defineFeature({
   routes: [
-    ...tagged('cluster', clusterRoutes, joinTokenRoutes),
+    ...tagged('cluster', clusterRoutes),
     ...tagged('system', systemRoutes),
     ...clusterPages,
     ...memberPages,

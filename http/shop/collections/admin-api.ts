@@ -44,7 +44,7 @@ function toResult(shop: AppContext, collection: Collection): JsonResult {
 
 const withRevision = (value: HomePage) => ({ value, revision: getRevision(value) })
 
-async function put({ shop, context, body }: AdminRequest & { body: z.output<typeof collectionBody> }) {
+async function put({ shop, context, body }: AdminRequest<typeof collectionBody>) {
   const path = z.object({ handle: collectionHandleSchema })
   const { handle } = check(path, { handle: context.req.param('handle') }, 'path')
   requireSameAsPath('handle', handle, body.handle)

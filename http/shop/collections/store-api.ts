@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi'
 import { bodySchemas, collectionSchema, type Collection } from '../../../node/shop/collections/collection.ts'
 import { anybody } from '../../core/routes/endpoint.ts'
+import { pickFields } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { productListResponse } from '../catalog/response-schemas.ts'
 import { productsQuery } from '../catalog/schemas.ts'
@@ -15,9 +16,7 @@ const collectionResponse = collectionSchema
 /** Response schema of the home page. */
 export const homeResponse = bodySchemas.home.required().openapi('HomePage')
 
-function serializeCollection({ handle, title, description, image, sort, inMenu }: Collection): object {
-  return { handle, title, description, image, sort, inMenu }
-}
+const serializeCollection = (collection: Collection) => pickFields(collectionResponse, collection)
 
 /** The public endpoints for collections and the home page. */
 export const collectionRoutes = [

@@ -1,7 +1,14 @@
 import { z } from '@hono/zod-openapi'
+import { html } from 'hono/html'
+import type { HtmlEscapedString } from 'hono/utils/html'
 import { contentPagesSetting, contentPagesSchema } from '../../../node/shop/content/content-page.ts'
 import { legalPageKinds, legalSchema, legalSetting } from '../../../node/shop/content/legal.ts'
+import { anybody } from '../../core/routes/endpoint.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints, settingEndpoints } from '../../core/routes/setting-endpoints.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { safeDescription } from '../../core/ui/description/sanitize.ts'
+import { contentPageHref } from '../../core/ui/format.ts'
 import {
   brandBody,
   brandSetting,
@@ -81,3 +88,34 @@ export const legalRoutes = settingEndpoints('/api/admin/legal', legalSetting, {
     offersWithdrawal: content.offersWithdrawal(),
   }),
 })
+
+const legalResponse = responseObject('Legal', {
+  pages: z.array(
+    z.object({
+      kind: z.enum(legalPageKinds),
+      title: z.string(),
+      path: z.string().describe('Its page in the built-in storefront'),
+      text: z.string().describe('Sanitized HTML'),
+    }),
+  ),
+  withdrawalFunction: z.boolean().describe('Whether every page should link to the withdrawal function'),
+})
+
+/** The store endpoint for the legal texts. */
+export const legalTextRoutes = [
+  anybody.get('/api/legal', {
+    summary: 'Get the shop’s legal texts, and whether it offers the withdrawal function',
+    cost: costs.local,
+    responses: { 200: legalResponse },
+    handler: ({ shop: { node } }) => {
+      const pages = []
+      for (const kind of legalPageKinds) {
+        const page = node.content.findLegalPage(kind)
+        if (page === null) continue
+        const text = (html`${safeDescription(page.text)}` as HtmlEscapedString).toString()
+        pages.push({ kind, title: page.title, path: contentPageHref(page), text })
+      }
+      return { pages, withdrawalFunction: node.content.offersWithdrawal() }
+    },
+  }),
+]

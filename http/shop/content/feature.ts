@@ -1,8 +1,9 @@
 import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
-import { brandRoutes, contentPageRoutes, legalRoutes } from './api.ts'
+import { brandRoutes, contentPageRoutes, legalRoutes, legalTextRoutes } from './api.ts'
 import { storefrontContentPages, contentLinks } from './storefront.ts'
 
 /** The merchant's branding, content pages and legal texts. */
@@ -11,6 +12,7 @@ export const contentFeature = defineFeature({
     ...brandRoutes,
     ...contentPageRoutes,
     ...legalRoutes,
+    ...tagged('orders', legalTextRoutes),
     ...storefrontContentPages,
     ...brandPages,
     ...adminContentPages,

@@ -2,7 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { eventTypes } from '../../../node/api.ts'
 import type { EventFormat } from '../../core/events.ts'
 
-/** Serializes an attempt to deliver an event, or an event that was given up. The API has event numbers as text. */
+/** Serializes an attempt to deliver an event. The API has event numbers as text. */
 export function serializeDelivery({ event, ...delivery }: { readonly event: number | null }): object {
   return { event: event === null ? null : String(event), ...delivery }
 }

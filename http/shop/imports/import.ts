@@ -53,11 +53,8 @@ async function importFile(
   file: Spool,
   {
     type,
-    dryRun,
-    by,
     deletesVariants,
-    copiesImages,
-    keyHash,
+    ...options
   }: Omit<ImportOptions, 'key' | 'retainsFile'> & { readonly keyHash: string },
   onProgress: Parameters<ImportTask['run']>[0],
 ): Promise<ImportResponse> {
@@ -69,11 +66,11 @@ async function importFile(
       read = count
       onProgress({ ...tally.counts, state: 'reading', read, products: 0 })
     })
-    await sendAll(shop, changes.lines(), { dryRun, by, copiesImages, keyHash }, tally, () =>
+    await sendAll(shop, changes.lines(), options, tally, () =>
       onProgress({ ...tally.counts, state: 'changing', read, products: read }),
     )
   } finally {
     await changes.close()
   }
-  return tally.toReport(dryRun)
+  return tally.toReport(options.dryRun)
 }

@@ -11,7 +11,6 @@ import { reviewPages } from './admin/review.ts'
 import { shipPages } from './admin/ship.ts'
 import { adminOrderRoutes } from './api/admin.ts'
 import { orderChangeRoutes } from './api/changes.ts'
-import { reviewRoutes } from './api/review.ts'
 import { orderRoutes } from './api/store.ts'
 import { checkoutStyles, checkoutScript } from './checkout/view.ts'
 import { orderMails } from './mail/mails.ts'
@@ -25,7 +24,6 @@ export const ordersFeature = defineFeature({
     ...tagged('orders', orderRoutes),
     ...adminOrderRoutes,
     ...orderChangeRoutes,
-    ...reviewRoutes,
     ...orderPages,
     ...orderListPages,
     ...shipPages,

@@ -1,16 +1,14 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { stripeRoutes, paymentMethodRoutes } from './admin-api.ts'
 import { paymentPages } from './admin/methods.ts'
-import { paymentMethodRoutes } from './api/methods.ts'
-import { paymentRoutes } from './api/store.ts'
-import { stripeWebhookRoutes } from './api/stripe-webhook.ts'
-import { stripeRoutes } from './api/stripe.ts'
+import { paymentRoutes } from './store-api.ts'
 import { payPages, paymentStyles } from './storefront.ts'
 
 /** Payment methods, and paying online. */
 export const paymentsFeature = defineFeature({
   routes: [
-    ...tagged('orders', paymentRoutes, stripeWebhookRoutes),
+    ...tagged('orders', paymentRoutes),
     ...stripeRoutes,
     ...paymentMethodRoutes,
     ...payPages,

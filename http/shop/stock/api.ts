@@ -19,7 +19,7 @@ import { parseSku, type Sku, type VariantId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import type { EventFormat } from '../../core/events.ts'
 import { productSizeBytesMax } from '../../core/limits.ts'
-import { administrator } from '../../core/routes/endpoint.ts'
+import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { computeCommandId, idempotencyKey, pathId } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
@@ -186,11 +186,7 @@ function toConflictError(requested: readonly Requested[], found: readonly StockC
   })
 }
 
-async function update(
-  shop: AppContext,
-  context: Context,
-  requested: readonly Requested[],
-): Promise<object[]> {
+async function update({ shop, context }: AdminRequest, requested: readonly Requested[]): Promise<object[]> {
   const key = idempotencyKey(context)
   if (key === undefined && requested.some(({ fields }) => fields.delta !== undefined))
     throw invalidField('Idempotency-Key', 'required with delta, so that a retry does not add it twice')
@@ -226,14 +222,15 @@ export const stockRoutes = [
     bodySizeBytesMax: productSizeBytesMax,
     responses: { 200: z.object({ items: z.array(stockResponse) }) },
     problems: catalogWriteProblems,
-    handler: async ({ shop, context, body }) => {
+    handler: async (request) => {
+      const { shop, body } = request
       const requested = await findCurrent(shop, () =>
         body.changes.map((fields, at) => {
           const path = `changes.${at}.`
           return { info: findInBatch(shop, fields, path), fields, path }
         }),
       )
-      return { items: await update(shop, context, requested) }
+      return { items: await update(request, requested) }
     },
   }),
   administrator('catalog:read').get('/api/admin/stock/{variant}', {
@@ -251,10 +248,9 @@ export const stockRoutes = [
     body: changeBody,
     responses: { 200: stockResponse },
     problems: catalogWriteProblems,
-    handler: async ({ shop, context, body }) => {
-      const [item] = await update(shop, context, [
-        { info: await findInPath(shop, context), fields: body, path: '' },
-      ])
+    handler: async (request) => {
+      const info = await findInPath(request.shop, request.context)
+      const [item] = await update(request, [{ info, fields: request.body, path: '' }])
       return item!
     },
   }),

@@ -20,9 +20,9 @@ test.each(features.flatMap(({ events }) => events?.subject ?? []))(
 
 test.each<[string, Partial<Feature>]>([
   ['event subject order', { events: { subject: 'order', fields: {}, serialize: () => ({}) } }],
-  // @ts-expect-error The node has no such events.
   [
     'event field order',
+    // @ts-expect-error The node has no such events.
     { events: { subject: 'gift', fields: { order: z.int().optional() }, serialize: () => ({}) } },
   ],
   ['e-mail about order.paid for the customer', { mails: [{ on: 'order.paid', to: 'customer', draft }] }],

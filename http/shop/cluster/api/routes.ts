@@ -1,9 +1,11 @@
 import { z } from '@hono/zod-openapi'
+import type { NodeApi } from '../../../../node/api.ts'
 import { omitUndefined, idSchema } from '../../../../node/util/id-schemas.ts'
 import { parseNodeName } from '../../../../node/util/ids.ts'
 import { administrator, anybody, writeProblems } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { clusterEvents } from './events.ts'
 import {
@@ -12,6 +14,7 @@ import {
   clusterHistoryResponse,
   primaryTransferResponse,
   memberResponse,
+  joinTokenResponse,
 } from './schemas.ts'
 
 const primaryTransferBody = requestObject('HandOver', {
@@ -43,7 +46,13 @@ const memberChangeSpec = {
   problems: ['not-found', 'conflict', 'needs-confirmation', 'no-primary', 'outcome-unknown'],
 } as const
 
-/** The endpoints for cluster status, membership changes and backups. */
+const ttlSecondsMax = 30 * 86_400
+
+function serializeToken({ expiresAtMs, ...token }: ReturnType<NodeApi['joinTokens']['list']>[number]) {
+  return { ...token, expiresAt: new Date(expiresAtMs).toISOString() }
+}
+
+/** The endpoints for cluster status, membership changes, join tokens and backups. */
 export const clusterRoutes = [
   anybody.get('/api/cluster', {
     summary: 'Get the cluster status, as this node sees it',
@@ -129,5 +138,25 @@ export const clusterRoutes = [
       const node = pathId(context, 'node', parseNodeName, 'member')
       await shop.node.cluster.removeMember(node, query.confirm !== undefined, query.confirm === 'data-loss')
     },
+  }),
+  administrator('system').get('/api/admin/cluster/join-tokens', {
+    summary: 'List the valid join tokens, without their secrets',
+    responses: { 200: createListSchema(joinTokenResponse) },
+    handler: ({ shop }) => ({ items: shop.node.joinTokens.list().map(serializeToken), next: null }),
+  }),
+  administrator('system').post('/api/admin/cluster/join-tokens', {
+    summary: 'Register a join token, whose secret `souk token create` derives from the cluster secret',
+    body: requestObject('JoinTokenInput', {
+      ttlSeconds: z.int().min(1).max(ttlSecondsMax, 'at most 30 days'),
+    }),
+    responses: { 201: joinTokenResponse },
+    handler: async ({ shop, body }) =>
+      serializeToken(await shop.node.joinTokens.create(body.ttlSeconds * 1_000)),
+  }),
+  administrator('system').delete('/api/admin/cluster/join-tokens/{id}', {
+    summary: 'Revoke a join token',
+    responses: { 204: 'Revoked, or did not exist' },
+    problems: ['no-primary', 'outcome-unknown'],
+    handler: ({ shop, context }) => shop.node.joinTokens.revoke(context.req.param('id') ?? ''),
   }),
 ]

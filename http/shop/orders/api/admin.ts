@@ -15,8 +15,8 @@ import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
-import { changeHeaders } from '../../../core/routes/request-schemas.ts'
-import { staleHeader } from '../../../core/routes/response-schemas.ts'
+import { changeHeaders, requestObject } from '../../../core/routes/request-schemas.ts'
+import { staleHeader, responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
@@ -101,7 +101,26 @@ async function implicitRevision(
   return order.status === 'shipped' ? order.history.length : undefined
 }
 
-/** The admin endpoints for the orders and shopping carts of all users. */
+const releaseBody = requestObject('Release', {
+  issueDocuments: z.boolean().optional().describe('Issue the invoice and credit notes that were held back'),
+  notify: z
+    .boolean()
+    .optional()
+    .describe('Publish the events that were held back, with their emails and webhooks'),
+})
+
+const reviewResponse = responseObject('Review', {
+  isOpen: z.boolean(),
+  orders: z.int().describe('The orders in `GET /api/admin/orders?review=true`, up to 10,000'),
+})
+
+const releaseSpec = { body: releaseBody, isBodyOptional: true } as const
+
+function toRelease({ issueDocuments = false, notify = false }: z.output<typeof releaseBody> = {}) {
+  return { issueDocuments, notify }
+}
+
+/** The admin endpoints for the orders and shopping carts of all users, and for the review after a restore. */
 export const adminOrderRoutes = [
   administrator('orders:read').get('/api/admin/orders', {
     summary: 'List the orders of all users. With `local=true`, read this node’s replica',
@@ -176,6 +195,28 @@ export const adminOrderRoutes = [
       const cart = query.local === true ? carts.localView(user) : await carts.view(user, 'inspect')
       if (cart === null) throw new SoukError('not-found', 'this node has no replica of the cart')
       return serializeCart(shop, cart)
+    },
+  }),
+  administrator('orders:read').get('/api/admin/review', {
+    summary: 'Get the state of the review after a restore or recovery',
+    responses: { 200: reviewResponse },
+    problems: ['no-primary'],
+    handler: ({ shop }) => shop.node.review.get(),
+  }),
+  administrator('orders:write').post('/api/admin/review/finish', {
+    ...releaseSpec,
+    summary: 'Release up to 2,000 orders, and end the review if none is left. Repeat it while `isOpen`',
+    responses: { 200: reviewResponse },
+    handler: ({ shop, body }) => shop.node.review.finish(toRelease(body)),
+  }),
+  administrator('orders:write').post('/api/admin/orders/{id}/release', {
+    ...releaseSpec,
+    summary: 'Release an order from the review. Releasing it again can only issue its withheld documents',
+    responses: { 200: orderResponse },
+    handler: async ({ shop, context, body }) => {
+      const id = pathOrder(context)
+      await shop.node.review.release([id], toRelease(body))
+      return respondWithOrder(shop, (await shop.node.orders.get(id)).order)
     },
   }),
 ]

@@ -1,14 +1,16 @@
 import { z } from '@hono/zod-openapi'
-import { getAmountDue } from '../../../../node/shop/orders/ledger.ts'
-import { SoukError } from '../../../../node/util/errors.ts'
-import { anybody } from '../../../core/routes/endpoint.ts'
-import { moneyResponse, serializeMoney } from '../../../core/routes/money.ts'
-import { pickFields } from '../../../core/routes/response-schemas.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { isCurrentLink, getOrderLinks } from '../../orders/order-links.ts'
-import { orderResponse } from '../../orders/schemas.ts'
-import { serializeOrder } from '../../orders/serializers.ts'
-import { methodResponse, describeMethod } from '../actions.ts'
+import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { SoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
+import { readBody } from '../../core/routes/input.ts'
+import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
+import { pickFields } from '../../core/routes/response-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { isCurrentLink, getOrderLinks } from '../orders/order-links.ts'
+import { orderResponse } from '../orders/schemas.ts'
+import { serializeOrder } from '../orders/serializers.ts'
+import { methodResponse, describeMethod } from './actions.ts'
 
 const visibleOrderSchema = orderResponse.pick({
   number: true,
@@ -29,7 +31,10 @@ const paymentResponseSchema = visibleOrderSchema
   })
   .openapi('Payment')
 
-/** The endpoints for the shop's payment methods, and for the payment page to resolve its signed reference. */
+/** An event embeds its object, which can be larger than other JSON bodies. */
+const eventSizeBytesMax = 512 * 1024
+
+/** The endpoints for the shop's payment methods, for the payment page, and for Stripe's events, which any node takes. */
 export const paymentRoutes = [
   anybody.get('/api/payment-methods', {
     summary: 'List the payment methods that an order can choose. The first is the default',
@@ -58,6 +63,24 @@ export const paymentRoutes = [
         due: serializeMoney(getAmountDue(order), currency),
         ...orderLinks.returnUrls(order),
       }
+    },
+  }),
+  anybody.post('/api/stripe/webhook', {
+    summary: 'Receive an event from Stripe. Only Stripe calls it',
+    cost: costs.remote,
+    headers: z.object({ 'Stripe-Signature': z.string().describe('Stripe’s signature of the body') }),
+    body: z.record(z.string(), z.unknown()).describe('A snapshot event'),
+    // The signature covers the body's exact bytes.
+    isBodyRaw: true,
+    bodySizeBytesMax: eventSizeBytesMax,
+    responses: { 200: z.object({ received: z.literal(true) }) },
+    problems: ['not-found', ...writeProblems, 'overloaded'],
+    handler: async ({ shop, context }) => {
+      const body = await readBody(context)
+      const signature = context.req.header('stripe-signature') ?? ''
+      if (signature === '') throw invalidField('Stripe-Signature', 'missing')
+      await shop.node.stripe.receiveWebhook(body, signature)
+      return { received: true }
     },
   }),
 ]

@@ -1,23 +1,27 @@
 import { z } from '@hono/zod-openapi'
-import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
-import { invalidField } from '../../../../node/util/field-errors.ts'
-import { parseHandle, type Handle } from '../../../../node/util/ids.ts'
-import { productSizeBytesMax } from '../../../core/limits.ts'
-import { administrator, type AdminRequest } from '../../../core/routes/endpoint.ts'
-import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../../core/routes/input.ts'
-import { changeHeaders } from '../../../core/routes/request-schemas.ts'
-import { type AppliedChange, commitProductChange } from '../actions.ts'
-import { toProductFields, toProductPatch } from '../product-input.ts'
-import { productResponse, productListResponse } from '../response-schemas.ts'
+import type { ProductChange } from '../../../node/shop/catalog/product.ts'
+import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { invalidField } from '../../../node/util/field-errors.ts'
+import { omitUndefined } from '../../../node/util/id-schemas.ts'
+import { parseHandle, type Handle } from '../../../node/util/ids.ts'
+import { productSizeBytesMax } from '../../core/limits.ts'
+import { administrator, type AdminRequest } from '../../core/routes/endpoint.ts'
+import { computeCommandId, idempotencyKey, requireSameAsPath } from '../../core/routes/input.ts'
+import { changeHeaders, dryRunQuery, pageQuery } from '../../core/routes/request-schemas.ts'
+import { createListSchema } from '../../core/routes/response-schemas.ts'
+import { type AppliedChange, commitProductChange } from './actions.ts'
+import { bulkResponse, bulkBody, applyBulkChange } from './bulk.ts'
+import { toProductFields, toProductPatch } from './product-input.ts'
+import { productResponse, productListResponse, catalogHistoryResponse } from './response-schemas.ts'
 import {
   catalogWriteProblems,
   pathHandle,
   adminProductsQuery,
   productBody,
   productPatchBody,
-} from '../schemas.ts'
-import { serializeProductList, toProductResponse } from '../serializers.ts'
+  historyQuery,
+} from './schemas.ts'
+import { serializeProductList, toProductResponse } from './serializers.ts'
 
 /** Returns the catalog version in a product's ETag, or null for any other tag. A write does not depend on what is sold out. */
 function parseEtag(tag: string): number | null {
@@ -75,7 +79,7 @@ const changeEndpoint = {
   problems: catalogWriteProblems,
 } as const
 
-/** The admin endpoints that list, read and change products of any status. */
+/** The admin endpoints that list, read and change products of any status, and list their changes. */
 export const productRoutes = [
   administrator('catalog:read').get('/api/admin/products', {
     summary: 'List products of any status',
@@ -140,6 +144,38 @@ export const productRoutes = [
         ...parsePrecondition(request, handle),
       })
       if (outcome === 'absent') throw productNotFound()
+    },
+  }),
+  administrator('catalog:write').post('/api/admin/products/bulk', {
+    summary:
+      'Change the status, prices or tax class of many products. With `dryRun=true`, preview the changes',
+    query: dryRunQuery,
+    headers: changeHeaders,
+    body: bulkBody,
+    bodySizeBytesMax: productSizeBytesMax,
+    responses: { 200: bulkResponse },
+    problems: ['no-primary', 'outcome-unknown', 'overloaded', 'disk-full'],
+    handler: async ({ shop, context, staff, query, body }) => {
+      const dryRun = query.dryRun === true
+      const options = { dryRun, key: idempotencyKey(context), by: staff.name }
+      return await applyBulkChange(shop, body, options)
+    },
+  }),
+  administrator('catalog:read').get('/api/admin/history', {
+    summary: 'List catalog changes, newest first. The last 200,000 are retained',
+    query: historyQuery,
+    responses: { 200: createListSchema(catalogHistoryResponse) },
+    problems: ['no-primary'],
+    handler: ({ shop, query }) => shop.node.catalog.history(omitUndefined(query)),
+  }),
+  administrator('catalog:read').get('/api/admin/products/{handle}/history', {
+    summary: 'List the changes of a product, even a deleted one, newest first',
+    query: pageQuery,
+    responses: { 200: createListSchema(catalogHistoryResponse) },
+    problems: ['not-found', 'no-primary'],
+    handler: async ({ shop, context, query }) => {
+      const wanted = { ...omitUndefined(query), handle: pathHandle(context) }
+      return await shop.node.catalog.history(wanted)
     },
   }),
 ]

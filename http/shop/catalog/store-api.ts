@@ -1,22 +1,22 @@
 /** The public catalog API. For speed, responses concatenate the stored product JSON instead of parsing it. */
 
-import { parseHandle } from '../../../../node/util/ids.ts'
-import { anybody } from '../../../core/routes/endpoint.ts'
-import { checkQuery } from '../../../core/routes/input.ts'
-import { responseObject } from '../../../core/routes/response-schemas.ts'
-import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { suggest } from '../../search/actions.ts'
-import { suggestionsQuery, suggestionsSchema } from '../../search/schemas.ts'
-import { activeProduct } from '../actions.ts'
-import { productResponse, facetSchema, productListResponse } from '../response-schemas.ts'
-import { productsQuery } from '../schemas.ts'
+import { parseHandle } from '../../../node/util/ids.ts'
+import { anybody } from '../../core/routes/endpoint.ts'
+import { checkQuery } from '../../core/routes/input.ts'
+import { responseObject } from '../../core/routes/response-schemas.ts'
+import { costs } from '../../core/server/rate-limits/costs.ts'
+import { suggest } from '../search/actions.ts'
+import { suggestionsQuery, suggestionsSchema } from '../search/schemas.ts'
+import { activeProduct } from './actions.ts'
+import { productResponse, facetSchema, productListResponse } from './response-schemas.ts'
+import { productsQuery } from './schemas.ts'
 import {
   serializeProductList,
   toProductResponse,
   serializeProduct,
   getSoldOutTest,
   formatProductEtag,
-} from '../serializers.ts'
+} from './serializers.ts'
 
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 

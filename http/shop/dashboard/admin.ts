@@ -14,7 +14,7 @@ import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/admin/history.ts'
 import { getImportJobs } from '../imports/jobs.ts'
 import { listMailProblems } from '../mail/admin/problems.ts'
-import { formatCustomer, itemsHtml, orderLink, refusalMessages } from '../orders/admin/components.ts'
+import { orderLink, refusalMessages, orderCells } from '../orders/admin/components.ts'
 import { reviewNotice } from '../orders/admin/review.ts'
 import { listStripeProblems } from '../payments/admin/stripe.ts'
 import { checklistSection } from '../setup/admin.ts'
@@ -113,11 +113,7 @@ function chartsHtml(shop: AppContext, { days }: Sales): Html {
 }
 
 function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
-  const rows = (toShip ?? []).map((order) => [
-    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
-    formatCustomer(order),
-    itemsHtml(order),
-  ])
+  const rows = (toShip ?? []).map((order) => orderCells(shop, order).slice(0, 3))
   const emptyText = toShip === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
   return html`<section>
     <h2>To ship <small>oldest first</small></h2>

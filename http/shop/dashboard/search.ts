@@ -7,14 +7,13 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
-import { relativeTime } from '../../core/ui/admin-components.ts'
 import { table } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../catalog/actions.ts'
 import { productRow } from '../catalog/admin/list.ts'
 import { adminProductsQuery } from '../catalog/schemas.ts'
-import { statusBadge, formatCustomer, itemsHtml, orderHref, orderLink } from '../orders/admin/components.ts'
+import { orderHref, orderCells } from '../orders/admin/components.ts'
 
 const shownMax = 10
 
@@ -33,13 +32,7 @@ function section(title: string, href: string, rows: (Html | string)[][], hasMore
 
 async function ordersSection(shop: AppContext, q: string): Promise<Html> {
   const orders = await shop.node.orders.list({ q, limit: shownMax })
-  const rows = orders.items.map((order) => [
-    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
-    formatCustomer(order),
-    itemsHtml(order),
-    statusBadge(shop, order),
-    shop.i18n.money(order.total, order.currency),
-  ])
+  const rows = orders.items.map((order) => orderCells(shop, order))
   return section('Orders', `/admin/orders${toQueryString({ q })}`, rows, orders.next !== null)
 }
 

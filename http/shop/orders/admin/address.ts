@@ -7,12 +7,12 @@ import { toStoredEmail } from '../../../../node/util/email.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
+import { emailField } from '../../../core/routes/request-schemas.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { field, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { emailError } from '../../accounts/storefront/components.ts'
 import {
   addressFields,
   addressToFormValues,
@@ -72,7 +72,8 @@ async function save({ shop, context, staff }: AdminVisit): Promise<View | Respon
   const { order } = await orders.get(pathOrder(context))
   const { address, errors: addressErrors } = validateAddress(english, typed, toOptions(order))
   const email = (typed['email'] ?? '').trim()
-  const wrongEmail = email === '' ? null : emailError(english, email)
+  const wrongEmail =
+    email === '' || emailField.safeParse(email).success ? null : english.t('entry.emailWrong')
   const errors = wrongEmail === null ? addressErrors : { ...addressErrors, email: wrongEmail }
   if (hasErrors(errors)) return addressView(shop, order, typed, { status: 400, errors })
   try {

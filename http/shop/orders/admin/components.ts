@@ -1,5 +1,6 @@
 /** Order components and helpers shared by the admin list, the detail page and printouts. */
 
+import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import {
   countReturned,
@@ -17,12 +18,13 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
-import { describeError } from '../../../core/ui/admin-components.ts'
-import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import { describeError, relativeTime, selectAllCheckbox } from '../../../core/ui/admin-components.ts'
+import { table, hidden } from '../../../core/ui/components.ts'
+import { type Content, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { trackingUrl } from '../carriers.ts'
-import { parseRevision } from '../serializers.ts'
+import { parseRevision, formatRevision } from '../serializers.ts'
 
 /** The label of each order status in the admin UI. */
 export const statusLabels = {
@@ -224,4 +226,28 @@ export function describeFailure({ i18n, node }: AppContext, error: unknown): Fai
   return path === 'reference'
     ? { status, message: null, errors: { reference: message } }
     : { status, message, errors: {} }
+}
+
+/** Returns the cells that summarize an order in a list: its number, customer, items, status and total. */
+export function orderCells(shop: AppContext, order: OrderRecord): (Html | string)[] {
+  return [
+    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
+    formatCustomer(order),
+    itemsHtml(order),
+    statusBadge(shop, order),
+    shop.i18n.money(order.total, order.currency),
+  ]
+}
+
+/** Renders rows of a checkbox and the columns of `orderCells`. */
+export function ordersTable(rows: readonly (Html | string)[][]): Html {
+  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
+  return table('list orders amounts', heads, rows)
+}
+
+/** Renders a form that takes the order to `status`, unless the order has changed by then. */
+export function stepForm(shop: AppContext, order: OrderRecord, status: string, ...content: Content[]): Html {
+  return html`<form class="${status}" method="post" action="${orderHref(order.id)}">
+    ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status })} ${content}
+  </form>`
 }

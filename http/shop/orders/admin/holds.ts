@@ -1,15 +1,12 @@
 /** What an order's page says about its holds and its expiry, with the forms that end them. */
 
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import { canReopen } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { hidden } from '../../../core/ui/components.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { formatRevision } from '../serializers.ts'
-import { orderHref } from './components.ts'
+import { orderHref, stepForm } from './components.ts'
 
 /** The path of the review after a restore or recovery. */
 export const reviewPath = '/admin/orders/review'
@@ -42,16 +39,14 @@ function reviewCard({ id }: OrderRecord): Html {
 }
 
 function reopenCard(shop: AppContext, order: OrderRecord): Html {
+  const fields = html`<p>
+      You can reopen this order while its items are in stock.
+      ${order.payment === undefined ? 'If a payment has arrived late, reopen it first, and then record the payment.' : 'Its payment then counts, and no refund is due.'}
+    </p>
+    <button class="secondary">Reopen order</button>`
   return html`<section class="box needs-write">
     <h2>Expired</h2>
-    <form method="post" action="${orderHref(order.id)}">
-      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'reopened' })}
-      <p>
-        You can reopen this order while its items are in stock.
-        ${order.payment === undefined ? 'If a payment has arrived late, reopen it first, and then record the payment.' : 'Its payment then counts, and no refund is due.'}
-      </p>
-      <button class="secondary">Reopen order</button>
-    </form>
+    ${stepForm(shop, order, 'reopened', fields)}
   </section>`
 }
 

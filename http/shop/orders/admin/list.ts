@@ -11,14 +11,8 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/
 import { checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
-import {
-  notice,
-  relativeTime,
-  searchInput,
-  selectAllCheckbox,
-  tabs,
-} from '../../../core/ui/admin-components.ts'
-import { hidden, nextPageLink, select, table } from '../../../core/ui/components.ts'
+import { notice, relativeTime, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, select } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -33,8 +27,10 @@ import {
   orderLink,
   paymentLabels,
   shipmentHtml,
+  ordersTable,
 } from './components.ts'
-import { noImplicitSubmit, shipmentCheckbox } from './ship.ts'
+import { noImplicitSubmit } from './selection.ts'
+import { shipmentCheckbox } from './ship.ts'
 
 /** The cookie that holds the order list's last filter, which is restored when the list's URL has no query. */
 const filterCookie = 'souk_admin_orders'
@@ -144,11 +140,10 @@ function emptyText({ node }: AppContext, { next }: OrderPage, filter: FormValues
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
   if (found.items.length === 0) return html`<p class="empty-state">${emptyText(shop, found, filter)}</p>`
-  const heads = [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total']
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
     ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
-    ${table('list orders amounts', heads, rows)}
+    ${ordersTable(rows)}
   </form>`
 }
 

@@ -1,4 +1,3 @@
-import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { z } from 'zod'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
@@ -17,7 +16,7 @@ import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, table } from '../../../core/ui/components.ts'
+import { alert, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
@@ -35,7 +34,7 @@ import {
 import { totalsHtml } from '../../quotes/totals.ts'
 import { withdrawalNotices } from '../../withdrawals/admin.ts'
 import { pathOrder } from '../schemas.ts'
-import { formatRevision, parseRevision } from '../serializers.ts'
+import { parseRevision } from '../serializers.ts'
 import { addressLink } from './address.ts'
 import {
   addressHtml,
@@ -50,6 +49,7 @@ import {
   refusalMessages,
   restockCheckbox,
   type Failure,
+  stepForm,
 } from './components.ts'
 import { historyHtml } from './history.ts'
 import { holdCards } from './holds.ts'
@@ -102,7 +102,7 @@ function itemsTable(shop: AppContext, order: OrderRecord): Html | '' {
 }
 
 function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html | '' {
-  const { id, status, shipment } = order
+  const { status, shipment } = order
   if (!isOpenStatus(order.status) && status !== 'shipped') return ''
   const isFirst = status !== 'shipped'
   const isEarly = isFirst && shop.node.payments.isAwaited(order)
@@ -111,22 +111,20 @@ function shipForm(shop: AppContext, order: OrderRecord, typed: FormValues): Html
   const { carrier, tracking } = typed['status'] === 'shipped' ? typed : { ...shipment }
   const method = order.quote?.shippingMethod?.name
   const collect = isFirst ? getAmountToCollect(order) : 0
+  const fields = html`${carrierField(carrier)}
+    <label
+      >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
+    /></label>
+    ${isHeld ? html`<label><input type="checkbox" name="ignoreHolds" value="true" required /> Ship although it is on hold</label>` : ''}
+    <button ${isReadyToShip(shop, order) ? '' : html`class="secondary"`}>
+      ${isFirst ? action : 'Save'}
+    </button>`
   return html`<section class="box ${isFirst ? 'needs-write' : ''}">
     <h2>${isFirst ? 'Ship order' : 'Shipment'}</h2>
     ${method === undefined ? '' : html`<p>Shipping method: <strong>${method}</strong></p>`}
     ${collect === 0 ? '' : html`<p>Collect on delivery: <strong>${shop.i18n.money(collect, order.currency)}</strong></p>`}
     ${isEarly || getDeadline(order) !== null ? html`<p>This order has not been paid${order.payment === undefined ? '' : ' in full'}.</p>` : ''}
-    <form method="post" action="${orderHref(id)}">
-      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'shipped' })}
-      ${carrierField(carrier)}
-      <label
-        >Tracking number <input name="tracking" value="${tracking ?? ''}" maxlength="100" autocomplete="off"
-      /></label>
-      ${isHeld ? html`<label><input type="checkbox" name="ignoreHolds" value="true" required /> Ship although it is on hold</label>` : ''}
-      <button ${isReadyToShip(shop, order) ? '' : html`class="secondary"`}>
-        ${isFirst ? action : 'Save'}
-      </button>
-    </form>
+    ${stepForm(shop, order, 'shipped', fields)}
   </section>`
 }
 
@@ -147,18 +145,15 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
 
 function cancelForm(shop: AppContext, order: OrderRecord): Html | '' {
   if (!isOpenStatus(order.status)) return ''
-  const { id, payment } = order
+  const fields = html`<p>
+      The customer will see the order as canceled. This can’t be undone.
+      ${order.payment === undefined ? '' : 'You will need to refund the payment.'}
+    </p>
+    ${restockCheckbox({})}
+    <button class="secondary">Yes, cancel order</button>`
   return html`<details class="import">
     <summary role="button" class="secondary outline">Cancel order</summary>
-    <form method="post" action="${orderHref(id)}">
-      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'cancelled' })}
-      <p>
-        The customer will see the order as canceled. This can’t be undone.
-        ${payment === undefined ? '' : 'You will need to refund the payment.'}
-      </p>
-      ${restockCheckbox({})}
-      <button class="secondary">Yes, cancel order</button>
-    </form>
+    ${stepForm(shop, order, 'cancelled', fields)}
   </details>`
 }
 

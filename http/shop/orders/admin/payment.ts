@@ -1,6 +1,5 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
-import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import {
   getAmountDue,
@@ -17,8 +16,7 @@ import { field, type FormState } from '../../../core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { amountRow } from '../../quotes/totals.ts'
-import { formatRevision } from '../serializers.ts'
-import { orderHref } from './components.ts'
+import { stepForm } from './components.ts'
 
 const paymentMessages = {
   paid: 'Paid in full.',
@@ -79,21 +77,18 @@ function moneyForm(shop: AppContext, order: OrderRecord, to: Action, failed: For
       ? { ...failed, typed: { amount, ...failed.typed } }
       : { typed: { amount }, optional: '' }
   const isZeroRefund = to === 'refunded' && order.total === 0 && due === 0
-  return html`<form class="${to}" method="post" action="${orderHref(order.id)}">
-    ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: to })}
-    ${isPaidAtStripe(order) ? hidden({ manual: 'true' }) : ''}
-    ${isZeroRefund ? '' : amountField(state, order, 'Amount')} ${referenceField(state, to)}
-    <button class="secondary">${actions[to].button}</button>
-  </form>`
+  const fields = [isZeroRefund ? '' : amountField(state, order, 'Amount'), referenceField(state, to)]
+  const button = html`<button class="secondary">${actions[to].button}</button>`
+  return stepForm(shop, order, to, isPaidAtStripe(order) ? hidden({ manual: 'true' }) : '', fields, button)
 }
 
 /** Renders the button that sends what is due through Stripe, and the form for money that went back another way. */
 function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number, failed: FormState): Html {
   const typed = formatAmount(amount, shop.i18n.locale, shop.node.catalog.currency().digits)
-  return html`<form class="refunded" method="post" action="${orderHref(order.id)}">
-      ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status: 'refunded', amount: typed })}
-      <p><button>Refund ${shop.i18n.money(amount, order.currency)} through Stripe</button></p>
-    </form>
+  const button = html`<p>
+    <button>Refund ${shop.i18n.money(amount, order.currency)} through Stripe</button>
+  </p>`
+  return html`${stepForm(shop, order, 'refunded', hidden({ amount: typed }), button)}
     <details ${raw(failed.typed['status'] === 'refunded' && failed.typed['manual'] === 'true' ? 'open' : '')}>
       <summary>Record a refund sent another way</summary>
       ${moneyForm(shop, order, 'refunded', failed)}

@@ -10,28 +10,15 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import {
-  breadcrumb,
-  relativeTime,
-  rowCheckbox,
-  selectAllCheckbox,
-  selectedIds,
-} from '../../../core/ui/admin-components.ts'
+import { breadcrumb, rowCheckbox, selectedIds } from '../../../core/ui/admin-components.ts'
 import { nextPageLink, table } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { pathPayment } from '../../payments/actions.ts'
 import { pathOrder, adminOrdersQuery } from '../schemas.ts'
-import {
-  formatCustomer,
-  formatOrderNumber,
-  itemsHtml,
-  orderHref,
-  orderLink,
-  statusBadge,
-} from './components.ts'
+import { formatOrderNumber, orderHref, orderCells, ordersTable } from './components.ts'
 import { releaseCheckboxes, reviewPath } from './holds.ts'
-import { emptySelectionView, noImplicitSubmit } from './ship.ts'
+import { emptySelectionView, noImplicitSubmit } from './selection.ts'
 
 const pageLength = 50
 
@@ -53,14 +40,9 @@ function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
   if (items.length === 0) return html`<p class="empty-state">No orders await review.</p>`
   const rows = items.map((order) => [
     rowCheckbox(order.id, formatOrderNumber(order)),
-    html`${orderLink(order)}<small>${relativeTime(shop, order.createdAt)}</small>`,
-    formatCustomer(order),
-    itemsHtml(order),
-    statusBadge(shop, order),
-    shop.i18n.money(order.total, order.currency),
+    ...orderCells(shop, order),
   ])
-  return html`${table('list orders amounts', [selectAllCheckbox, 'Order', 'Customer', 'Items', 'Status', 'Total'], rows)}
-  ${nextPageLink(reviewPath, {}, next)}`
+  return html`${ordersTable(rows)} ${nextPageLink(reviewPath, {}, next)}`
 }
 
 function reviewForm(shop: AppContext, review: Review, page: OrderPage): Html {
@@ -146,7 +128,7 @@ export const reviewPages = [
   adminPage('orders:write').post(reviewPath, async ({ shop, context }) => {
     const form = await readForm(context)
     const ids = check(orderIdSchema.array().max(pageLength), selectedIds(form), 'selection')
-    if (form['finish'] !== 'true' && ids.length === 0) return emptySelectionView(form, reviewPath)
+    if (form['finish'] !== 'true' && ids.length === 0) return emptySelectionView(reviewPath)
     const { review } = shop.node
     await (form['finish'] === 'true'
       ? review.finish(readRelease(form))

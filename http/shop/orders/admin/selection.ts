@@ -1,0 +1,73 @@
+/** Actions on the selected orders, with one log command per order. The orders that fail are shown again with their errors. */
+
+import { randomUUID } from 'node:crypto'
+import { html } from 'hono/html'
+import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
+import type { OrderId } from '../../../../node/util/ids.ts'
+import { productFormSizeBytesMax } from '../../../core/limits.ts'
+import { type AdminVisit, adminPage } from '../../../core/routes/admin-page.ts'
+import { type PageResult, type Page, readForm, seeOther } from '../../../core/routes/page.ts'
+import { selectedIds } from '../../../core/ui/admin-components.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
+import type { View, Html } from '../../../core/ui/layouts/layout.ts'
+import { loadOrders, describeOrderError } from './components.ts'
+
+/** A submitted form and the orders that it selects. `back` is the URL of the list that it came from. */
+export type OrderSelection = AdminVisit & {
+  readonly form: FormValues
+  readonly orders: readonly OrderRecord[]
+  readonly back: string
+  /** Why the action failed, by order. */
+  readonly errors?: ReadonlyMap<OrderId, string>
+}
+
+/** As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each code. */
+export const noImplicitSubmit = html`<button disabled hidden></button>`
+
+/** Renders the response to a bulk action without any order. */
+export function emptySelectionView(back: string): View {
+  const body = html`<h1>No orders selected</h1>
+    <p>Select at least one order. <a href="${back}">Back to orders</a></p>`
+  return { title: 'No orders selected', body, status: 400 }
+}
+
+/** Defines the route of a form that selects at least one order. */
+export function selectionPage(path: string, handler: (selection: OrderSelection) => PageResult): Page {
+  return adminPage('orders:write').post(
+    path,
+    { bodySizeBytesMax: productFormSizeBytesMax },
+    async (visit) => {
+      const form = await readForm(visit.context)
+      // Any other URL would make an open redirect.
+      const back = form['back']?.startsWith('/admin/orders?') ? form['back'] : '/admin/orders'
+      const orders = await loadOrders(visit.shop, selectedIds(form))
+      return orders.length === 0 ? emptySelectionView(back) : await handler({ ...visit, form, orders, back })
+    },
+  )
+}
+
+/** Renders the toolbar of a form that confirms an action. */
+export function selectionActions({ back }: OrderSelection, button: string, fields: Content = ''): Html {
+  return html`<div class="actions">
+    ${hidden({ key: randomUUID(), back })} ${fields} <button>${button}</button>
+    <span class="count" role="status"></span> <a href="${back}">Back to orders</a>
+  </div>`
+}
+
+/** Applies an action to each order. Returns to the list with the count in the parameter `done`, or shows the orders that failed. */
+export async function applyToEach(
+  selection: OrderSelection,
+  done: 'shipped' | 'canceled' | 'deleted',
+  apply: (selection: OrderSelection, order: OrderRecord) => Promise<unknown>,
+  showFailed: (failed: OrderSelection, doneCount: number) => View,
+): Promise<View | Response> {
+  const { shop, orders, back } = selection
+  const errors = new Map<OrderId, string>()
+  for (const order of orders)
+    await apply(selection, order).catch((error: unknown) => errors.set(order.id, describeOrderError(error)))
+  const count = orders.length - errors.size
+  if (errors.size === 0) return seeOther(shop, `${back}${back.includes('?') ? '&' : '?'}${done}=${count}`)
+  const failed = await loadOrders(shop, [...errors.keys()])
+  return { ...showFailed({ ...selection, orders: failed, errors }, count), status: 409 }
+}

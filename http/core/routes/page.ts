@@ -54,13 +54,16 @@ export function publicFile(path: string, facts: PublicFacts, respond: Page['resp
 /** The argument of a storefront page's handler. `shopper` is null without a session. */
 export type Visit = { readonly shop: AppContext; readonly context: Context; readonly shopper: Shopper | null }
 
-/** Defines storefront pages, with a CSRF check and an optional session. */
-export const visitors = createPageBuilder<Visit>(async (shop, context, handler) => {
+/** Calls a storefront page's handler after the CSRF check, and applies the layout. */
+export async function serveVisitor(shop: AppContext, context: Context, handler: PageHandler<Visit>) {
   shop.auth.requireSameOrigin(context)
   const credentials = shop.auth.authenticate(context)
   const shopper = credentials.kind === 'session' ? credentials : null
   return await renderStorefront(shop, shopper, await handler({ shop, context, shopper }))
-})
+}
+
+/** Defines storefront pages, with an optional session. */
+export const visitors = createPageBuilder(serveVisitor)
 
 /**
  * Defines the console and API reference pages, which need no login. They use the admin layout, or the storefront layout on

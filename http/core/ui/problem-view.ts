@@ -1,5 +1,5 @@
 import { html } from 'hono/html'
-import { isSoukError, type ErrorCode, type SoukError } from '../../../node/util/errors.ts'
+import type { ErrorCode, SoukError } from '../../../node/util/errors.ts'
 import { problemKinds, toProblem, type Problem } from '../routes/problems.ts'
 import type { I18n, MessageKey } from './i18n/messages.ts'
 import type { View } from './layouts/layout.ts'
@@ -31,22 +31,6 @@ export function withProblemStatus(view: View, error: SoukError): View {
 
 /** The message that a form shows for each error code. */
 export type ErrorMessages = { readonly [code in ErrorCode]?: MessageKey }
-
-/** Runs `submit`. If it throws an error that is in `messages`, returns `form` with that message and the error's status. */
-export async function withFormErrors(
-  i18n: I18n,
-  messages: ErrorMessages,
-  submit: () => Promise<View | Response>,
-  form: (message: string) => View | Promise<View>,
-): Promise<View | Response> {
-  try {
-    return await submit()
-  } catch (error) {
-    const key = isSoukError(error) ? messages[error.code] : undefined
-    if (!isSoukError(error) || key === undefined) throw error
-    return withProblemStatus(await form(i18n.t(key)), error)
-  }
-}
 
 /** Renders an error page for shoppers, with translated advice and no technical detail. */
 export function shopperProblemView({ status, headers, body }: Problem, i18n: I18n): View {

@@ -11,7 +11,9 @@ import {
   type Field,
   type FormState,
   type FormValues,
+  hasErrors,
 } from '../../core/ui/forms/fields.ts'
+import { Input, Invalid } from '../../core/ui/forms/input.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
@@ -165,6 +167,18 @@ export function addressFields(i18n: I18n, filled: FormState, options: AddressFor
     ${options.afterCountry ?? ''} ${input('name')} ${orderFields(i18n, rules).map(placeInput)}
     ${input('phone')}
   </div>`
+}
+
+/** Returns the input for a whole address. */
+export function addressInput(i18n: I18n, options: AddressFormOptions): Input<Address> {
+  return new Input<Address>({
+    format: addressToFormValues,
+    parse(typed) {
+      const { address, errors } = validateAddress(i18n, typed, options)
+      return hasErrors(errors) ? new Invalid(errors) : address
+    },
+    render: (form) => addressFields(i18n, form, options),
+  })
 }
 
 /** Formats an address as the lines of a label. The last one names the country, unless that is `from`, the sender's. */

@@ -3,18 +3,19 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import type { SavedAddress } from '../../../node/shop/accounts/account.ts'
-import { SoukError, isSoukError } from '../../../node/util/errors.ts'
+import { SoukError } from '../../../node/util/errors.ts'
 import { parseOrderId } from '../../../node/util/ids.ts'
-import type { Address } from '../../../node/util/postal-address.ts'
-import type { Shopper } from '../../core/auth/auth.ts'
-import { hasAccount, readForm, seeOther, visitors, type Visit } from '../../core/routes/page.ts'
+import { readForm, seeOther } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
-import { alert, narrowView } from '../../core/ui/components.ts'
-import { hasErrors, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
+import { narrowView } from '../../core/ui/components.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { shopperForm, shopperFormHtml } from '../../core/ui/forms/shopper-form.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
-import type { Html, View } from '../../core/ui/layouts/layout.ts'
-import { addressFields, addressHtml, validateAddress, addressToFormValues } from './address.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
+import { type CustomerVisit, customers } from '../accounts/storefront/components.ts'
+import { requireOrder } from '../orders/actions.ts'
+import { addressHtml, addressToFormValues, addressInput } from './address.ts'
 
 /** The script of the address form. */
 export const addressScript = defineAsset('address-form.js', new URL('./address-form.js', import.meta.url))
@@ -23,109 +24,65 @@ const addressBookPath = '/account/addresses'
 
 /** Renders the saved addresses with edit, delete and add controls. */
 export function addressList(i18n: I18n, saved: readonly SavedAddress[]): Html {
+  const item = ({ id, ...address }: SavedAddress): Html =>
+    html`<li>
+      ${addressHtml(i18n, address)}
+      <div class="toolbar">
+        <a href="${addressBookPath}/${id}">${i18n.t('address.edit')}</a>
+        ${buttonForm(`${addressBookPath}/${id}/delete`, i18n.t('address.delete'), 'link')}
+      </div>
+    </li>`
   return html`<ul class="addresses">
-      ${saved.map(
-        ({ id, ...address }) =>
-          html`<li>
-            ${addressHtml(i18n, address)}
-            <div class="toolbar">
-              <a href="${addressBookPath}/${id}">${i18n.t('address.edit')}</a>
-              <form method="post" action="${addressBookPath}/${id}/delete">
-                <button class="link">${i18n.t('address.delete')}</button>
-              </form>
-            </div>
-          </li>`,
-      )}
+      ${saved.map(item)}
     </ul>
     <p><a role="button" class="secondary" href="${addressBookPath}/new">${i18n.t('address.add')}</a></p>`
 }
 
-type AddressForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string }
-
-function addressView(i18n: I18n, id: string, { typed, errors = {}, message }: AddressForm): View {
-  // Enter presses a form's first button, which must save.
-  const afterCountry = html`<noscript>
-    <button class="visually-hidden" tabindex="-1" aria-hidden="true">${i18n.t('address.save')}</button>
-    <p>
-      <button class="secondary outline" name="step" value="update">${i18n.t('address.showFields')}</button>
-    </p>
-  </noscript>`
-  const body = html`${alert(message ?? null)}
-    <form method="post" action="${addressBookPath}/${id}" novalidate>
-      ${addressFields(i18n, { typed, errors, optional: i18n.t('address.optional') }, { afterCountry })}
-      <button>${i18n.t('address.save')}</button>
-    </form>
-    <p><a href="/account">${i18n.t('address.back')}</a></p>`
-  return { ...narrowView(i18n.t('address.title'), body), scripts: [addressScript] }
-}
-
-/** Returns the address of the order named by `?order=`, to prefill a new address. Empty without that parameter. */
-async function loadOrderAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
-  const id = context.req.query('order')
-  if (id === undefined) return {}
-  const { order } = await shop.node.orders.get(parseOrderId(id), claims.user)
-  if (order.user !== claims.user) throw new SoukError('not-found', 'there is no such order')
-  const { email: _email, ...address } = order.contact ?? {}
-  return address
-}
-
-async function loadSavedAddress({ shop, context }: Visit, { claims }: Shopper): Promise<Address> {
-  const saved = await shop.node.addresses.list(claims.user)
-  const found = saved.find(({ id }) => id === context.req.param('address'))
-  if (found === undefined) throw new SoukError('not-found', 'there is no such address')
-  const { id: _id, ...address } = found
-  return address
-}
-
-/** Wraps a page handler so that guests and anonymous visitors are redirected to the login page. */
-function requireAccount(run: (visit: Visit, shopper: Shopper) => Promise<View | Response>) {
-  return async (visit: Visit): Promise<View | Response> =>
-    hasAccount(visit.shopper) ? await run(visit, visit.shopper) : seeOther(visit.shop, '/login?next=/account')
-}
-
-async function saveAddress({ shop, context }: Visit, { claims }: Shopper): Promise<View | Response> {
-  const { i18n } = shop
-  const id = context.req.param('address') ?? ''
-  const typed = await readForm(context)
-  if (typed['step'] === 'update') return addressView(i18n, id, { typed })
-  const { address, errors } = validateAddress(i18n, typed)
-  if (hasErrors(errors)) return { ...addressView(i18n, id, { typed, errors }), status: 422 }
-  try {
-    await shop.node.addresses.save(claims.user, { ...address, id })
+const form = shopperForm({
+  inputs(_input, i18n, _visit: CustomerVisit) {
+    // Enter presses a form's first button, which must save.
+    const afterCountry = html`<noscript>
+      <button class="visually-hidden" tabindex="-1" aria-hidden="true">${i18n.t('address.save')}</button>
+      <p>
+        <button class="secondary outline" name="step" value="update">${i18n.t('address.showFields')}</button>
+      </p>
+    </noscript>`
+    return { address: addressInput(i18n, { afterCountry }) }
+  },
+  invalidStatus: 422,
+  async run({ address }, { shop, context, user }) {
+    await shop.node.addresses.save(user, { ...address, id: context.req.param('address') ?? '' })
     return seeOther(shop, '/account')
-  } catch (error) {
-    if (!isSoukError(error) || error.code !== 'conflict') throw error
-    return { ...addressView(i18n, id, { typed, message: i18n.t('address.many') }), status: 409 }
-  }
-}
+  },
+  errors: { conflict: 'address.many' },
+  view({ address }, { shop: { i18n }, context, message }) {
+    // A new id is generated with the form, so submitting it twice adds only one address.
+    const action = `${addressBookPath}/${context.req.param('address') ?? randomUUID()}`
+    const body = html`${message} ${shopperFormHtml(action, i18n.t('address.save'), address)}
+      <p><a href="/account">${i18n.t('address.back')}</a></p>`
+    return { ...narrowView(i18n.t('address.title'), body), scripts: [addressScript] }
+  },
+})
 
-/** The pages that add, edit and delete a saved address. */
+/** The pages that add, edit and delete a saved address. `?order=` fills in a new one from that order. */
 export const addressPages = [
-  visitors.get(
-    `${addressBookPath}/new`,
-    { cost: costs.remote },
-    requireAccount(async (visit, shopper) =>
-      // The id is generated with the form, so submitting it twice adds only one address.
-      addressView(visit.shop.i18n, randomUUID(), {
-        typed: addressToFormValues(await loadOrderAddress(visit, shopper)),
-      }),
-    ),
-  ),
-  visitors.get(
-    `${addressBookPath}/:address`,
-    { cost: costs.remote },
-    requireAccount(async (visit, shopper) => {
-      const typed = addressToFormValues(await loadSavedAddress(visit, shopper))
-      return addressView(visit.shop.i18n, visit.context.req.param('address') ?? '', { typed })
-    }),
-  ),
-  visitors.post(`${addressBookPath}/:address`, { cost: costs.accountChange }, requireAccount(saveAddress)),
-  visitors.post(
-    `${addressBookPath}/:address/delete`,
-    { cost: costs.accountChange },
-    requireAccount(async ({ shop, context }, { claims }) => {
-      await shop.node.addresses.delete(claims.user, context.req.param('address') ?? '')
-      return seeOther(shop, '/account')
-    }),
-  ),
+  customers().get(`${addressBookPath}/new`, { cost: costs.remote }, async (visit) => {
+    const id = visit.context.req.query('order')
+    const found = id === undefined ? null : await requireOrder(visit.shop, visit.user, parseOrderId(id))
+    return await form.show(visit, addressToFormValues(found?.order.contact ?? {}))
+  }),
+  customers().get(`${addressBookPath}/:address`, { cost: costs.remote }, async (visit) => {
+    const saved = await visit.shop.node.addresses.list(visit.user)
+    const found = saved.find(({ id }) => id === visit.context.req.param('address'))
+    if (found === undefined) throw new SoukError('not-found', 'there is no such address')
+    return await form.show(visit, addressToFormValues(found))
+  }),
+  customers().post(`${addressBookPath}/:address`, { cost: costs.accountChange }, async (visit) => {
+    const typed = await readForm(visit.context)
+    return await (typed['step'] === 'update' ? form.show : form.submit)(visit, typed)
+  }),
+  customers().post(`${addressBookPath}/:address/delete`, { cost: costs.accountChange }, async (visit) => {
+    await visit.shop.node.addresses.delete(visit.user, visit.context.req.param('address') ?? '')
+    return seeOther(visit.shop, '/account')
+  }),
 ]

@@ -7,6 +7,7 @@ import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import { statementLengthsMax, type Statement } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
+import { checkForm } from '../../core/routes/input.ts'
 import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
@@ -14,12 +15,12 @@ import { defineAsset } from '../../core/ui/assets/sources.ts'
 import { alert, hidden, narrowView } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString, contentPageHref } from '../../core/ui/format.ts'
-import { field, type Errors, type FormValues } from '../../core/ui/forms/fields.ts'
-import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { FormValues } from '../../core/ui/forms/fields.ts'
+import { shopperForm, shopperFormHtml } from '../../core/ui/forms/shopper-form.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
-import { emailInput } from '../accounts/storefront/components.ts'
+import { ownEmail } from '../accounts/storefront/components.ts'
 import { withdrawPath } from '../content/legal.ts'
 import { findOrderNumber, submitWithdrawal, type Receipt } from './actions.ts'
 import { statementBody } from './schemas.ts'
@@ -31,24 +32,6 @@ const receiptTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
 function view(title: string, content: Html): View {
   return { ...narrowView(title, content, 'narrow withdrawal'), styles: [withdrawalStyles] }
-}
-
-function formView({ i18n, node }: AppContext, typed: FormValues, errors: Errors = {}): View {
-  const filled = { typed, errors, optional: i18n.t('address.optional') }
-  const policy = node.content.findLegalPage('withdrawal')
-  const lengths = statementLengthsMax
-  return view(
-    i18n.t('withdraw.title'),
-    html`<p>${i18n.t('withdraw.intro')}</p>
-      <form method="post" action="${withdrawPath}" novalidate>
-        ${field(filled, { name: 'name', label: i18n.t('withdraw.name'), autocomplete: 'name', lengthMax: lengths.name })}
-        ${field(filled, { name: 'order', label: i18n.t('withdraw.order'), hint: i18n.t('withdraw.orderHint'), lengthMax: lengths.order })}
-        ${emailInput(filled, i18n.t('withdraw.email'), i18n.t('withdraw.emailHint'))}
-        ${field(filled, { name: 'items', label: i18n.t('withdraw.items'), hint: i18n.t('withdraw.itemsHint'), lengthMax: lengths.items, rows: 3, isOptional: true })}
-        <button>${i18n.t('withdraw.continue')}</button>
-      </form>
-      ${policy === null ? '' : html`<p><a href="${contentPageHref(policy)}">${policy.title}</a></p>`}`,
-  )
 }
 
 type Sources = Pick<AppContext, 'i18n' | 'node' | 'branding'>
@@ -143,27 +126,8 @@ function receiptFile(shop: AppContext, receipt: Receipt): Response {
   return new Response(formatReceipt(shop, receipt), { headers })
 }
 
-function findErrors(i18n: I18n, typed: FormValues): Errors {
-  const missing = {
-    name: 'withdraw.nameMissing',
-    order: 'withdraw.orderMissing',
-    email: 'checkout.emailWrong',
-    items: 'withdraw.tooLong',
-  } as const
-  const errors: { [name: string]: string } = {}
-  for (const name of ['name', 'order', 'email', 'items'] as const) {
-    const code = statementBody.shape[name].safeParse(typed[name] ?? '').error?.issues[0]?.code
-    if (code !== undefined) errors[name] = i18n.t(code === 'too_big' ? 'withdraw.tooLong' : missing[name])
-  }
-  return errors
-}
-
-async function submit({ shop, context }: Visit): Promise<View | Response> {
-  const typed = await readForm(context)
-  const { name, order, email, items, step } = typed
-  if (step === 'edit') return formView(shop, typed)
-  const { data: statement } = statementBody.safeParse({ name, order, email, items })
-  if (statement === undefined) return { ...formView(shop, typed, findErrors(shop.i18n, typed)), status: 400 }
+async function withdraw({ shop, context }: Visit, statement: Statement, typed: FormValues) {
+  const { step } = typed
   const { data: key } = keyField.safeParse(typed['key'])
   if (key === undefined || (step !== 'confirm' && step !== 'download'))
     return reviewView(shop, statement, randomUUID())
@@ -176,6 +140,29 @@ async function submit({ shop, context }: Visit): Promise<View | Response> {
     return withProblemStatus(reviewView(shop, statement, key, failure), error)
   }
 }
+
+const form = shopperForm({
+  inputs(input, i18n) {
+    const invalid = i18n.t('withdraw.tooLong')
+    const text = (name: 'name' | 'order' | 'items', options: Parameters<typeof input.text>[1]) =>
+      input.text(i18n.t(`withdraw.${name}`), { lengthMax: statementLengthsMax[name], invalid, ...options })
+    const email = ownEmail(i18n, i18n.t('withdraw.emailHint'), i18n.t('checkout.emailWrong'))
+    return {
+      name: text('name', { autocomplete: 'name', missing: i18n.t('withdraw.nameMissing') }),
+      order: text('order', { hint: i18n.t('withdraw.orderHint'), missing: i18n.t('withdraw.orderMissing') }),
+      email: input.email(i18n.t('withdraw.email'), email),
+      items: text('items', { hint: i18n.t('withdraw.itemsHint'), rows: 3 }).default(undefined),
+    }
+  },
+  run: (values, visit) => withdraw(visit, checkForm(statementBody, values), visit.typed),
+  view(fields, { shop: { i18n, node } }) {
+    const policy = node.content.findLegalPage('withdrawal')
+    const body = html`<p>${i18n.t('withdraw.intro')}</p>
+      ${shopperFormHtml(withdrawPath, i18n.t('withdraw.continue'), Object.values(fields))}
+      ${policy === null ? '' : html`<p><a href="${contentPageHref(policy)}">${policy.title}</a></p>`}`
+    return view(i18n.t('withdraw.title'), body)
+  },
+})
 
 /** Returns the form's initial values. Only the visitor's own account and orders fill in a name and an address. */
 async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
@@ -209,10 +196,11 @@ export async function orderWithdrawalHtml(
 
 /** The withdrawal function. It also works while no page links to it, because earlier e-mails may. */
 export const withdrawalPages = [
-  visitors.get(withdrawPath, { cost: costs.remote }, async (visit) =>
-    formView(visit.shop, await prefill(visit)),
-  ),
-  visitors.post(withdrawPath, { cost: costs.remote }, submit),
+  visitors.get(withdrawPath, { cost: costs.remote }, async (visit) => form.show(visit, await prefill(visit))),
+  visitors.post(withdrawPath, { cost: costs.remote }, async (visit) => {
+    const typed = await readForm(visit.context)
+    return await (typed['step'] === 'edit' ? form.show : form.submit)(visit, typed)
+  }),
 ]
 
 /** Renders the button that leads to the withdrawal function from every page, if the shop offers it. */

@@ -1,6 +1,7 @@
 /** The HTML controls of forms, with their labels, hints and errors. */
 
 import { html, raw } from 'hono/html'
+import { formatEmail } from '../email.ts'
 import type { Html } from '../layouts/layout.ts'
 
 /** What a template can render: markup, text, or a list of them. */
@@ -80,8 +81,10 @@ function control(spec: Field, value: string, attributes: Html): Html {
       ${options}
     </select>`
   if (rows !== undefined) return html`<textarea rows="${rows}" ${attributes}>${`\n${value}`}</textarea>`
+  // Browsers submit an international domain in Punycode.
+  const text = type === 'email' ? formatEmail(value) : value
   // Never echo a password.
-  return html`<input type="${type}" value="${type === 'password' ? '' : value}" ${attributes} />`
+  return html`<input type="${type}" value="${type === 'password' ? '' : text}" ${attributes} />`
 }
 
 /** Renders a field's error, if it has one. */

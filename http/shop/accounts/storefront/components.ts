@@ -1,10 +1,20 @@
-/** Components shared by the storefront's forms. */
+/** What the storefront's pages for accounts share. */
 
+import { html } from 'hono/html'
 import type { AuthenticatedUser } from '../../../../node/shop/accounts/account.ts'
-import { bestEffort, type Visit } from '../../../core/routes/page.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
-import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { UserId } from '../../../../node/util/ids.ts'
+import type { Shopper } from '../../../core/auth/auth.ts'
+import {
+  bestEffort,
+  type Visit,
+  createPageBuilder,
+  serveVisitor,
+  hasAccount,
+  seeOther,
+} from '../../../core/routes/page.ts'
+import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { accountBody } from '../schemas.ts'
@@ -12,50 +22,46 @@ import { accountBody } from '../schemas.ts'
 const passwordLengthMin = 8
 const passwordLengthMax = 200
 
-/** Renders the input `email`. */
-export function emailInput(filled: FormState, label: string, hint = ''): Html {
-  const typed = { email: formatEmail(filled.typed['email'] ?? '') }
-  return field(
-    { ...filled, typed },
-    { name: 'email', label, type: 'email', autocomplete: 'email', lengthMax: 254, hint },
+/** The argument of a page's handler for a shopper with an account. */
+export type CustomerVisit = Visit & { readonly shopper: Shopper; readonly user: UserId }
+
+/** Defines pages that need an account. Everybody else is redirected to the login page, with `query`. */
+export function customers(query = 'next=/account') {
+  return createPageBuilder<CustomerVisit>((shop, context, handler) =>
+    serveVisitor(shop, context, ({ shopper }) =>
+      hasAccount(shopper)
+        ? handler({ shop, context, shopper, user: shopper.claims.user })
+        : seeOther(shop, `/login?${query}`),
+    ),
   )
 }
 
-type PasswordField = { readonly name: string; readonly label: string; readonly isNew?: boolean }
-
-/** Renders a password input. With `isNew`, it adds the length hint and the `new-password` autocomplete token. */
-export function passwordField(
-  i18n: I18n,
-  filled: FormState,
-  { name, label, isNew = false }: PasswordField,
-): Html {
-  return field(filled, {
-    name,
-    label,
-    type: 'password',
-    autocomplete: isNew ? 'new-password' : 'current-password',
-    lengthMax: passwordLengthMax,
-    hint: isNew ? i18n.t('entry.passwordHint', { length: passwordLengthMin }) : '',
-  })
+/** Returns the options of an input for the shopper's own e-mail address. */
+export function ownEmail(i18n: I18n, hint = '', error = i18n.t('entry.emailWrong')) {
+  return { autocomplete: 'email', hint, missing: error, invalid: error }
 }
 
-/** Returns the validation message for a new password, or null if it is valid. */
-export function passwordError(i18n: I18n, password = ''): string | null {
-  if (accountBody.shape.password.safeParse(password).success) return null
-  if (password.length > passwordLengthMax) return i18n.t('entry.passwordLong')
-  return i18n.t('entry.passwordShort', { length: passwordLengthMin })
+const secret = { type: 'password', lengthMax: passwordLengthMax, isVerbatim: true } as const
+
+/** Returns the input for the password that an account has. */
+export function currentPassword(input: InputTypes, i18n: I18n, label: MessageKey): Input<string> {
+  const errors = { missing: i18n.t('account.passwordMissing'), invalid: i18n.t('entry.passwordLong') }
+  return input.text(i18n.t(label), { ...secret, ...errors, autocomplete: 'current-password' })
 }
 
-/** Returns the validation message for an email, or null if it is valid. */
-export function emailError(i18n: I18n, email = ''): string | null {
-  return accountBody.shape.email.safeParse(email).success ? null : i18n.t('entry.emailWrong')
+/** Returns the input for a new password. */
+export function newPassword(input: InputTypes, i18n: I18n, label: MessageKey): Input<string> {
+  const missing = i18n.t('entry.passwordShort', { length: passwordLengthMin })
+  const hint = i18n.t('entry.passwordHint', { length: passwordLengthMin })
+  const invalid = i18n.t('entry.passwordLong')
+  return input
+    .text(i18n.t(label), { ...secret, missing, invalid, hint, autocomplete: 'new-password' })
+    .refine((text) => accountBody.shape.password.safeParse(text).data ?? new Invalid(missing))
 }
 
-/** Drops the fields whose message is null. */
-export function collectErrors(found: { readonly [name: string]: string | null }): Errors {
-  return Object.fromEntries(
-    Object.entries(found).filter((entry): entry is [string, string] => entry[1] !== null),
-  )
+/** Renders the hidden field by which password managers match a password to its account. */
+export function usernameField(email: string): Html {
+  return html`<input name="username" value="${email}" autocomplete="username" hidden />`
 }
 
 /** Returns the cookies to set after login: the session, and the item count of the merged cart if it loads in time. */

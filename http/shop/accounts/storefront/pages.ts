@@ -2,39 +2,39 @@
 
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
-import type { AuthenticatedUser } from '../../../../node/shop/accounts/account.ts'
-import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
 import {
-  hasAccount,
   loadProfile,
-  readForm,
   seeOther,
   visitors,
   movedPage,
   type Page,
   type Visit,
+  type PageResult,
 } from '../../../core/routes/page.ts'
 import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
+import { hidden, narrowView } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { field, hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { withFormErrors, type ErrorMessages } from '../../../core/ui/problem-view.ts'
+import { type Content, type FormValues } from '../../../core/ui/forms/fields.ts'
+import type { Inputs } from '../../../core/ui/forms/input.ts'
+import { createInputs } from '../../../core/ui/forms/inputs.ts'
+import { shopperForm, unchecked, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
+import type { MessageKey } from '../../../core/ui/i18n/messages.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
+import type { ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { addressList } from '../../addresses/storefront.ts'
 import { itemCountCookie } from '../../carts/storefront/item-count.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
 import {
   loginCookies,
-  emailError,
-  emailInput,
-  collectErrors,
-  passwordError,
-  passwordField,
+  ownEmail,
+  newPassword,
+  currentPassword,
+  type CustomerVisit,
+  usernameField,
+  customers,
 } from './components.ts'
 import { emailPages } from './email-pages.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
@@ -55,78 +55,58 @@ function safeRedirectPath(raw: string | undefined): string {
   return raw !== undefined && /^\/(?![/\\])[^\s\\]*$/.test(raw) ? raw : '/'
 }
 
-type AuthFormKind = 'login' | 'register'
-type AuthForm = { readonly typed: FormValues; readonly errors?: Errors; readonly message?: string | null }
-
-function authView(i18n: I18n, kind: AuthFormKind, { typed, errors = {}, message = null }: AuthForm): View {
+function authPages(kind: 'login' | 'register'): Page[] {
   const isNew = kind === 'register'
-  const title = i18n.t(isNew ? 'entry.register' : 'entry.logOn')
-  const next = safeRedirectPath(typed['next'])
-  const filled = { typed, errors, optional: i18n.t('address.optional') }
-  const other = isNew
-    ? html`<a href="/login${toQueryString({ next })}">${i18n.t('entry.logOn')}</a>`
-    : html`<a href="/register${toQueryString({ next })}">${i18n.t('entry.register')}</a>`
-  const name = { name: 'name', label: i18n.t('entry.name'), autocomplete: 'name', lengthMax: 200 }
-  const body = html`${alert(message)}
-    <form method="post" action="/${kind}" novalidate>
-      ${hidden({ next, key: randomUUID() })} ${isNew ? field(filled, { ...name, isOptional: true }) : ''}
-      ${emailInput(filled, i18n.t('entry.email'))}
-      ${passwordField(i18n, filled, { name: 'password', label: i18n.t('entry.password'), isNew })}
-      <button>${title}</button>
-    </form>
-    ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
-    <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link: other })}</p>
-    <p><small>${i18n.t('entry.cartComes')}</small></p>`
-  return narrowView(title, body)
-}
-
-function validateRegistration(i18n: I18n, { email, password }: FormValues): Errors {
-  return collectErrors({ email: emailError(i18n, email), password: passwordError(i18n, password) })
-}
-
-function authPages(
-  kind: AuthFormKind,
-  validate: (i18n: I18n, typed: FormValues) => Errors,
-  authenticate: (visit: Visit, typed: FormValues) => Promise<AuthenticatedUser>,
-): Page[] {
+  const form = shopperForm({
+    inputs(input, i18n): Inputs {
+      const name = input.text(i18n.t('entry.name'), { autocomplete: 'name', lengthMax: 200 })
+      const email = input.email(i18n.t('entry.email'), ownEmail(i18n))
+      const password = (isNew ? newPassword : currentPassword)(input, i18n, 'entry.password')
+      const registration = { name: unchecked(name).default(undefined), email, password }
+      return isNew ? registration : { email: unchecked(email), password: unchecked(password) }
+    },
+    async run(values, visit) {
+      const { shop, context, typed } = visit
+      const account = isNew
+        ? await register(shop, context, checkForm(accountBody, values), typed['key'])
+        : await logIn(shop, context, checkForm(loginBody, values))
+      return seeOther(shop, safeRedirectPath(typed['next']), ...(await loginCookies(visit, account)))
+    },
+    errors: formErrors,
+    view(fields, { shop: { i18n }, typed, message }) {
+      const titles = { login: i18n.t('entry.logOn'), register: i18n.t('entry.register') }
+      const next = safeRedirectPath(typed['next'])
+      const other = isNew ? 'login' : 'register'
+      const link = html`<a href="/${other}${toQueryString({ next })}">${titles[other]}</a>`
+      const body = html`${message}
+        ${shopperFormHtml(`/${kind}`, titles[kind], hidden({ next, key: randomUUID() }), Object.values(fields))}
+        ${isNew ? '' : html`<p><a href="/forgot">${i18n.t('forgot.title')}</a></p>`}
+        <p>${i18n.write(isNew ? 'entry.hasAccount' : 'entry.noAccount', { link })}</p>
+        <p><small>${i18n.t('entry.cartComes')}</small></p>`
+      return narrowView(titles[kind], body)
+    },
+  })
   return [
-    visitors.get(`/${kind}`, { cost: costs.remote }, async ({ shop, context, shopper }) => {
-      const { next = '/', ended } = context.req.query()
-      const { name = '', email = '' } = await prefillIdentity(shop, shopper)
-      const message =
-        ended === undefined ? null : shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')
-      return authView(shop.i18n, kind, { typed: { next, name, email }, message })
+    visitors.get(`/${kind}`, { cost: costs.remote }, async (visit) => {
+      const { next = '/', ended } = visit.context.req.query()
+      const { name = '', email = '' } = await prefillIdentity(visit.shop, visit.shopper)
+      const reason = visit.shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')
+      return await form.show(visit, { next, name, email }, ended === undefined ? undefined : reason)
     }),
-    visitors.post(`/${kind}`, { cost: costs.password }, async (visit) => {
-      const { shop, context } = visit
-      const { i18n } = shop
-      const typed = await readForm(context)
-      const errors = validate(i18n, typed)
-      if (hasErrors(errors)) return { ...authView(i18n, kind, { typed, errors }), status: 400 }
-      const submit = async (): Promise<Response> => {
-        const cookies = await loginCookies(visit, await authenticate(visit, typed))
-        return seeOther(shop, safeRedirectPath(typed['next']), ...cookies)
-      }
-      return await withFormErrors(i18n, formErrors, submit, (message) =>
-        authView(i18n, kind, { typed, message }),
-      )
-    }),
+    visitors.post(`/${kind}`, { cost: costs.password }, form.submit),
   ]
 }
 
-async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''): Promise<View> {
+async function accountView({ shop, shopper }: CustomerVisit, message: Content): Promise<View> {
   const { i18n } = shop
-  const filled = { typed: {}, optional: '' }
-  const password = (name: string, label: string, isNew = false): Html =>
-    passwordField(i18n, filled, { name, label, isNew })
+  const password = (name: string, label: MessageKey, create = currentPassword): Content =>
+    create(createInputs(shop), i18n, label).definition.render({ typed: {}, optional: '' }, name)
   const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
   const { email = '' } = profile
-  // The hidden username lets password managers match the password to the account.
-  const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
   const body = html`<article class="narrow account">
     <h1>${i18n.t('account.title')}</h1>
     <form class="account-header" method="post" action="/logout">
-      <span>${formatEmail(email)}</span>
+      <span>${email}</span>
       <a href="/account/email">${i18n.t('account.emailChange')}</a>
       <button class="link">${i18n.t('frame.logOff')}</button>
     </form>
@@ -135,8 +115,8 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     ${addressList(i18n, saved)}
     <h2>${i18n.t('account.password')}</h2>
     <form method="post" action="/account/password">
-      ${usernameField} ${password('current', i18n.t('account.passwordNow'))}
-      ${password('password', i18n.t('account.passwordNew'), true)}
+      ${usernameField(email)} ${password('current', 'account.passwordNow')}
+      ${password('password', 'account.passwordNew', newPassword)}
       <button>${i18n.t('account.passwordChange')}</button>
       <small>${i18n.t('account.passwordText')}</small>
     </form>
@@ -147,7 +127,7 @@ async function accountView({ shop }: Visit, shopper: Shopper, message: Html | ''
     </form>
     <h2>${i18n.t('account.delete')}</h2>
     <form method="post" action="/account/delete">
-      ${usernameField} ${passwordField(i18n, filled, { name: 'password', label: i18n.t('entry.password') })}
+      ${usernameField(email)} ${password('password', 'entry.password')}
       <button class="secondary">${i18n.t('account.deleteDo')}</button>
       <small>${i18n.t('account.deleteText')} ${retentionText(shop)}</small>
     </form>
@@ -160,19 +140,17 @@ function retentionText({ node, i18n }: AppContext): string {
   return years === 0 ? '' : i18n.t('account.deleteInvoices', { years })
 }
 
-function accountForm(
-  path: string,
-  cost: Cost,
-  run: (visit: Visit, shopper: Shopper, typed: FormValues) => Promise<Response>,
-): Page {
-  return visitors.post(path, { cost }, async (visit) => {
-    const { shop, context, shopper } = visit
-    // Redirect to login without a session. Each of these forms ends the session, so a resubmitted form has none.
-    if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account&ended=true')
-    const typed = await readForm(context)
-    const form = (message: string): Promise<View> => accountView(visit, shopper, alert(message))
-    return await withFormErrors(shop.i18n, formErrors, () => run(visit, shopper, typed), form)
+type AccountAction = (visit: CustomerVisit & { readonly typed: FormValues }) => PageResult
+
+/** Defines a form of the account's page. Each ends the session, so a resubmitted form has none. */
+function accountForm(path: string, cost: Cost, run: AccountAction): Page {
+  const { submit } = shopperForm<Inputs, CustomerVisit>({
+    inputs: () => ({}),
+    run: (_values, visit) => run(visit),
+    errors: formErrors,
+    view: (_fields, visit) => accountView(visit, visit.message),
   })
+  return customers('next=/account&ended=true').post(path, { cost }, submit)
 }
 
 function loggedOutResponse({ shop, context }: Visit): Response {
@@ -182,15 +160,8 @@ function loggedOutResponse({ shop, context }: Visit): Response {
 
 /** All storefront pages for accounts, including password reset. */
 export const accountPages = [
-  ...authPages(
-    'login',
-    () => ({}),
-    async ({ shop, context }, typed) => logIn(shop, context, checkForm(loginBody, typed)),
-  ),
-  ...authPages('register', validateRegistration, async ({ shop, context }, { key, name = '', ...typed }) => {
-    const account = name.trim() === '' ? typed : { ...typed, name }
-    return await register(shop, context, checkForm(accountBody, account), key)
-  }),
+  ...authPages('login'),
+  ...authPages('register'),
   movedPage('get', '/log-on', '/login'),
   movedPage('post', '/log-on', '/login'),
   movedPage('post', '/log-off', '/logout'),
@@ -200,24 +171,23 @@ export const accountPages = [
     if (shopper !== null) await shop.node.users.revoke(shopper.claims.id, shopper.claims.expiresAtMs)
     return loggedOutResponse(visit)
   }),
-  visitors.get('/account', { cost: costs.remote }, async (visit) => {
-    const { shop, context, shopper } = visit
-    if (!hasAccount(shopper)) return seeOther(shop, '/login?next=/account')
+  customers().get('/account', { cost: costs.remote }, async (visit) => {
+    const { shop, context } = visit
     const changed = context.req.query('changed')
-    if (changed !== 'password' && changed !== 'email') return await accountView(visit, shopper, '')
+    if (changed !== 'password' && changed !== 'email') return await accountView(visit, '')
     const notice = html`<p class="notice" role="status">${shop.i18n.t(`account.${changed}Changed`)}</p>`
-    return await accountView(visit, shopper, notice)
+    return await accountView(visit, notice)
   }),
-  accountForm('/account/password', costs.password, async ({ shop, context }, { claims }, typed) => {
-    const session = await changePassword(shop, context, claims.user, checkForm(passwordBody, typed))
+  accountForm('/account/password', costs.password, async ({ shop, context, user, typed }) => {
+    const session = await changePassword(shop, context, user, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
-  accountForm('/account/logout', costs.remote, async (visit, { claims }) => {
-    await logOutEverywhere(visit.shop, claims)
+  accountForm('/account/logout', costs.remote, async (visit) => {
+    await logOutEverywhere(visit.shop, visit.shopper.claims)
     return loggedOutResponse(visit)
   }),
-  accountForm('/account/delete', costs.password, async (visit, { claims }, typed) => {
-    await deleteAccount(visit.shop, visit.context, claims.user, checkForm(deleteAccountBody, typed))
+  accountForm('/account/delete', costs.password, async (visit) => {
+    await deleteAccount(visit.shop, visit.context, visit.user, checkForm(deleteAccountBody, visit.typed))
     return loggedOutResponse(visit)
   }),
   ...passwordResetPages,

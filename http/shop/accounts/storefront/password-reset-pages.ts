@@ -5,40 +5,17 @@ import { html } from 'hono/html'
 import { isSoukError } from '../../../../node/util/errors.ts'
 import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { check, checkForm } from '../../../core/routes/input.ts'
+import { checkForm } from '../../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden, narrowView } from '../../../core/ui/components.ts'
+import { hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import { hasErrors, type Errors, type FormValues } from '../../../core/ui/forms/fields.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { withFormErrors } from '../../../core/ui/problem-view.ts'
+import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-form.ts'
+import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requestPasswordReset, resetPassword } from '../actions.ts'
-import { resetRequestBody, resetBody } from '../schemas.ts'
-import {
-  loginCookies,
-  emailError,
-  emailInput,
-  collectErrors,
-  passwordError,
-  passwordField,
-} from './components.ts'
+import { resetBody } from '../schemas.ts'
+import { loginCookies, ownEmail, newPassword, usernameField } from './components.ts'
 import { prefillIdentity } from './prefill.ts'
-
-function resetRequestForm({ i18n, node }: AppContext, typed: FormValues, errors: Errors = {}): Html {
-  return html`<form method="post" action="/forgot" novalidate>
-    ${hidden({ key: randomUUID() })} ${emailInput({ typed, errors, optional: '' }, i18n.t('entry.email'))}
-    <button>${i18n.t(node.mail.isConfigured() ? 'forgot.do' : 'forgot.doManual')}</button>
-  </form>`
-}
-
-function resetRequestView(shop: AppContext, typed: FormValues, errors: Errors = {}, message?: string): View {
-  const { i18n, node } = shop
-  const body = html`${alert(message ?? null)}
-    <p>${i18n.t(node.mail.isConfigured() ? 'forgot.text' : 'forgot.textManual')}</p>
-    ${resetRequestForm(shop, typed, errors)}`
-  return { ...narrowView(i18n.t('forgot.title'), body), status: hasErrors(errors) ? 400 : 200 }
-}
 
 /** Renders the "email sent" page. It is the same whether or not the account exists, to prevent account enumeration. */
 function emailSentView({ i18n, node }: AppContext, email: string): View {
@@ -52,79 +29,69 @@ function emailSentView({ i18n, node }: AppContext, email: string): View {
   return narrowView(i18n.t('forgot.sent'), body)
 }
 
-type ResetLink = PasswordClaims & { readonly token: string }
+const requestForm = shopperForm({
+  inputs: (input, i18n, _visit: Visit & { readonly isLinkExpired?: true }) => ({
+    email: input.email(i18n.t('entry.email'), ownEmail(i18n)),
+  }),
+  async run(values, { shop, context, typed }) {
+    await requestPasswordReset(shop, context, values, typed['key'])
+    return emailSentView(shop, formatEmail(values.email))
+  },
+  errors: { 'too-many-requests': 'find.often' },
+  view({ email }, { shop: { i18n, node }, message, isLinkExpired }) {
+    const mode = node.mail.isConfigured() ? '' : 'Manual'
+    const link = html`<a href="/login">${i18n.t('forgot.overLogOn')}</a>`
+    const body = html`${message}
+      <p>${isLinkExpired ? i18n.write('forgot.overText', { link }) : i18n.t(`forgot.text${mode}`)}</p>
+      ${shopperFormHtml('/forgot', i18n.t(`forgot.do${mode}`), hidden({ key: randomUUID() }), email)}`
+    return narrowView(i18n.t(isLinkExpired ? 'forgot.over' : 'forgot.title'), body)
+  },
+})
 
-async function newPasswordView(
-  { node, i18n }: AppContext,
-  { user, token }: ResetLink,
-  errors: Errors,
-): Promise<View> {
-  const email = (await bestEffort(node.users.describe(user)))?.user.email
-  const password = { name: 'password', label: i18n.t('account.passwordNew'), isNew: true }
-  // The hidden username lets password managers match the password to the account.
-  const usernameField = html`<input name="username" value="${email}" autocomplete="username" hidden />`
-  const body = html`${email === undefined ? '' : html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
-    <form method="post" action="/new-password" novalidate>
-      ${hidden({ token })} ${email === undefined ? '' : usernameField}
-      ${passwordField(i18n, { typed: {}, errors, optional: '' }, password)}
-      <button>${i18n.t('forgot.newDo')}</button>
-    </form>
-    <p><small>${i18n.t('forgot.newText')}</small></p>`
-  return { ...narrowView(i18n.t('forgot.new'), body), status: hasErrors(errors) ? 400 : 200 }
+async function linkExpiredView(visit: Visit): Promise<View> {
+  return { ...(await requestForm.show({ ...visit, isLinkExpired: true })), status: 410 }
 }
 
-function linkExpiredView(shop: AppContext): View {
-  const { i18n } = shop
-  const loginLink = html`<a href="/login">${i18n.t('forgot.overLogOn')}</a>`
-  const body = html`<p>${i18n.write('forgot.overText', { link: loginLink })}</p>
-    ${resetRequestForm(shop, {})}`
-  return { ...narrowView(i18n.t('forgot.over'), body), status: 410 }
-}
-
-async function submitResetRequest({ shop, context }: Visit): Promise<View | Response> {
-  const { i18n } = shop
-  const typed = await readForm(context)
-  const errors = collectErrors({ email: emailError(i18n, typed['email']) })
-  if (hasErrors(errors)) return resetRequestView(shop, typed, errors)
-  const body = checkForm(resetRequestBody, typed)
-  const submit = async (): Promise<View> => {
-    await requestPasswordReset(shop, context, body, typed['key'])
-    return emailSentView(shop, formatEmail(body.email))
-  }
-  const form = (message: string): View => resetRequestView(shop, typed, {}, message)
-  return await withFormErrors(i18n, { 'too-many-requests': 'find.often' }, submit, form)
-}
-
-async function submitNewPassword(visit: Visit): Promise<View | Response> {
-  const { shop, context } = visit
-  const { token = '', password } = await readForm(context)
-  const claims = shop.passwordLinks.verify(token)
-  if (claims === null) return linkExpiredView(shop)
-  const errors = collectErrors({ password: passwordError(shop.i18n, password) })
-  if (hasErrors(errors)) return await newPasswordView(shop, { ...claims, token }, errors)
-  try {
-    const account = await resetPassword(shop, context, check(resetBody, { token, password }, 'form'))
-    return seeOther(shop, '/account?changed=password', ...(await loginCookies(visit, account)))
-  } catch (error) {
-    if (isSoukError(error) && (error.code === 'forbidden' || error.code === 'unauthorized'))
-      return linkExpiredView(shop)
-    throw error
-  }
-}
+const passwordForm = shopperForm({
+  inputs: (input, i18n, _visit: Visit & { readonly claims: PasswordClaims }) => ({
+    token: input.hidden(),
+    password: newPassword(input, i18n, 'account.passwordNew'),
+  }),
+  async run(values, visit) {
+    try {
+      const account = await resetPassword(visit.shop, visit.context, checkForm(resetBody, values))
+      return seeOther(visit.shop, '/account?changed=password', ...(await loginCookies(visit, account)))
+    } catch (error) {
+      if (!isSoukError(error) || (error.code !== 'forbidden' && error.code !== 'unauthorized')) throw error
+      return await linkExpiredView(visit)
+    }
+  },
+  async view({ token, password }, { shop: { i18n, node }, claims }) {
+    const email = (await bestEffort(node.users.describe(claims.user)))?.user.email ?? ''
+    const body = html`${email && html`<p>${i18n.t('forgot.newFor', { email: formatEmail(email) })}</p>`}
+      ${shopperFormHtml('/new-password', i18n.t('forgot.newDo'), token, email && usernameField(email), password)}
+      <p><small>${i18n.t('forgot.newText')}</small></p>`
+    return narrowView(i18n.t('forgot.new'), body)
+  },
+})
 
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
-  visitors.get('/forgot', { cost: costs.remote }, async ({ shop, shopper }) => {
-    const { email = '' } = await prefillIdentity(shop, shopper)
-    return resetRequestView(shop, { email })
+  visitors.get('/forgot', { cost: costs.remote }, async (visit) => {
+    const { email = '' } = await prefillIdentity(visit.shop, visit.shopper)
+    return await requestForm.show(visit, { email })
   }),
-  visitors.post('/forgot', { cost: costs.remote }, submitResetRequest),
-  visitors.get('/new-password', { cost: costs.remote }, async ({ shop, context }) => {
-    const { token = '' } = context.req.query()
-    const claims = shop.passwordLinks.verify(token)
+  visitors.post('/forgot', { cost: costs.remote }, requestForm.submit),
+  visitors.get('/new-password', { cost: costs.remote }, (visit) => {
+    const { token = '' } = visit.context.req.query()
+    const claims = visit.shop.passwordLinks.verify(token)
     // Only check the reset token here, because email scanners prefetch links. Submitting the form consumes it.
-    const isExpired = claims === null || shop.node.users.isRevoked({ ...claims, id: '' })
-    return isExpired ? linkExpiredView(shop) : await newPasswordView(shop, { ...claims, token }, {})
+    const isExpired = claims === null || visit.shop.node.users.isRevoked({ ...claims, id: '' })
+    return isExpired ? linkExpiredView(visit) : passwordForm.show({ ...visit, claims }, { token })
   }),
-  visitors.post('/new-password', { cost: costs.password }, submitNewPassword),
+  visitors.post('/new-password', { cost: costs.password }, async (visit) => {
+    const typed = await readForm(visit.context)
+    const claims = visit.shop.passwordLinks.verify(typed['token'] ?? '')
+    return await (claims === null ? linkExpiredView(visit) : passwordForm.submit({ ...visit, claims }, typed))
+  }),
 ]

@@ -9,7 +9,6 @@ import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { emailInput } from '../../accounts/storefront/components.ts'
 import { addressFields, addressLines } from '../../addresses/address.ts'
 import { isAvailable } from '../../carts/serializers.ts'
 import { itemTitle } from '../../carts/storefront/items.ts'
@@ -80,7 +79,7 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
-      ${emailInput(filled, i18n.t('checkout.email'), i18n.t('checkout.emailHint'))}
+      ${field(filled, { name: 'email', type: 'email', autocomplete: 'email', lengthMax: 254, label: i18n.t('checkout.email'), hint: i18n.t('checkout.emailHint') })}
     </fieldset>
     <fieldset id="destination">
       <legend>${i18n.t('checkout.address')}</legend>

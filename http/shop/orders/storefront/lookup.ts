@@ -5,15 +5,17 @@ import type { OrderReadResult, OrderRecord } from '../../../../node/shop/orders/
 import { toComparableEmail } from '../../../../node/util/email.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { readForm, visitors, type Visit } from '../../../core/routes/page.ts'
+import { visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
-import { field, type FormState, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { hidden } from '../../../core/ui/components.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { renderInputs } from '../../../core/ui/forms/input.ts'
+import { InputTypes, createInputs } from '../../../core/ui/forms/inputs.ts'
+import { unchecked, shopperForm } from '../../../core/ui/forms/shopper-form.ts'
 import { toPlainText } from '../../../core/ui/forms/typed-text.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { withFormErrors, type ErrorMessages } from '../../../core/ui/problem-view.ts'
-import { emailInput } from '../../accounts/storefront/components.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { ownEmail } from '../../accounts/storefront/components.ts'
 import { requireOwnInvoice } from '../../invoices/actions.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
@@ -32,25 +34,22 @@ const numberLengthMax = 40
 const proofFields = ['postalCode', 'address', 'name'] as const
 const proofLengthMax = 1_000
 
-/** Renders the order lookup form. Its default heading is meant for a form embedded in another page. */
+const lookupInputs = (input: InputTypes, i18n: I18n) => ({
+  number: unchecked(input.text(i18n.t('find.number'), { lengthMax: numberLengthMax })),
+  email: unchecked(input.email(i18n.t('find.email'), ownEmail(i18n))),
+})
+
+/** Renders the order lookup form. By default it is empty, with the heading for a part of another page. */
 export function lookupForm(
-  i18n: I18n,
-  typed: FormValues = {},
-  title = html`<h2>${i18n.t('find.title')}</h2>`,
+  shop: AppContext,
+  fields = renderInputs(lookupInputs(createInputs(shop), shop.i18n), { typed: {}, optional: '' }),
+  title = html`<h2>${shop.i18n.t('find.title')}</h2>`,
 ): Html {
-  const filled = { typed, optional: '' }
   return html`<form class="narrow find-order" method="post" action="/find-order" novalidate>
     ${title}
-    <p>${i18n.t('find.text')}</p>
-    ${field(filled, { name: 'number', label: i18n.t('find.number'), lengthMax: numberLengthMax })}
-    ${emailInput(filled, i18n.t('find.email'))}
-    <button>${i18n.t('find.do')}</button>
+    <p>${shop.i18n.t('find.text')}</p>
+    ${fields.number} ${fields.email} <button>${shop.i18n.t('find.do')}</button>
   </form>`
-}
-
-function formView(i18n: I18n, typed: FormValues, message: string | null): View {
-  const title = i18n.t('find.title')
-  return { title, body: html`${alert(message)} ${lookupForm(i18n, typed, html`<h1>${title}</h1>`)}` }
 }
 
 /**
@@ -78,10 +77,10 @@ function fold(text = ''): string {
     .replace(/[\s\p{P}]/gu, '')
 }
 
-/** @throws `not-found` unless the form has the field that `chooseProof` asks for */
-function requireProof(order: OrderRecord, typed: FormValues): void {
+/** @throws `not-found` unless `proof` is the field that `chooseProof` asks for */
+function requireProof(order: OrderRecord, proof: string): void {
   const name = chooseProof(order)
-  if (name !== null && fold(typed['proof']?.slice(0, proofLengthMax)) !== fold(order.contact?.[name]))
+  if (name !== null && fold(proof.slice(0, proofLengthMax)) !== fold(order.contact?.[name]))
     throw new SoukError('not-found', 'there is no such recipient')
 }
 
@@ -90,82 +89,64 @@ function repeatForm({ number, email }: FormValues, content: Html): Html {
   return html`<form method="post" action="/find-order">${hidden({ number, email })} ${content}</form>`
 }
 
-/** Renders the order's documents, with the field that opens them. */
-async function invoicesHtml(
-  shop: AppContext,
-  found: OrderReadResult,
-  filled: Omit<FormState, 'optional'>,
-): Promise<Html | ''> {
-  const { i18n } = shop
-  const heads = await loadInvoiceHeads(shop, found)
-  if (heads?.length === 0) return html`<p><small>${i18n.t('find.less')}</small></p>`
-  const open = (invoice: string, label: string): Html =>
-    html`<button class="link" name="invoice" value="${invoice}">${label}</button>`
-  const name = chooseProof(found.order)
-  const proof =
-    name === null
-      ? ''
-      : field(
-          { ...filled, optional: '' },
-          {
-            name: 'proof',
-            label: i18n.t(`address.${name}`),
-            hint: i18n.t('find.proof'),
-            lengthMax: proofLengthMax,
-          },
-        )
-  const wrap = (list: Html): Html => repeatForm(filled.typed, html`${proof} ${list}`)
-  return invoiceListHtml(shop, found, heads, { open, wrap })
-}
+/** An order that was found by its number and email. Others may know both, so it is read-only and omits the recipient. */
+const foundForm = shopperForm({
+  inputs(input, i18n, { found }: Visit & { readonly found: OrderReadResult }) {
+    const name = chooseProof(found.order)
+    const options = { hint: i18n.t('find.proof'), lengthMax: proofLengthMax }
+    return { proof: name ? unchecked(input.text(i18n.t(`address.${name}`), options)) : input.fixed('') }
+  },
+  // A document has the address, so the visitor must also know a part of that.
+  run: ({ proof }, { shop, context, found: { order }, typed }) =>
+    shop.attempts.withOrderNumber(shop.clientIps.of(context), async () => {
+      requireProof(order, proof)
+      const invoice = await requireOwnInvoice(shop, order.id, typed['invoice'])
+      const label = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
+      const back = html`${hidden({ proof })}<button class="link">← ${label}</button>`
+      return invoiceView(shop, invoice, repeatForm(typed, back))
+    }),
+  errors: { 'not-found': ['proof', 'find.proofWrong'] },
+  async view({ proof }, { shop, found, typed }) {
+    const { i18n } = shop
+    const invoices = invoiceListHtml(shop, found, await loadInvoiceHeads(shop, found), {
+      open: (invoice, label) =>
+        html`<button class="link" name="invoice" value="${invoice}">${label}</button>`,
+      wrap: (list) => repeatForm(typed, html`${proof} ${list}`),
+    })
+    const { order } = found
+    const { number } = order
+    const body = html`<section class="order" data-status="${order.status}">
+      ${staleNotice(i18n, found)}
+      <h1>${i18n.t('order.titleNumber', { number: number ?? '' })} ${statusBadge(i18n, order)}</h1>
+      ${statusNotice(shop, order)} ${paymentNotice(shop, order)} ${shipmentHtml(i18n, order)}
+      ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)} ${paymentMethodHtml(i18n, order)}
+      ${orderHistory(i18n, order)} ${invoices || html`<p><small>${i18n.t('find.less')}</small></p>`}
+    </section>`
+    return { title: number ?? '', body, styles: [paymentStyles] }
+  },
+})
 
-/** Renders an order that was found by its number and email. Others may know both, so it is read-only and omits the recipient. */
-async function foundView(
-  shop: AppContext,
-  found: OrderReadResult,
-  filled: Omit<FormState, 'optional'>,
-): Promise<View> {
-  const { i18n } = shop
-  const { order } = found
-  const { number } = order
-  const body = html`<section class="order" data-status="${order.status}">
-    ${staleNotice(i18n, found)}
-    <h1>${i18n.t('order.titleNumber', { number: number ?? '' })} ${statusBadge(i18n, order)}</h1>
-    ${statusNotice(shop, order)} ${paymentNotice(shop, order)} ${shipmentHtml(i18n, order)}
-    ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)} ${paymentMethodHtml(i18n, order)}
-    ${orderHistory(i18n, order)} ${await invoicesHtml(shop, found, filled)}
-  </section>`
-  return { title: number ?? '', body, styles: [paymentStyles] }
-}
-
-/** Renders a document of the order. It has the address, so the visitor must also know a part of that. */
-async function documentView(shop: AppContext, order: OrderRecord, typed: FormValues): Promise<View> {
-  requireProof(order, typed)
-  const invoice = await requireOwnInvoice(shop, order.id, typed['invoice'])
-  const back = html`${hidden({ proof: typed['proof'] })}
-    <button class="link">← ${shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })}</button>`
-  return invoiceView(shop, invoice, repeatForm(typed, back))
-}
-
-const lookupErrors: ErrorMessages = { 'not-found': 'find.none', 'too-many-requests': 'find.often' }
-
-async function find({ shop, context }: Visit): Promise<View | Response> {
-  const typed = await readForm(context)
-  const address = shop.clientIps.of(context)
-  const submit = async (): Promise<View | Response> => {
-    const found = await shop.attempts.withOrderNumber(address, () => findOrder(shop, typed))
-    if (typed['invoice'] === undefined) return await foundView(shop, found, { typed })
-    return await withFormErrors(
-      shop.i18n,
-      { 'not-found': 'find.proofWrong' },
-      () => shop.attempts.withOrderNumber(address, () => documentView(shop, found.order, typed)),
-      (proof) => foundView(shop, found, { typed, errors: { proof } }),
+const form = shopperForm({
+  inputs: lookupInputs,
+  async run(values, visit) {
+    const { shop, context, typed } = visit
+    const found = await shop.attempts.withOrderNumber(shop.clientIps.of(context), () =>
+      findOrder(shop, values),
     )
-  }
-  return await withFormErrors(shop.i18n, lookupErrors, submit, (text) => formView(shop.i18n, typed, text))
-}
+    return await (typed['invoice'] === undefined ? foundForm.show : foundForm.submit)(
+      { ...visit, found },
+      typed,
+    )
+  },
+  errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },
+  view(fields, { shop, message }) {
+    const title = shop.i18n.t('find.title')
+    return { title, body: html`${message} ${lookupForm(shop, fields, html`<h1>${title}</h1>`)}` }
+  },
+})
 
 /** The `/find-order` page. */
 export const lookupPages = [
-  visitors.get('/find-order', { cost: costs.local }, ({ shop }) => formView(shop.i18n, {}, null)),
-  visitors.post('/find-order', { cost: costs.remote }, find),
+  visitors.get('/find-order', { cost: costs.local }, form.show),
+  visitors.post('/find-order', { cost: costs.remote }, form.submit),
 ]

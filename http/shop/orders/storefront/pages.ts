@@ -207,8 +207,8 @@ async function orderPage(
 }
 
 /** Offers the order lookup, as a link or a form, because a guest may have placed orders on another device. */
-function otherOrders(i18n: I18n, hasOrders: boolean): Html {
-  return hasOrders ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(i18n)
+function otherOrders(shop: AppContext, hasOrders: boolean): Html {
+  return hasOrders ? html`<p><a href="/find-order">${shop.i18n.t('find.other')}</a></p>` : lookupForm(shop)
 }
 
 /** Renders what the shopper waits for or must do, in the list of orders. */
@@ -237,19 +237,20 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     ${staleNotice(i18n, found)}
     ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
     ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
-    ${isGuest(claims.user) ? otherOrders(i18n, rows.length > 0) : ''}`
+    ${isGuest(claims.user) ? otherOrders(shop, rows.length > 0) : ''}`
   return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 
 /** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
-function anonymousView({ shop: { i18n }, context }: Visit, message: string | null = null): View {
+function anonymousView({ shop, context }: Visit, message: string | null = null): View {
+  const { i18n } = shop
   const link = html`<a href="/login${toQueryString({ next: context.req.path })}"
     >${i18n.t('orders.logOnLink')}</a
   >`
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${alert(message)}
     <p>${i18n.write('orders.logOn', { link })}</p>
-    ${lookupForm(i18n)}`
+    ${lookupForm(shop)}`
   return { title: i18n.t('orders.title'), body }
 }
 

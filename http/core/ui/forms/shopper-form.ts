@@ -1,0 +1,73 @@
+/** The life cycle of a storefront form. Unlike an admin form, it runs an action and speaks the shop's language. */
+
+import { html } from 'hono/html'
+import { type ErrorCode, isSoukError } from '../../../../node/util/errors.ts'
+import { type Visit, type PageResult, readForm } from '../../routes/page.ts'
+import { alert } from '../components.ts'
+import { type MessageKey, I18n } from '../i18n/messages.ts'
+import type { View, Html } from '../layouts/layout.ts'
+import { withProblemStatus } from '../problem-view.ts'
+import type { Content, FormValues, Errors } from './fields.ts'
+import {
+  type Inputs,
+  type InputValues,
+  type InputFields,
+  renderInputs,
+  parseInputs,
+  Invalid,
+  Input,
+} from './input.ts'
+import { InputTypes, createInputs } from './inputs.ts'
+
+/** Where a form shows an error: above its fields, or at the named one. */
+type Placement = MessageKey | readonly [name: string, message: MessageKey]
+
+type Definition<Request extends Visit, Of extends Inputs> = {
+  readonly inputs: (input: InputTypes, i18n: I18n, visit: Request) => Of
+  /** The HTTP status if an input is invalid. The default is 400. */
+  readonly invalidStatus?: number
+  /** Runs if all inputs are valid. */
+  readonly run: (values: InputValues<Of>, visit: Request & { readonly typed: FormValues }) => PageResult
+  /** The errors of `run` that the shopper can correct. Any other gets the error page. */
+  readonly errors?: { readonly [code in ErrorCode]?: Placement }
+  readonly view: (
+    fields: InputFields<Of>,
+    visit: Request & { readonly typed: FormValues; readonly message: Content },
+  ) => View | Promise<View>
+}
+
+/** Returns the handlers of a storefront form. `submit` runs it, or shows it again with what was typed and what is wrong. */
+export function shopperForm<Of extends Inputs, Request extends Visit = Visit>(form: Definition<Request, Of>) {
+  const getInputs = (visit: Request): Of => form.inputs(createInputs(visit.shop), visit.shop.i18n, visit)
+  const show = async (visit: Request, typed: FormValues = {}, reason?: string | Errors): Promise<View> => {
+    const [message, errors] = typeof reason === 'string' ? [alert(reason), {}] : ['', reason ?? {}]
+    const state = { typed, errors, optional: visit.shop.i18n.t('address.optional') }
+    return await form.view(renderInputs(getInputs(visit), state), { ...visit, typed, message })
+  }
+  const submit = async (visit: Request, alreadyRead?: FormValues): Promise<View | Response> => {
+    const { i18n } = visit.shop
+    const typed = alreadyRead ?? (await readForm(visit.context))
+    const values = parseInputs(getInputs(visit), typed)
+    if (values instanceof Invalid)
+      return { ...(await show(visit, typed, values.errors)), status: form.invalidStatus ?? 400 }
+    try {
+      return await form.run(values, { ...visit, typed })
+    } catch (error) {
+      const place = isSoukError(error) && form.errors?.[error.code]
+      if (!isSoukError(error) || !place) throw error
+      const reason = typeof place === 'string' ? i18n.t(place) : { [place[0]]: i18n.t(place[1]) }
+      return withProblemStatus(await show(visit, typed, reason), error)
+    }
+  }
+  return { show, submit }
+}
+
+/** Returns an input that accepts any text, for a form that must not say which of its fields is wrong. */
+export function unchecked({ definition }: Input<string>): Input<string> {
+  return new Input<string>({ ...definition, parse: (typed, name) => typed[name] ?? '' })
+}
+
+/** Renders a form that only the shop validates, because a browser's messages are not in the shop's language. */
+export function shopperFormHtml(action: string, button: string, ...fields: Content[]): Html {
+  return html`<form method="post" action="${action}" novalidate>${fields}<button>${button}</button></form>`
+}

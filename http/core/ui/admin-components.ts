@@ -4,9 +4,9 @@ import { html, raw } from 'hono/html'
 import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { problemKinds } from '../routes/problems.ts'
+import { listChecked } from './forms/fields.ts'
 import type { I18n } from './i18n/messages.ts'
-import type { Html, View } from './layouts/layout.ts'
+import type { Html } from './layouts/layout.ts'
 
 const day = { month: 'short', day: 'numeric' } as const
 const dayAndYear = { dateStyle: 'medium' } as const
@@ -93,9 +93,7 @@ export const selectAllCheckbox = html`<input
 
 /** Returns the ids of the rows selected in a submitted form. */
 export function selectedIds(form: { readonly [name: string]: string }): string[] {
-  return Object.keys(form)
-    .filter((name) => name.startsWith('pick.'))
-    .map((name) => name.slice('pick.'.length))
+  return listChecked(form, 'pick.')
 }
 
 const errorMessages: { readonly [code in ErrorCode]?: string } = {
@@ -107,15 +105,14 @@ const errorMessages: { readonly [code in ErrorCode]?: string } = {
   'outcome-unknown': 'The request timed out, but may have succeeded. Check before you try again.',
 }
 
+/** Returns an error's message with a capital and a final period. */
+export function toSentence(message: string): string {
+  return capitalize(/[.!?]$/.test(message) ? message : `${message}.`)
+}
+
 /** Returns a staff-facing message for a SoukError. Rethrows any other error. */
 export function describeError(error: unknown): string {
   if (!isSoukError(error)) throw error
   const { code, message } = error
-  return errorMessages[code] ?? capitalize(/[.!?]$/.test(message) ? message : `${message}.`)
-}
-
-/** Renders `view` with a SoukError's message and HTTP status. Rethrows any other error. */
-export function renderWithError(error: unknown, view: (reason: string) => View): View {
-  if (!isSoukError(error)) throw error
-  return { ...view(describeError(error)), status: problemKinds[error.code].status }
+  return errorMessages[code] ?? toSentence(message)
 }

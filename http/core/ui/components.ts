@@ -1,5 +1,6 @@
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import { toQueryString } from './format.ts'
+import { type Choice, selectOptions } from './forms/fields.ts'
 import type { Html, View } from './layouts/layout.ts'
 
 type Content = Html | string | number
@@ -16,23 +17,10 @@ export function hidden(values: Values): Html[] {
   return given.map(([name, value]) => html`<input type="hidden" name="${name}" value="${value}" />`)
 }
 
-/** Renders a labeled textarea. It gets an extra leading newline, because browsers drop the first one. */
-export function textarea(name: string, label: string, text = '', more = ''): Html {
-  return html`<label>${label} <textarea name="${name}" ${raw(more)}>${`\n${text}`}</textarea></label>`
-}
-
 /** Renders a select. Each option is a pair of value and label. */
-export function select(
-  name: string,
-  label: string,
-  options: readonly (readonly [string, string])[],
-  chosen = '',
-): Html {
+export function select(name: string, label: string, options: readonly Choice[], chosen = ''): Html {
   return html`<select name="${name}" aria-label="${label}">
-    ${options.map(
-      ([value, text]) =>
-        html`<option value="${value}" ${value === chosen ? raw('selected') : ''}>${text}</option>`,
-    )}
+    ${selectOptions(options, chosen)}
   </select>`
 }
 

@@ -1,13 +1,14 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { NodeApi } from '../../../node/api.ts'
-import { isSoukError } from '../../../node/util/errors.ts'
 import { parseNodeName, type NodeName } from '../../../node/util/ids.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, pathId } from '../../core/routes/input.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
-import { problemKinds } from '../../core/routes/problems.ts'
-import { alert, hidden } from '../../core/ui/components.ts'
+import { hidden, narrowView } from '../../core/ui/components.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { ignoreNotFound, attempt } from '../../core/ui/forms/submission.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 
 type Action = {
@@ -60,21 +61,15 @@ function parseAction({ context }: AdminVisit): { node: NodeName; action: Action;
 
 function confirmation(
   { node, action: { title, effect }, path }: ReturnType<typeof parseAction>,
-  message: string | null = null,
+  message: Content = '',
   confirm?: string,
 ): View {
   const name = title(node)
-  const body = html`<article class="narrow">
-    <h1>${name}?</h1>
-    ${alert(message)}
+  const content = html`${message}
     <p>${effect}</p>
-    <form method="post" action="${path}">
-      ${hidden({ confirm })}
-      <button>${confirm === undefined ? name : `${name} anyway`}</button>
-    </form>
-    <p><a href="/cluster">Back to cluster</a></p>
-  </article>`
-  return { title: name, body }
+    ${buttonForm(path, confirm === undefined ? name : `${name} anyway`, '', hidden({ confirm }))}
+    <p><a href="/cluster">Back to cluster</a></p>`
+  return { ...narrowView(`${name}?`, content), title: name }
 }
 
 /** The confirmation pages for operator actions on a member: primary transfer, drain, undrain, replace, remove. */
@@ -84,15 +79,12 @@ export const memberPages = [
     const { shop, context } = visit
     const request = parseAction(visit)
     const { confirm } = check(formSchema, await readForm(context), 'form')
-    try {
-      await request.action.run(shop.node.cluster, request.node, confirm)
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      // The member is already gone, typically because this is a retry after a lost response.
-      if (error.code === 'not-found') return seeOther(shop, '/cluster')
-      const needed = error.code === 'needs-confirmation' ? String(error.data['confirm']) : undefined
-      return { ...confirmation(request, error.message, needed), status: problemKinds[error.code].status }
+    const run = async (): Promise<Response> => {
+      await request.action.run(shop.node.cluster, request.node, confirm).catch(ignoreNotFound)
+      return seeOther(shop, '/cluster')
     }
-    return seeOther(shop, '/cluster')
+    return await attempt(run, (message, { code, data }) =>
+      confirmation(request, message, code === 'needs-confirmation' ? String(data['confirm']) : undefined),
+    )
   }),
 ]

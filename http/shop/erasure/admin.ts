@@ -6,11 +6,20 @@ import { check } from '../../core/routes/input.ts'
 import { readForm } from '../../core/routes/page.ts'
 import { notice } from '../../core/ui/admin-components.ts'
 import { descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
+import { field } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { erasePerson, erasureBody } from './actions.ts'
 
 const path = '/admin/erasures'
+const emailControl = {
+  name: 'email',
+  label: 'Email',
+  inputMode: 'email',
+  lengthMax: 254,
+  attributes: html`minlength="3"`,
+} as const
 
 function searchView(message: Html | '' = ''): View {
   return narrowView(
@@ -19,13 +28,7 @@ function searchView(message: Html | '' = ''): View {
       <p>
         Find a customer’s account and orders by email address. You can review them before anything is erased.
       </p>
-      <form method="post" action="${path}/preview">
-        <label>
-          Email
-          <input name="email" inputmode="email" required minlength="3" maxlength="254" autocomplete="off" />
-        </label>
-        <button>Find</button>
-      </form>`,
+      ${buttonForm(`${path}/preview`, 'Find', '', field({ typed: {}, optional: '' }, emailControl))}`,
   )
 }
 
@@ -90,7 +93,7 @@ async function preview(visit: AdminVisit): Promise<View> {
         This deletes the account, its addresses and its cart. Orders are kept without contact details, notes
         or tracking numbers, and withdrawals without their statements. This can’t be undone.
       </p>
-      <form method="post" action="${path}">${hidden({ email })}<button>Yes, erase</button></form>
+      ${buttonForm(path, 'Yes, erase', '', hidden({ email }))}
       <p><a href="${path}">Back</a></p>`,
   )
 }

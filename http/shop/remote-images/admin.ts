@@ -5,10 +5,12 @@ import type { CopyFailure, CopyStatus } from '../../../node/shop/remote-images/s
 import { formatCount } from '../../../node/util/format-count.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readQuery } from '../../core/routes/input.ts'
-import { seeOther } from '../../core/routes/page.ts'
-import { renderWithError } from '../../core/ui/admin-components.ts'
-import { alert, table } from '../../core/ui/components.ts'
+import { seeOther, type PageResult } from '../../core/routes/page.ts'
+import { table } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { failuresQuery } from './schemas.ts'
 
@@ -67,36 +69,30 @@ function failureRow({ url, products, reason, willRetry }: CopyFailure): Html[] {
   return [html`${links} <small>${url}</small>`, html`${badge} ${reason}`]
 }
 
-function actionForm(action: string, label: string, style = ''): Html {
-  return html`<form method="post" action="${path}/${action}" class="needs-write">
-    <button class="${style}">${label}</button>
-  </form>`
-}
-
 function failuresHtml({ failures, next }: CopyStatus): Html | '' {
   if (failures.length === 0) return ''
   return html`<header class="page-head">
       <h2>Failures</h2>
-      ${actionForm('retry', 'Retry now', 'secondary outline')}
+      ${buttonForm(`${path}/retry`, 'Retry now', 'secondary outline')}
     </header>
     <p>These products still link to the other host.</p>
     ${table('list image-failures', ['Product and image', 'Problem'], failures.map(failureRow))}
     ${next === null ? '' : html`<p><a href="${path}${toQueryString({ cursor: next })}">More failures</a></p>`}`
 }
 
-function imagesView(status: CopyStatus, cursor?: string, message: string | null = null): View {
+function imagesView(status: CopyStatus, cursor?: string, message: Content = ''): View {
   const href = `${path}${toQueryString({ cursor })}`
   const polling = html`hx-get="${href}" hx-trigger="every 2s" hx-select="#copies" hx-target="#copies"
   hx-swap="outerHTML"`
   const body = html`<header class="page-head">
       <h1>Images</h1>
-      ${actionForm('copy', 'Copy all images')}
+      ${buttonForm(`${path}/copy`, 'Copy all images')}
     </header>
     <p>
       Images at another host, such as your former shop, disappear when that host closes. Souk copies them from
       products, variants and descriptions into this shop. An import does that automatically.
     </p>
-    ${alert(message)}
+    ${message}
     <section id="copies" data-state="${status.state}" ${isRunning(status) ? polling : ''}>
       <p class="counts">${describeProgress(status) || 'No images are waiting to be copied.'}</p>
       ${progressBar(status)}
@@ -112,14 +108,11 @@ function imagesView(status: CopyStatus, cursor?: string, message: string | null 
   return { title: 'Images', body }
 }
 
-async function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): Promise<View | Response> {
-  try {
-    await shop.node.remoteImages.copy(scope)
-    return seeOther(shop, path)
-  } catch (error) {
-    const status = await shop.node.remoteImages.status()
-    return renderWithError(error, (reason) => imagesView(status, undefined, reason))
-  }
+function start({ shop }: AdminVisit, scope: 'catalog' | 'failures'): PageResult {
+  return attempt(
+    () => shop.node.remoteImages.copy(scope).then(() => seeOther(shop, path)),
+    async (message) => imagesView(await shop.node.remoteImages.status(), undefined, message),
+  )
 }
 
 /** The Images page, its actions, and the progress line for other pages. */

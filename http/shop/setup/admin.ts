@@ -6,9 +6,10 @@ import { hasPermission } from '../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
-import { notice, renderWithError } from '../../core/ui/admin-components.ts'
-import { alert, hidden } from '../../core/ui/components.ts'
+import { notice } from '../../core/ui/admin-components.ts'
+import { hidden } from '../../core/ui/components.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../core/ui/layouts/settings-head.ts'
 import { readChecklist, setSkipped, stepIds, type Checklist, type Step } from './checklist.ts'
@@ -127,14 +128,12 @@ export const checklistPages = [
   ...Object.entries(actions).map(([name, [, run]]) =>
     adminPage('system').post(`${path}/${name}`, async (visit) => {
       const form = await readForm(visit.context)
-      try {
-        await run(visit, form)
-      } catch (error) {
-        const checklist = await readChecklist(visit.shop)
+      const next = `${form['from'] === 'page' ? path : '/admin'}?done=${name}`
+      return await attempt(
+        () => run(visit, form).then(() => seeOther(visit.shop, next)),
         // A removal that fails may have removed some parts, which the list shows.
-        return renderWithError(error, (reason) => pageView(visit, checklist, alert(reason)))
-      }
-      return seeOther(visit.shop, `${form['from'] === 'page' ? path : '/admin'}?done=${name}`)
+        async (message) => pageView(visit, await readChecklist(visit.shop), message),
+      )
     }),
   ),
 ]

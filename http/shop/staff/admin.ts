@@ -1,18 +1,16 @@
-import { randomUUID } from 'node:crypto'
-import { html, raw } from 'hono/html'
-import { z } from 'zod'
+import { html } from 'hono/html'
 import { dayMs } from '../../../node/util/durations.ts'
-import { SoukError } from '../../../node/util/errors.ts'
 import type { ApiKey, PutKeyResult } from '../../core/auth/api-keys.ts'
 import { roles, type Role } from '../../core/auth/roles.ts'
 import type { AppContext } from '../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
+import { adminPage } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
-import { readForm, seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
-import { breadcrumb, renderWithError, relativeTime } from '../../core/ui/admin-components.ts'
-import { alert, hidden, table } from '../../core/ui/components.ts'
-import type { FormValues } from '../../core/ui/forms/fields.ts'
+import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
+import { table } from '../../core/ui/components.ts'
+import { Editor } from '../../core/ui/forms/editor.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
+import { confirmButton } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { parseNewKeyName } from './actions.ts'
 
@@ -30,8 +28,8 @@ function keyHref({ name }: Pick<ApiKey, 'name'>): string {
 }
 
 /** Returns the last day (UTC) on which the key is valid. For an expiry at midnight, that is the day before. */
-function lastValidDay({ ends }: ApiKey): string {
-  return ends === null ? '' : new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
+function lastValidDay(ends: string): string {
+  return new Date(Date.parse(ends) - 1).toISOString().slice(0, 10)
 }
 
 function dayText(iso: string): string {
@@ -40,7 +38,9 @@ function dayText(iso: string): string {
 
 function expiryText({ apiKeys }: AppContext, key: ApiKey): Html | string {
   if (key.ends === null) return 'never'
-  const text = html`<time datetime="${key.ends}" title="${key.ends}">${dayText(lastValidDay(key))}</time>`
+  const text = html`<time datetime="${key.ends}" title="${key.ends}"
+    >${dayText(lastValidDay(key.ends))}</time
+  >`
   return apiKeys.isExpired(key) ? html`<span class="error">expired ${text}</span>` : html`after ${text}`
 }
 
@@ -48,23 +48,6 @@ function lastUseText({ apiKeys }: AppContext, key: ApiKey): string {
   const used = apiKeys.lastUsed(key)
   if (used === null) return 'never'
   return used === apiKeys.today() ? 'today' : dayText(used)
-}
-
-function roleFields({ role = 'reader', ends = '' }: FormValues): Html {
-  return html`<fieldset class="roles">
-      <legend>Role</legend>
-      ${roles.toReversed().map(
-        (name) =>
-          html`<label>
-            <input type="radio" name="role" value="${name}" ${raw(name === role ? 'checked' : '')} />
-            <span><strong>${name}</strong> <small>${roleDescriptions[name]}</small></span>
-          </label>`,
-      )}
-    </fieldset>
-    <label
-      >Valid through <small>(UTC). Leave empty for no expiration.</small>
-      <input type="date" name="ends" value="${ends}"
-    /></label>`
 }
 
 /** Renders a new API key's secret. The secret is not stored, so it cannot be shown again later. */
@@ -75,7 +58,7 @@ function newKeyNotice({ key: { name }, secret }: PutKeyResult): Html {
   </div>`
 }
 
-function keysView(shop: AppContext, message: Html | '' = '', typed: FormValues = {}): View {
+function listHtml(shop: AppContext, form: Html, message: Content): Html {
   const rows = shop.apiKeys
     .list()
     .toSorted((one, other) => one.name.localeCompare(other.name, 'en'))
@@ -87,7 +70,7 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: FormValues =
       expiryText(shop, key),
     ])
   const heads = ['Name', 'Role', 'Last used', 'Expires']
-  const body = html`<h1>API keys</h1>
+  return html`<h1>API keys</h1>
     ${message}
     <div class="columns">
       <section>
@@ -95,95 +78,67 @@ function keysView(shop: AppContext, message: Html | '' = '', typed: FormValues =
       </section>
       <section class="box">
         <h2>New key</h2>
-        <form method="post" action="${path}">
-          ${hidden({ key: typed['key'] ?? randomUUID() })}
-          <label
-            >Name of the person or integration
-            <input name="name" value="${typed['name'] ?? ''}" maxlength="60" required autocomplete="off" />
-            <small>Shown in the change history.</small>
-          </label>
-          ${roleFields(typed)}
-          <button>Create key</button>
-        </form>
+        ${form}
       </section>
     </div>`
-  return { title: 'API keys', body }
 }
 
-function keyView(shop: AppContext, key: ApiKey, message: string | null = null, typed?: FormValues): View {
-  const { name, role, by, createdAt } = key
-  const body = html`${breadcrumb(path, 'API keys')}
+function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): Html {
+  const { name, by, createdAt } = key
+  return html`${breadcrumb(path, 'API keys')}
     <header class="page-head">
       <h1>${name} <small>created by ${by}, ${relativeTime(shop, createdAt)}</small></h1>
-      <div class="toolbar">
-        <details class="import">
-          <summary role="button" class="secondary outline">Revoke key</summary>
-          <form method="post" action="${keyHref(key)}/revoke">
-            <p>The key stops working within a second. ${name} will need a new one.</p>
-            <button class="secondary">Yes, revoke key</button>
-          </form>
-        </details>
-      </div>
+      ${confirmButton(`${keyHref(key)}/revoke`, ['Revoke key', 'Yes, revoke key'], `The key stops working within a second. ${name} will need a new one.`)}
     </header>
-    ${alert(message)}
-    <section class="box">
-      <form method="post" action="${keyHref(key)}">
-        ${roleFields(typed ?? { role, ends: lastValidDay(key) })}
-        <button>Save</button>
-      </form>
-    </section>`
-  return { title: `API key for ${name}`, body }
+    ${message}
+    <section class="box">${form}</section>`
 }
 
-const keyFormSchema = z.object({
-  role: z.enum(roles),
-  ends: z
-    .union([z.literal(''), z.iso.date()])
-    .default('')
-    .transform((last) => (last === '' ? null : new Date(Date.parse(last) + dayMs).toISOString())),
-})
+const roleChoices = roles.toReversed().map((role) => [role, role, roleDescriptions[role]] as const)
 
-function requireKey({ shop, context }: AdminVisit): ApiKey {
-  const name = context.req.param('name')
-  const key = shop.apiKeys.list().find((one) => one.name === name)
-  if (key === undefined) throw new SoukError('not-found', 'there is no API key with this name')
-  return key
-}
-
-async function create({ shop, context, staff }: AdminVisit): Promise<View> {
-  const form = await readForm(context)
-  try {
-    const name = parseNewKeyName(form['name'])
-    const created = await shop.apiKeys.put({ name, ...check(keyFormSchema, form, 'form') }, staff, {
-      requestKey: check(keyField, form['key'], 'key'),
+const editor = new Editor({
+  route: { path: `${path}/:name`, addPath: path, listPath: path, donePath: path },
+  noun: 'API key',
+  load: ({ shop, context }) => {
+    const value = shop.apiKeys.list().find(({ name }) => name === context.req.param('name'))
+    return value === undefined ? null : { value }
+  },
+  initial: () => ({ value: { role: 'reader' } }),
+  inputs: (input, { stored }) => ({
+    key: input.idempotencyKey(),
+    name: stored
+      ? input.fixed(stored.value.name)
+      : input.text('Name of the person or integration', {
+          lengthMax: 60,
+          hint: 'Shown in the change history.',
+        }),
+    role: input.radios('Role', roleChoices),
+    ends: input
+      .day('Valid through', { marker: '(UTC). Leave empty for no expiration.' })
+      .convert((last) => new Date(Date.parse(last) + dayMs).toISOString(), lastValidDay)
+      .optional(),
+  }),
+  save: ({ key, ...fields }, { shop, staff, stored }) => {
+    if (stored) return shop.apiKeys.put(fields, staff)
+    const name = parseNewKeyName(fields.name)
+    return shop.apiKeys.put({ ...fields, name }, staff, {
+      requestKey: check(keyField, key, 'key'),
       isNew: true,
     })
-    return keysView(shop, newKeyNotice(created))
-  } catch (error) {
-    return renderWithError(error, (reason) => keysView(shop, alert(reason), form))
-  }
-}
-
-async function save(visit: AdminVisit): Promise<View | Response> {
-  const { shop, context, staff } = visit
-  const key = requireKey(visit)
-  const form = await readForm(context)
-  try {
-    await shop.apiKeys.put({ name: key.name, ...check(keyFormSchema, form, 'form') }, staff)
-    return seeOther(shop, path)
-  } catch (error) {
-    return renderWithError(error, (reason) => keyView(shop, key, reason, form))
-  }
-}
+  },
+  next: (result, submit): string | Promise<View> =>
+    submit.stored ? path : editor.show(submit, newKeyNotice(result)),
+  remove: ({ shop, context }) => shop.apiKeys.revoke(context.req.param('name') ?? ''),
+  layout: (fields, { shop, stored }) => ({
+    title: stored ? `API key for ${stored.value.name}` : 'API keys',
+    fields: [Object.values(fields), html`<button>${stored ? 'Save' : 'Create key'}</button>`],
+    buttons: '',
+    body: (...parts) => (stored ? keyHtml(shop, stored.value, ...parts) : listHtml(shop, ...parts)),
+  }),
+})
 
 /** The admin pages on which operators create, edit and revoke API keys. */
 export const keyPages = [
-  adminPage('system').get(path, ({ shop }) => keysView(shop)),
-  adminPage('system').post(path, create),
-  adminPage('system').get(`${path}/:name`, (visit) => keyView(visit.shop, requireKey(visit))),
-  adminPage('system').post(`${path}/:name`, save),
-  adminPage('system').post(`${path}/:name/revoke`, async ({ shop, context }) => {
-    await shop.apiKeys.revoke(context.req.param('name') ?? '')
-    return seeOther(shop, path)
-  }),
+  ...editor.routes({ read: 'system', write: 'system' }),
+  adminPage('system').post(`${path}/:name/revoke`, editor.remove),
 ]

@@ -23,8 +23,8 @@ import {
 import { hidden, nextPageLink, table } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
-import { field } from '../../core/ui/forms/fields.ts'
-import { createForm, FormReader, submit, type SettingsForm } from '../../core/ui/forms/settings-form.ts'
+import { editPages } from '../../core/ui/forms/editor.ts'
+import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
 import { changeWithdrawal, exportWithdrawals, findOrderNumber } from './actions.ts'
@@ -152,7 +152,7 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
   </section>`
 }
 
-function orderCard({ id, order, statement, isLate }: Withdrawal, form: SettingsForm): Html {
+function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   const search = (q: string, text: string): Html =>
     html`<li><a href="/admin/orders${toQueryString({ status: '', q })}">${text}</a></li>`
   const number = findOrderNumber(statement?.order ?? '')
@@ -171,14 +171,13 @@ function orderCard({ id, order, statement, isLate }: Withdrawal, form: SettingsF
     <h2>Order</h2>
     ${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">Order ${order.number}</a></p>`}
     ${isLate ? html`<p class="notice warning">This may have arrived after the withdrawal period. Check the day of delivery.</p>` : ''}
-    <form method="post" action="${path}/${id}">
-      ${field({ ...form, optional: '' }, { name: 'orderNumber', label: 'Order number', lengthMax: 40, isOptional: true })}
-      <button class="secondary">${order === null ? 'Assign order' : 'Change order'}</button>
-    </form>
+    ${form}
   </section>`
 }
 
 function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
+  const button = (status: string, label: string, style = '') =>
+    buttonForm(`${path}/${id}`, label, style, hidden({ status }))
   const text =
     resolvedAt === null
       ? 'Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.'
@@ -186,39 +185,37 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
   return html`<section class="box">
     <h2>Status</h2>
     <p>${text}</p>
-    <form method="post" action="${path}/${id}">
-      ${hidden({ status: resolvedAt === null ? 'resolved' : 'open' })}
-      ${resolvedAt === null ? html`<button>Mark as resolved</button>` : html`<button class="secondary">Reopen</button>`}
-    </form>
+    ${resolvedAt === null ? button('resolved', 'Mark as resolved') : button('open', 'Reopen', 'secondary')}
   </section>`
 }
 
-function withdrawalView(shop: AppContext, withdrawal: Withdrawal, form: SettingsForm): View {
-  const typed = { orderNumber: withdrawal.order?.number ?? '', ...form.typed }
-  const body = html`${breadcrumb(path, 'Withdrawals')}
-    <header class="page-head"><h1>Withdrawal ${badges(withdrawal)}</h1></header>
-    ${form.message}
-    <div class="columns">
-      <div>${statementCard(shop, withdrawal)}</div>
-      <div>${orderCard(withdrawal, { ...form, typed })} ${statusCard(shop, withdrawal)}</div>
-    </div>`
-  return { title: 'Withdrawal', body }
-}
-
-async function change({ shop, context }: AdminVisit): Promise<View | Response> {
-  const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
-  const reader = new FormReader(shop, await readForm(context))
-  const orderNumber = 'orderNumber' in reader.typed ? reader.text('orderNumber') : undefined
-  return await submit(reader, {
-    save: async () => {
-      const patch = check(withdrawalPatchBody, { status: reader.typed['status'], orderNumber }, 'form')
-      await changeWithdrawal(shop, withdrawal.id, patch)
-      return seeOther(shop, `${path}/${withdrawal.id}`)
-    },
-    toInput: (errorPath) => (errorPath === 'orderNumber' ? errorPath : undefined),
-    view: (form) => withdrawalView(shop, withdrawal, form),
-  })
-}
+/** The form of the order number. The button of the status posts to the same route, without that input. */
+const withdrawalPages = editPages({
+  route: { path: `${path}/:id`, donePath: `${path}/:id`, read: 'orders:read', write: 'orders:write' },
+  noun: 'withdrawal',
+  load: async ({ shop, context }) => {
+    const withdrawal = await shop.node.withdrawals.get(pathWithdrawal(context))
+    return { withdrawal, value: { orderNumber: withdrawal.order?.number ?? null } }
+  },
+  inputs: (input) => ({ orderNumber: input.text('Order number', { lengthMax: 40, marker: '' }).optional() }),
+  save: (values, { shop, stored, typed }) => {
+    const patch = { status: typed['status'], ...('orderNumber' in typed && values) }
+    return changeWithdrawal(shop, stored.withdrawal.id, check(withdrawalPatchBody, patch, 'form'))
+  },
+  layout: ({ orderNumber }, { shop, stored: { withdrawal } }) => ({
+    fields: html`${orderNumber}
+      <button class="secondary">${withdrawal.order ? 'Change' : 'Assign'} order</button>`,
+    buttons: '',
+    body: (form, message) =>
+      html`${breadcrumb(path, 'Withdrawals')}
+        <header class="page-head"><h1>Withdrawal ${badges(withdrawal)}</h1></header>
+        ${message}
+        <div class="columns">
+          <div>${statementCard(shop, withdrawal)}</div>
+          <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>
+        </div>`,
+  }),
+})
 
 async function changeSelected({ shop, context }: AdminVisit): Promise<Response> {
   const typed = await readForm(context)
@@ -233,8 +230,5 @@ export const adminWithdrawalPages = [
   adminPage('orders:read').get(path, listView),
   adminPage('orders:write').post(path, changeSelected),
   adminPage('orders:read').get(`${path}/export`, ({ shop, context }) => exportWithdrawals(shop, context)),
-  adminPage('orders:read').get(`${path}/:id`, async ({ shop, context }) =>
-    withdrawalView(shop, await shop.node.withdrawals.get(pathWithdrawal(context)), createForm({})),
-  ),
-  adminPage('orders:write').post(`${path}/:id`, change),
+  ...withdrawalPages,
 ]

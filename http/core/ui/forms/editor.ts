@@ -1,9 +1,10 @@
 /** The life cycle of an admin form that edits a setting or a record (Post/Redirect/Get). */
 
 import { html } from 'hono/html'
-import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import type { Permission } from '../../auth/roles.ts'
 import { type AdminVisit, adminPage } from '../../routes/admin-page.ts'
+import type { RouteFacts } from '../../routes/facts.ts'
 import { seeOther, readForm, type PageResult, type Page } from '../../routes/page.ts'
 import { capitalize } from '../admin-components.ts'
 import { alert } from '../components.ts'
@@ -26,8 +27,9 @@ import {
   readSubmission,
   correctFields,
   assignErrors,
-  hasUploads,
   describeConflict,
+  ignoreNotFound,
+  listUploads,
 } from './submission.ts'
 
 /** Route patterns. Their parameters are filled in from the request. */
@@ -37,9 +39,12 @@ type Paths = {
   readonly addPath?: string
   /** Where saving, deleting and "Cancel" lead. Without it, the form is a tab of the settings. */
   readonly listPath?: string
+  /** Replaces the URL with `?done=` that follows a change. */
+  readonly donePath?: string
 }
 
-type Access = { readonly read: Permission; readonly write: Permission }
+/** Who may see and send the form, and how large it may be. */
+type Access = { readonly read: Permission; readonly write: Permission; readonly limits?: RouteFacts }
 
 /** What a form edits. Without a revision, the last save wins. */
 type Loaded<Value = object> = { readonly value: Value; readonly revision?: number }
@@ -48,7 +53,7 @@ type ValueIn<Stored extends Loaded | null> = NonNullable<Stored>['value']
 type InputsFor<Value> = Inputs & { readonly [key in keyof Value]?: InputFor<Value[key]> }
 
 /** A request to a form. `stored` is null for a new record. */
-type Edit<Stored> = AdminVisit & { readonly stored: Stored }
+export type Edit<Stored> = AdminVisit & { readonly stored: Stored }
 /** A submission, with the revision that its form was rendered at. That is 0 if it had none. */
 type Submit<Stored> = Edit<Stored> & { readonly revision: number; readonly typed: FormValues }
 
@@ -69,8 +74,11 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
   /** Further confirmations, by the value of `?done=`. */
   readonly notices?: FormValues
-  /** Arranges the rendered inputs. */
-  readonly layout: (fields: InputFields<Of>, edit: Edit<Stored>) => Content | FormPage | Promise<FormPage>
+  /** Arranges the rendered inputs. If `isRejected`, they hold a submission that was not saved. */
+  readonly layout: (
+    fields: InputFields<Of>,
+    edit: Edit<Stored> & { readonly isRejected: boolean },
+  ) => Content | FormPage | Promise<FormPage>
 }
 
 type Shown = { readonly message: Content; readonly typed?: FormValues; readonly errors?: Errors }
@@ -93,6 +101,15 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     this.#form = form
   }
 
+  /** Returns the routes that show and save the form. Only writers see an empty one, unless it is part of the list. */
+  routes({ read, write, limits = {} }: Access): Page[] {
+    const { path, addPath, listPath } = this.#form.route
+    return (addPath === undefined ? [path] : [addPath, path]).flatMap((at) => [
+      adminPage(at === path || at === listPath ? read : write).get(at, this.show),
+      adminPage(write).post(at, limits, this.save),
+    ])
+  }
+
   /** Renders the stored values below `message`, by default the confirmation of a change. @throws `not-found` */
   readonly show = async (visit: AdminVisit, message?: Content): Promise<View> => {
     const { noun, notices } = this.#form
@@ -106,6 +123,7 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const edit = await this.#load(visit)
     const inputs = this.#form.inputs(createInputs(visit.shop), edit)
     const { typed, errors: fileErrors } = await readSubmission(visit.context, inputs)
+    if (typed['remove'] === 'true' && this.#form.remove !== undefined) return await this.remove(visit, typed)
     if (this.#isGone(edit)) return await this.#renderConflict(edit, typed)
     const values = parseInputs(inputs, typed)
     if (values instanceof Invalid || hasErrors(fileErrors)) {
@@ -126,13 +144,11 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     )
   }
 
-  /** Deletes the record and redirects to the list. */
-  readonly remove = (visit: AdminVisit): Promise<View | Response> =>
+  /** Deletes the record and redirects to the list. A button of the form itself does so with `remove=true`. */
+  readonly remove = (visit: AdminVisit, typed?: FormValues): Promise<View | Response> =>
     this.act(visit, async () => {
-      const revision = parseFormRevision(await readForm(visit.context))
-      await this.#form.remove?.(visit, revision).catch((error: unknown) => {
-        if (!isSoukError(error) || error.code !== 'not-found') throw error
-      })
+      const revision = parseFormRevision(typed ?? (await readForm(visit.context)))
+      await this.#form.remove?.(visit, revision).catch(ignoreNotFound)
       return seeOther(visit.shop, this.#doneHref(visit, 'deleted'))
     })
 
@@ -152,13 +168,14 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     const inputs = this.#form.inputs(createInputs(edit.shop), edit)
     const { value, revision = '' } = this.#getCurrent(edit)
     const typed = shown.typed ?? { ...formatInputs(inputs, value), revision: String(revision) }
-    const content = await layout(renderInputs(inputs, { typed, errors, optional: '(optional)' }), edit)
+    const fields = renderInputs(inputs, { typed, errors, optional: '(optional)' })
+    const content = await layout(fields, { ...edit, isRejected: shown.typed !== undefined })
     const isNew = edit.stored === null
     const frame = {
       title: addPath === undefined ? capitalize(noun) : `${isNew ? 'Add' : 'Edit'} ${noun}`,
       action: fillPath(isNew ? (addPath ?? path) : path, edit),
       listHref: listPath && fillPath(listPath, edit),
-      isMultipart: hasUploads(inputs),
+      isMultipart: listUploads(inputs).length > 0,
       revision: typed['revision'],
     }
     const page = typeof content === 'object' && 'fields' in content ? content : { fields: content }
@@ -202,7 +219,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   }
 
   #doneHref(visit: AdminVisit, done: 'saved' | 'deleted'): string {
-    return `${fillPath(this.#form.route.listPath ?? this.#form.route.path, visit)}?done=${done}`
+    const { path, listPath = path, donePath = `${listPath}?done=${done}` } = this.#form.route
+    return fillPath(donePath, visit)
   }
 }
 
@@ -215,13 +233,7 @@ export function toRecordPaths(listPath: string, key: string): Paths {
 export function editPages<Stored extends Loaded | null, Of extends InputsFor<ValueIn<Stored>>, Result>(
   form: Definition<Stored, Of, Result> & { readonly route: Access },
 ): Page[] {
-  const { path, addPath, read, write } = form.route
-  const { show, save, remove } = new Editor(form)
-  const [reader, writer] = [adminPage(read), adminPage(write)]
-  return [
-    ...(addPath === undefined ? [] : [writer.get(addPath, show), writer.post(addPath, save)]),
-    reader.get(path, show),
-    writer.post(path, save),
-    ...(form.remove === undefined ? [] : [writer.post(`${path}/delete`, remove)]),
-  ]
+  const editor = new Editor(form)
+  const remove = adminPage(form.route.write).post(`${form.route.path}/delete`, editor.remove)
+  return [...editor.routes(form.route), ...(form.remove === undefined ? [] : [remove])]
 }

@@ -160,12 +160,25 @@ export function pair(...fields: Content[]): Html {
   return html`<div class="pair">${fields}</div>`
 }
 
+/** Lays out a group of inputs in two columns. */
+export function asPair(fields: { readonly [key: string]: Content }): Html {
+  return pair(Object.values(fields))
+}
+
 /** Renders a section of a form. */
 export function section(title: string, content: Content, intro = ''): Html {
   return html`<section class="box">
     <h2>${title}</h2>
     ${intro && html`<p class="intro">${intro}</p>`} ${content}
   </section>`
+}
+
+/** Renders content that a click on `summary` reveals. */
+export function disclosure(summary: string, content: Content, isOpen = false): Html {
+  return html`<details ${isOpen ? 'open' : ''}>
+    <summary>${summary}</summary>
+    ${content}
+  </details>`
 }
 
 /** Returns the rest of each name that starts with `prefix`, such as the values of a set of checked boxes. */

@@ -24,6 +24,8 @@ export type FormPage = Partial<Pick<View, 'title' | 'scripts' | 'styles'>> & {
   readonly intro?: Content
   /** Replaces "Save" and "Cancel". */
   readonly buttons?: Content
+  /** Replaces the URL that the form is sent to. */
+  readonly action?: string
   readonly formClass?: string
   /** Uses the whole width of the window. */
   readonly isWide?: boolean
@@ -84,7 +86,7 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
   const revision = hidden({ revision: frame.revision })
   const { buttons = html`<button>Save</button> ${listHref && html`<a href="${listHref}">Cancel</a>`}` } = page
   const encoding = frame.isMultipart ? html`enctype="multipart/form-data"` : ''
-  const form = html`<form class="${formClass}" method="post" action="${action}" ${encoding}>
+  const form = html`<form class="${formClass}" method="post" action="${page.action ?? action}" ${encoding}>
     ${revision} ${page.fields} ${buttons && html`<div class="toolbar">${buttons}</div>`}
   </form>`
   if (page.body !== undefined) return { title, body: page.body(form, message), scripts, styles }

@@ -1,5 +1,6 @@
 /** The types of inputs. Each is required unless it is made `optional()`. */
 
+import { randomUUID } from 'node:crypto'
 import { z } from 'zod'
 import { priceAmountMax, percentSchema, normalizePercent } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../context.ts'
@@ -30,7 +31,8 @@ import {
 } from './input.ts'
 import { readPercent, type AmountFormat, formatDecimal, readDecimal, getAmountFormat } from './numbers.ts'
 
-type Options = Partial<Omit<Field, 'label' | 'isOptional'>> & {
+/** How an input looks, and what it says about invalid text. */
+export type InputOptions = Partial<Omit<Field, 'label' | 'isOptional'>> & {
   /** The error for an empty input. */
   readonly missing?: string
   /** Replaces the English errors for any other text that can't be parsed. */
@@ -45,7 +47,7 @@ const daySchema = z.iso.date().startsWith('2')
 
 function control<Value>(
   label: string,
-  options: Options,
+  options: InputOptions,
   parse: (text: string) => Value | Invalid,
   format: (value: Value) => string = String,
 ): Input<Value> {
@@ -55,7 +57,7 @@ function control<Value>(
     format: (value, name) => ({ [name]: value === null ? '' : format(value) }),
     parse: (typed, name) => {
       const text = (isVerbatim ? typed[name] : typed[name]?.trim()) ?? ''
-      if (text === '') return new Invalid(missing)
+      if ((options.type === 'password' ? text : text.trim()) === '') return new Invalid(missing)
       const value =
         text.length > lengthMax ? new Invalid(`Enter at most ${lengthMax} characters.`) : parse(text)
       return value instanceof Invalid && invalid !== undefined ? new Invalid(invalid) : value
@@ -89,50 +91,50 @@ export class InputTypes {
   }
 
   /** Trimmed text. With `choices`, it is a select whose value the caller checks. */
-  text(label: string, options: Options = {}): Input<string> {
+  text(label: string, options: InputOptions = {}): Input<string> {
     return control(label, options, String)
   }
 
   /** HTML, which may be typed as Markdown, and may be empty. A script turns the control into an editor. */
-  richText(label: string, options: Options = {}): Input<string> {
+  richText(label: string, options: InputOptions = {}): Input<string> {
     return control(label, { rows: 5, hint: richTextHint, isRich: true, ...options }, plainTextToHtml).default(
       '',
     )
   }
 
   /** An e-mail address, in the form in which it is stored. */
-  email(label: string, options: Options = {}): Input<string> {
+  email(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
       emailField.safeParse(text).data ?? new Invalid('Enter a valid email address.')
     return control(label, { type: 'email', lengthMax: 254, ...options }, parse, formatEmail)
   }
 
   /** A day, such as `2027-01-31`. */
-  day(label: string, options: Options = {}): Input<string> {
+  day(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
       daySchema.safeParse(text).data ?? new Invalid('Enter a date, such as 2027-01-31.')
     return control(label, { type: 'date', ...options }, parse)
   }
 
   /** A number in units of 10^-`digits`, such as grams that are typed as kilograms. */
-  decimal(label: string, range: Range, options: Options = {}): Input<number> {
+  decimal(label: string, range: Range, options: InputOptions = {}): Input<number> {
     return this.#number(label, range, options, (value) => String(value / 10 ** range.digits))
   }
 
   /** A whole number from `min` through `max`. */
-  integer(label: string, min: number, max: number, options: Options = {}): Input<number> {
+  integer(label: string, min: number, max: number, options: InputOptions = {}): Input<number> {
     return this.decimal(label, { digits: 0, min, max }, { inputMode: 'numeric', ...options })
   }
 
   /** An amount in minor units. The label gets the currency. */
-  money(label: string, options: Options = {}): Input<number> {
+  money(label: string, options: InputOptions = {}): Input<number> {
     const { code, digits } = this.#format
     const range = { digits, min: 0, max: priceAmountMax }
     return this.#number(`${label} (${code})`, range, options, (amount) => formatPrice(amount, digits))
   }
 
   /** A percentage as decimal text, such as `8.875`. */
-  percent(label: string, options: Options = {}): Input<string> {
+  percent(label: string, options: InputOptions = {}): Input<string> {
     const missing = 'Enter a percentage from 0 to 100, with at most four decimal places.'
     return control<string>(
       `${label} (%)`,
@@ -146,7 +148,7 @@ export class InputTypes {
   select<const Value extends string>(
     label: string,
     choices: readonly Choice<Value>[],
-    options: Options = {},
+    options: InputOptions = {},
   ) {
     const { missing = 'Choose an option.' } = options
     const parse = (text: string) => choices.find(([value]) => value === text)?.[0] ?? new Invalid(missing)
@@ -157,14 +159,14 @@ export class InputTypes {
   radios<const Value extends string>(
     label: string,
     choices: readonly Choice<Value>[],
-    options: Options = {},
+    options: InputOptions = {},
   ) {
     const { definition } = this.select(label, choices, options)
     return new Input<Value>({ ...definition, render: (form, name) => radios(form, name, label, choices) })
   }
 
   /** Whether a box is checked. */
-  checkbox(label: string, options: Pick<Options, 'name' | 'hint'> = {}): Input<boolean> {
+  checkbox(label: string, options: Pick<InputOptions, 'name' | 'hint'> = {}): Input<boolean> {
     return new Input<boolean>({
       name: options.name,
       format: (isChecked, name) => (isChecked ? { [name]: 'on' } : {}),
@@ -173,14 +175,20 @@ export class InputTypes {
     })
   }
 
-  /** Text that the form carries unseen, such as an idempotency key. The caller checks it. */
-  hidden(): Input<string | undefined> {
-    return new Input<string | undefined>({
+  /** Text that the form carries unseen. The caller checks it. */
+  hidden(): Input<string> {
+    return new Input<string>({
       parts: {},
-      format: (value, name) => ({ [name]: value ?? '' }),
-      parse: (typed, name) => typed[name],
+      format: (value, name) => ({ [name]: value }),
+      parse: (typed, name) => typed[name] ?? '',
       render: ({ typed }, name) => hidden({ [name]: typed[name] }),
     })
+  }
+
+  /** A random key that stays the same when the form returns with an error. The caller checks it. */
+  idempotencyKey(): Input<string> {
+    const render = ({ typed }: FormState, name: string) => hidden({ [name]: typed[name] ?? randomUUID() })
+    return new Input<string>({ ...this.hidden().definition, render })
   }
 
   /** A value without a control, such as the name of a record that can't be renamed. */
@@ -201,7 +209,7 @@ export class InputTypes {
     })
   }
 
-  #number(label: string, range: Range, options: Options, toDecimal: (value: number) => string) {
+  #number(label: string, range: Range, options: InputOptions, toDecimal: (value: number) => string) {
     const { locale } = this.#format
     const parse = (text: string) => parseNumber(readDecimal(text, locale), range)
     return control<number>(label, { ...numeric, ...options }, parse, (value) =>

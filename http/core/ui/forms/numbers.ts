@@ -72,3 +72,8 @@ export function readAmount(typed: string, locale: string, digits: number): numbe
 export function formatAmount(amount: number, locale: string, digits: number): string {
   return formatDecimal(formatPrice(amount, digits), locale)
 }
+
+/** Formats minor units for a list. */
+export function formatMoney({ i18n, node }: AppContext, amount: number): string {
+  return i18n.money(amount, node.catalog.currency().code)
+}

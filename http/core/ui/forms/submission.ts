@@ -7,36 +7,42 @@ import { isCleanText } from '../../../../node/util/ids.ts'
 import { contentType } from '../../routes/input.ts'
 import { readForm, readMultipart, type PageResult } from '../../routes/page.ts'
 import { problemKinds } from '../../routes/problems.ts'
-import { describeError, capitalize } from '../admin-components.ts'
+import { describeError, toSentence } from '../admin-components.ts'
 import { alert } from '../components.ts'
 import type { Html, View } from '../layouts/layout.ts'
-import { type Content, type FormValues, type Errors, hasErrors } from './fields.ts'
+import { type Errors, hasErrors } from './fields.ts'
 import { type Inputs, listInputs, findControl } from './input.ts'
 
-/** Returns whether a form with these inputs must be sent as `multipart/form-data`. */
-export function hasUploads(inputs: Inputs): boolean {
-  return Object.values(inputs).some(({ definition }) => definition.upload !== undefined)
+/** Lists the inputs that take a file, also those within groups. */
+export function listUploads(inputs: Inputs): ReturnType<typeof listInputs> {
+  return listInputs(inputs).flatMap((entry) => {
+    const { definition } = entry.input
+    return definition.upload === undefined ? listUploads(definition.parts ?? {}) : entry
+  })
 }
 
-/**
- * Reads a form's text, and passes each attached file to its input. The errors are those of rejected files.
- * @throws `unsupported-type`, `too-large` or `invalid-request`
- */
-export async function readSubmission(
-  context: Context,
-  inputs: Inputs,
-): Promise<{ typed: FormValues; errors: Errors }> {
-  if (contentType(context) !== 'multipart/form-data') return { typed: await readForm(context), errors: {} }
-  const form = await readMultipart(context)
-  const texts = [...form].filter((entry): entry is [string, string] => typeof entry[1] === 'string')
+/** Reads the text and the attached files of a form in either encoding. Throws like `readForm`. */
+export async function readFormWithFiles(context: Context) {
+  const files: { name: string; file: File }[] = []
+  if (contentType(context) !== 'multipart/form-data') return { typed: await readForm(context), files }
+  const texts: [string, string][] = []
+  for (const [name, value] of await readMultipart(context)) {
+    if (typeof value === 'string') texts.push([name, value.replaceAll('\r\n', '\n')])
+    // An empty file input submits one nameless, empty file.
+    else if (value.size > 0 || value.name !== '') files.push({ name, file: value })
+  }
   if (!texts.every(([, text]) => isCleanText(text)))
     throw invalidRequest('the form contains invalid characters')
-  const typed = Object.fromEntries(texts.map(([name, text]) => [name, text.replaceAll('\r\n', '\n')]))
+  return { typed: Object.fromEntries(texts), files }
+}
+
+/** Reads a form, and passes each attached file to its input. The errors are those of rejected files. */
+export async function readSubmission(context: Context, inputs: Inputs) {
+  const { typed, files } = await readFormWithFiles(context)
   const errors: { [name: string]: string } = {}
-  for (const { input, name } of listInputs(inputs)) {
-    const file = form.get(name)
-    // An empty file input submits one nameless, empty file.
-    if (!(file instanceof File) || (file.size === 0 && file.name === '')) continue
+  for (const { input, name } of listUploads(inputs)) {
+    const file = files.find((one) => one.name === name)?.file
+    if (file === undefined) continue
     try {
       Object.assign(typed, await input.definition.upload?.(file))
     } catch (error) {
@@ -50,13 +56,13 @@ export async function readSubmission(
 export const correctFields = 'Not saved. Correct the marked fields.'
 
 /** Assigns the field errors of a failed save to their controls. The message has the first that belongs to none. */
-export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Content } {
+export function assignErrors(inputs: Inputs, error: SoukError): { errors: Errors; message: Html | '' } {
   const errors: { [name: string]: string } = {}
   let reason: string | undefined
   for (const { path, message } of (error.data['errors'] ?? []) as FieldError[]) {
     const name = findControl(inputs, path)
-    if (name === undefined) reason ??= `Not saved. ${capitalize(message)}.`
-    else errors[name] ??= `${capitalize(message)}.`
+    if (name === undefined) reason ??= `Not saved. ${toSentence(message)}`
+    else errors[name] ??= toSentence(message)
   }
   return { errors, message: alert(reason ?? (hasErrors(errors) ? correctFields : describeError(error))) }
 }
@@ -80,4 +86,9 @@ export async function attempt(
     if (!isSoukError(error) || error.code === 'internal') throw error
     return { ...(await show(alert(describeError(error)), error)), status: problemKinds[error.code].status }
   }
+}
+
+/** Rethrows any error but `not-found`, which a deletion gets when it is sent again after a lost response. */
+export function ignoreNotFound(error: unknown): void {
+  if (!isSoukError(error) || error.code !== 'not-found') throw error
 }

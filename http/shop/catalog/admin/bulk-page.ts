@@ -15,6 +15,7 @@ import { describeError, selectedIds } from '../../../core/ui/admin-components.ts
 import { alert, hidden, select } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { previewRowsMax, differenceTable } from '../../imports/admin/differences.ts'
@@ -163,9 +164,7 @@ async function bulkView({ shop, context, staff }: AdminVisit): Promise<View> {
   } catch (error) {
     const isInvalid = isSoukError(error) && error.code === 'invalid-request'
     // Retrying with the same idempotency key resumes the change and applies nothing twice.
-    const retryForm = html`<form method="post" action="/admin/bulk">
-      ${hidden(form)}<button>Try again</button>
-    </form>`
+    const retryForm = buttonForm('/admin/bulk', 'Try again', '', hidden(form))
     const body = html`<h1>Bulk update</h1>
       ${alert(describeError(error))} ${isInvalid ? '' : retryForm} ${back({})}`
     return { title: 'Products', body, status: isInvalid ? 400 : 503 }

@@ -1,14 +1,11 @@
 /** What the pages for collections and the home page share. */
 
 import { html } from 'hono/html'
-import { lengthsMax, type Collection } from '../../../../node/shop/collections/collection.ts'
+import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { alert } from '../../../core/ui/components.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
-import { field, type FormState } from '../../../core/ui/forms/fields.ts'
-import { settingsView } from '../../../core/ui/forms/form-page.ts'
-import { deleteButton } from '../../../core/ui/forms/settings-form.ts'
+import { settingsView, confirmButton } from '../../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 
 /** The styles of these pages. */
@@ -43,35 +40,11 @@ export function collectionHead(collection: Collection, current: 'Details' | 'Pro
       </h1>
       <div class="toolbar">
         ${collection.published ? html`<a href="${collectionPath(collection)}">View in shop</a>` : ''}
-        ${deleteButton(`${href}/delete`, 'collection', 'Its products stay. Links to it will stop working.')}
+        ${confirmButton(`${href}/delete`, ['Delete', 'Yes, delete collection'], 'Its products stay. Links to it will stop working.')}
       </div>
     </header>
     ${tabs(
       'Collection',
       links.map(([text, link]) => ({ href: link, text, isCurrent: text === current })),
     )}`
-}
-
-/** Renders a text area for HTML, which a script turns into an editor. */
-export function richTextField(form: FormState, name: string, label: string): Html {
-  const hint = 'Use HTML or plain text: a blank line starts a paragraph, and **text** is bold.'
-  // The editor hides the text area, and its error with it.
-  const attributes = form.errors?.[name] === undefined ? { attributes: html`class="rich"` } : {}
-  return field(form, {
-    name,
-    label,
-    lengthMax: lengthsMax.html,
-    rows: 5,
-    isOptional: true,
-    hint,
-    ...attributes,
-  })
-}
-
-/** Renders the message for a form whose subject somebody else has changed meanwhile. */
-export function staleAlert(what: string, href: string): Html | '' {
-  return alert(
-    html`Not saved. Someone else changed ${what} while you were editing.
-      <a href="${href}" target="_blank">View their changes</a>, or save again to overwrite them.`,
-  )
 }

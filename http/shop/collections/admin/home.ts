@@ -5,127 +5,85 @@ import {
   bodySchemas,
   featuredCollectionsMax,
   lengthsMax,
-  type HomePage,
   getRevision,
 } from '../../../../node/shop/collections/collection.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
-import { seeOther } from '../../../core/routes/page.ts'
-import { hidden } from '../../../core/ui/components.ts'
 import { collectionPath } from '../../../core/ui/format.ts'
-import { field, type FormValues, section, type Choice } from '../../../core/ui/forms/fields.ts'
-import { doneNotice } from '../../../core/ui/forms/form-page.ts'
-import { createForm, selectField, submit, type SettingsForm } from '../../../core/ui/forms/settings-form.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
-import { plainTextToHtml } from '../../../core/ui/markdown.ts'
+import { editPages } from '../../../core/ui/forms/editor.ts'
+import { section, type Choice, asPair, pair } from '../../../core/ui/forms/fields.ts'
+import { Invalid } from '../../../core/ui/forms/input.ts'
+import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
-import { addPath, richTextField, staleAlert, toView } from './components.ts'
-import { coverFields, readCover, readCoverForm, toCoverValues } from './cover.ts'
+import { addPath, adminCollectionStyles } from './components.ts'
+import { coverInput } from './cover.ts'
 
-const path = '/admin/home'
-const slots = Array.from({ length: featuredCollectionsMax }, (_, index) => `collection${index + 1}`)
-const inputs: FormValues = {
-  heading: 'heading',
-  text: 'text',
-  'image.src': 'image',
-  'image.alt': 'imageAlt',
-  'button.label': 'buttonLabel',
-  'button.href': 'buttonHref',
+function buttonInput(input: InputTypes, { node }: AppContext) {
+  const suggestions = ['/products', ...node.collections.published.map(collectionPath)]
+  const [missing, hint] = ['Enter a label for the link.', 'By default, all products.']
+  const label = input.text('Button label', { name: 'buttonLabel', lengthMax: lengthsMax.label, missing })
+  const href = input.text('Button link', {
+    name: 'buttonHref',
+    lengthMax: lengthsMax.href,
+    hint,
+    suggestions,
+  })
+  return input.group({ label, href: href.default('/products') }, asPair).optional()
 }
 
-function toFormValues(home: HomePage): FormValues {
-  const { heading, text, image, button, collections } = home
-  return {
-    revision: String(getRevision(home)),
-    heading,
-    text,
-    buttonLabel: button?.label ?? '',
-    buttonHref: button?.href ?? '',
-    ...toCoverValues(image),
-    ...Object.fromEntries(collections.map((handle, index) => [slots[index], handle])),
-  }
-}
-
-function welcomeFields({ node, branding }: AppContext, form: SettingsForm): Html {
-  const isOptional = true
-  const links = ['/products', ...node.collections.published.map(collectionPath)]
-  return html`${field(form, { name: 'heading', label: 'Heading', lengthMax: lengthsMax.title, isOptional, hint: `By default: ${branding.brand.name}` })}
-    ${richTextField(form, 'text', 'Text')}
-    <div class="pair">
-      ${field(form, { name: 'buttonLabel', label: 'Button label', lengthMax: lengthsMax.label, isOptional })}
-      ${field(form, { name: 'buttonHref', label: 'Button link', lengthMax: lengthsMax.href, isOptional, hint: 'By default, all products.', attributes: html`list="links"` })}
-    </div>
-    <datalist id="links">${links.map((link) => html`<option value="${link}"></option>`)}</datalist>
-    ${coverFields(form)}`
-}
-
-function collectionFields({ node }: AppContext, form: SettingsForm): Html {
+/** Returns a select for each featured collection. Empty selects are skipped. */
+function featuredInput(input: InputTypes, { node }: AppContext) {
   const { all } = node.collections
-  if (all.length === 0) return html`<p>No collections yet. <a href="${addPath}">Add a collection</a>.</p>`
   const choices = all.map(({ handle, title, published }): Choice => [
     handle,
     published ? title : `${title} (unpublished)`,
   ])
-  const select = (name: string, index: number): Html =>
-    selectField(form, { name, label: `Collection ${index + 1}`, isOptional: true }, [
-      ['', 'None'],
-      ...choices,
-    ])
-  const shown = slots.filter((name, index) => index < all.length || (form.typed[name] ?? '') !== '')
-  return html`<div class="pair">${shown.map(select)}</div>`
-}
-
-function formView(shop: AppContext, form: SettingsForm): View {
-  const intro =
-    'Each is shown with its first products. If you choose none, the home page shows your newest products.'
-  const body = html`${settingsHead(shop, path)} ${form.message}
-    <form class="settings-form" method="post" action="${path}" enctype="multipart/form-data">
-      ${hidden({ revision: form.typed['revision'] })} ${section('Welcome', welcomeFields(shop, form))}
-      ${section('Featured collections', collectionFields(shop, form), intro)}
-      <div class="toolbar"><button>Save</button> <a href="/">View shop</a></div>
-    </form>`
-  return toView('Home page', body)
-}
-
-async function save(visit: AdminVisit): Promise<View | Response> {
-  const { shop } = visit
-  const reader = await readCoverForm(visit)
-  const href = reader.text('buttonHref')
-  const label = reader.text('buttonLabel', href === null ? undefined : 'Enter a label for the link.')
-  const filled = slots.filter((name) => reader.text(name) !== null)
-  const fields = {
-    heading: reader.text('heading') ?? '',
-    text: plainTextToHtml(reader.typed['text'] ?? ''),
-    image: readCover(reader),
-    button: label === null ? null : { label, href: href ?? '/products' },
-    collections: filled.map((name) => reader.text(name)),
-  }
-  return await submit(reader, {
-    save: async () => {
-      await shop.node.collections.putHome(
-        check(bodySchemas.home, fields, 'form'),
-        Number(reader.typed['revision']),
+  const slots = Array.from({ length: featuredCollectionsMax }, (_, index) => `collection${index + 1}`)
+  const selects = slots.map((slot, index) => {
+    const select = input
+      .select(`Collection ${index + 1}`, [['', 'None'], ...choices])
+      .refine<string>((handle, typed) =>
+        slots.find((one) => typed[one] === handle) === slot
+          ? handle
+          : new Invalid('Choose each collection once.'),
       )
-      return seeOther(shop, `${path}?done=saved`)
-    },
-    toInput: (at) => (at.startsWith('collections.') ? filled[Number(at.split('.')[1])] : inputs[at]),
-    view: (form) => formView(shop, form),
-    staleView: ({ typed }) => {
-      const revision = String(getRevision(shop.node.collections.home))
-      return formView(shop, createForm({ ...typed, revision }, staleAlert('the home page', path)))
-    },
+    return [slot, select.optional()] as const
   })
+  const none = html`<p>No collections yet. <a href="${addPath}">Add a collection</a>.</p>`
+  return input
+    .group(Object.fromEntries(selects), (fields, { typed }) => {
+      const shown = slots.filter((slot, index) => index < all.length || typed[slot])
+      return shown.length === 0 ? none : pair(shown.map((slot) => fields[slot]!))
+    })
+    .convert(
+      (chosen) => Object.values(chosen).filter((handle) => handle !== null),
+      (handles) => Object.fromEntries(slots.map((slot, index) => [slot, handles[index]])),
+    )
 }
 
 /** The admin page that edits the home page. */
-export const homePagePages = [
-  adminPage('catalog:read').get(path, (visit) =>
-    formView(
-      visit.shop,
-      createForm(toFormValues(visit.shop.node.collections.home), doneNotice(visit, 'Home page')),
-    ),
-  ),
-  adminPage('catalog:write').post(path, imageFormLimits, save),
-]
+export const homePagePages = editPages({
+  route: { path: '/admin/home', read: 'catalog:read', write: 'catalog:write', limits: imageFormLimits },
+  noun: 'home page',
+  load: ({ shop: { node } }) => ({
+    value: node.collections.home,
+    revision: getRevision(node.collections.home),
+  }),
+  inputs: (input, { shop }) => ({
+    heading: input
+      .text('Heading', { lengthMax: lengthsMax.title, hint: `By default: ${shop.branding.brand.name}` })
+      .default(''),
+    text: input.richText('Text', { lengthMax: lengthsMax.html }),
+    button: buttonInput(input, shop),
+    image: coverInput(input, shop),
+    collections: featuredInput(input, shop),
+  }),
+  save: (home, { shop, revision }) =>
+    shop.node.collections.putHome(check(bodySchemas.home, home, 'form'), revision),
+  layout: ({ heading, text, button, image, collections }) => ({
+    fields: html`${section('Welcome', [heading, text, button, image])}
+    ${section('Featured collections', collections, 'Each is shown with its first products. If you choose none, the home page shows your newest products.')}`,
+    buttons: html`<button>Save</button> <a href="/">View shop</a>`,
+    styles: [adminCollectionStyles],
+  }),
+})

@@ -9,10 +9,11 @@ import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { capitalize, renderWithError } from '../../../core/ui/admin-components.ts'
-import { alert, table } from '../../../core/ui/components.ts'
+import { capitalize } from '../../../core/ui/admin-components.ts'
+import { table } from '../../../core/ui/components.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
-import { formatMoney } from '../../../core/ui/forms/settings-form.ts'
+import { formatMoney } from '../../../core/ui/forms/numbers.ts'
+import { attempt } from '../../../core/ui/forms/submission.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { addPath, editHref, listPath, toView } from './components.ts'
@@ -74,14 +75,13 @@ function listView(shop: AppContext, message: Html | ''): View {
 
 async function moveCollection({ shop, context }: AdminVisit): Promise<View | Response> {
   const position = Number((await readForm(context))['position'])
-  try {
+  const move = async (): Promise<Response> => {
     if (!Number.isInteger(position) || position < 1 || position > collectionsMax)
       throw invalidField('position', 'not a position in the list')
     await shop.node.collections.put(context.req.param('handle') ?? '', requireFound, position)
     return seeOther(shop, `${listPath}#collection-${position}`)
-  } catch (error) {
-    return renderWithError(error, (reason) => listView(shop, alert(reason)))
   }
+  return await attempt(move, (message) => listView(shop, message))
 }
 
 /** The admin pages that list and reorder the collections. */

@@ -16,11 +16,12 @@ import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limit
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { renderWithError, rowCheckbox, searchInput, selectedIds } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { rowCheckbox, searchInput, selectedIds } from '../../../core/ui/admin-components.ts'
+import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
+import { attempt, assignErrors } from '../../../core/ui/forms/submission.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../../catalog/actions.ts'
@@ -179,17 +180,14 @@ function applyForm(products: readonly string[], typed: FormValues): string[] {
 async function save(visit: AdminVisit): Promise<View | Response> {
   const { shop, context } = visit
   const [typed, place] = [await readForm(context), readPlace(visit)]
-  try {
+  const apply = async (): Promise<Response> => {
     const saved = await shop.node.collections.put(context.req.param('handle') ?? '', (current) => {
       const collection = requireFound(current)
       return { ...collection, products: applyForm(collection.products, typed) }
     })
     return seeOther(shop, pageHref(saved, { ...place, done: 'saved' }))
-  } catch (error) {
-    return renderWithError(error, (reason) =>
-      productsView(visit, alert(reason.replace(/^Products[.\d]*: /, 'Not saved: ')), typed),
-    )
   }
+  return await attempt(apply, (_, error) => productsView(visit, assignErrors({}, error).message, typed))
 }
 
 /** The admin pages for the products of a collection. */

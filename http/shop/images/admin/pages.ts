@@ -3,12 +3,11 @@
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
-import { isCleanText } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType, requireBody, requireType, readUpload } from '../../../core/routes/input.ts'
-import { readForm, readMultipart } from '../../../core/routes/page.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
 import { imageUploadSizeBytesMax, imageTypes } from '../types.ts'
 import { getUploader } from '../uploads.ts'
 import type { Image } from './fields.ts'
@@ -41,22 +40,15 @@ async function uploadAll(shop: AppContext, files: File[]): Promise<{ images: Ima
 
 /** Reads the product form and uploads its attached images. @throws `unsupported-type`, `too-large`, `invalid-request` */
 export async function readProductForm({ shop, context }: AdminVisit): Promise<ProductForm> {
+  const { typed: form, files } = await readFormWithFiles(context)
   if (contentType(context) !== 'multipart/form-data') {
-    const fields = await readForm(context)
     // Without JavaScript, any button but "Upload" submits only the file names, not the contents.
-    const hasUnsentFiles = (fields['files'] ?? '') !== ''
-    const remark = hasUnsentFiles ? 'Not saved yet. Select the images again and click “Upload” first.' : null
-    return { form: fields, uploaded: [], remark }
+    const remark = form['files'] ? 'Not saved yet. Select the images again and click “Upload” first.' : null
+    return { form, uploaded: [], remark }
   }
-  const form = await readMultipart(context)
-  const files = form.getAll('files').filter((value) => value instanceof File)
-  const fields = [...form].filter((pair): pair is [string, string] => typeof pair[1] === 'string')
-  if (!fields.every(([, value]) => isCleanText(value)))
-    throw invalidRequest('the form contains invalid characters')
-  // An empty file input submits one nameless, empty file.
-  const chosen = files.filter(({ size, name }) => size > 0 || name !== '')
+  const chosen = files.flatMap(({ name, file }) => (name === 'files' ? file : []))
   const { images, remark } = await uploadAll(shop, chosen)
-  return { form: Object.fromEntries(fields), uploaded: images, remark }
+  return { form, uploaded: images, remark }
 }
 
 /** Stores one uploaded image and responds with its form row as an HTML fragment. */

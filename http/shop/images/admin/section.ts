@@ -1,6 +1,7 @@
 /** The image section of the product form. A script adds drag-and-drop and reordering; the rest works without it. */
 
 import { html } from 'hono/html'
+import { disclosure } from '../../../core/ui/forms/fields.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { imageTypes } from '../types.ts'
@@ -63,9 +64,6 @@ export function imageSection(images: readonly Image[], error = ''): Html {
     </div>
     <ul class="uploads"></ul>
     <p class="upload-status" role="status"></p>
-    <details>
-      <summary>Add image from URL</summary>
-      <input name="picture.address" type="url" placeholder="https://" aria-label="Image URL" />
-    </details>
+    ${disclosure('Add image from URL', html`<input name="picture.address" type="url" placeholder="https://" aria-label="Image URL" />`)}
   </section>`
 }

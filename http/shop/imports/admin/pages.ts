@@ -1,17 +1,17 @@
 import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import { isSoukError } from '../../../../node/util/errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check, readQuery } from '../../../core/routes/input.ts'
 import { readMultipart, seeOther } from '../../../core/routes/page.ts'
-import { problemKinds } from '../../../core/routes/problems.ts'
 import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
-import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
+import type { Content } from '../../../core/ui/forms/fields.ts'
+import { attempt } from '../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { imageCopyProgress } from '../../remote-images/admin.ts'
 import { exportCatalog } from '../catalog-export.ts'
@@ -114,7 +114,7 @@ function nextStepHtml(job: ImportJob): Html | '' {
 }
 
 /** Renders an import's status page. While the import runs, htmx polls it; without JavaScript, a link reloads it. */
-function jobView(shop: AppContext, job: ImportJob, message: string | null = null): View {
+function jobView(shop: AppContext, job: ImportJob, message: Content = ''): View {
   const { id, state, read, products, done, answer, problem, endedAt } = job
   const title = headlines[state][job.dryRun ? 1 : 0]
   const href = importHref(id)
@@ -131,7 +131,7 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
     >`
   const body = html`<section id="import" data-state="${state}" ${endedAt === null ? raw(polling) : ''}>
     <h1>${title}</h1>
-    ${alert(message)} ${endedAt === null ? progress : ''}
+    ${message} ${endedAt === null ? progress : ''}
     ${alert(problem === null ? null : String(problem['detail']))} ${countsHtml(job)} ${nextStepHtml(job)}
     ${endedAt === null || job.dryRun ? '' : imageCopyProgress}
     ${answer === null ? '' : html`${rejectedTable(answer)} ${lossesHtml(answer, job.dryRun)} ${differenceTable(shop, answer)}`}
@@ -140,7 +140,7 @@ function jobView(shop: AppContext, job: ImportJob, message: string | null = null
   return { title, body }
 }
 
-async function importsView(shop: AppContext, message: string | null = null): Promise<View> {
+async function importsView(shop: AppContext, message: Content = ''): Promise<View> {
   const jobs = await getImportJobs(shop).newestFirst()
   const rows = jobs.map((job) => [
     html`<a href="${importHref(job.id)}">${headlines[job.state][job.dryRun ? 1 : 0]}</a>
@@ -148,7 +148,7 @@ async function importsView(shop: AppContext, message: string | null = null): Pro
     countsHtml(job),
   ])
   const body = html`<header class="page-head"><h1>Import products</h1></header>
-    ${alert(message)} ${fileForm()}
+    ${message} ${fileForm()}
     ${
       rows.length === 0
         ? ''
@@ -194,19 +194,14 @@ export const importPages = [
   ),
   adminPage('catalog:write').post('/admin/imports/:id', async ({ shop, context, staff }) => {
     const preview = context.req.param('id') ?? ''
-    try {
-      return seeOther(shop, importHref(await getImportJobs(shop).importPreviewed(preview, staff.name)))
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      const { status } = problemKinds[error.code]
-      const isGone = error.code === 'not-found'
-      if (!isGone && error.code !== 'outcome-unknown')
-        return { ...jobView(shop, await getImportJobs(shop).get(preview), describeError(error)), status }
-      const message = isGone
-        ? 'This preview has expired. No changes were made. Upload the file again.'
-        : describeError(error)
-      return { ...(await importsView(shop, message)), status }
-    }
+    const jobs = getImportJobs(shop)
+    const start = async () => seeOther(shop, importHref(await jobs.importPreviewed(preview, staff.name)))
+    const expired = alert('This preview has expired. No changes were made. Upload the file again.')
+    return await attempt(start, async (message, { code }) => {
+      if (code === 'not-found') return await importsView(shop, expired)
+      if (code === 'outcome-unknown') return await importsView(shop, message)
+      return jobView(shop, await jobs.get(preview), message)
+    })
   }),
   adminPage('catalog:read').get('/admin/export', ({ shop, context }) =>
     exportCatalog(shop, context, readQuery(context, exportQuery).format),

@@ -5,15 +5,12 @@ import type { Audience } from '../../../../node/shop/mail/mail.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import {
-  breadcrumb,
-  describeError,
-  relativeTime,
-  renderWithError,
-} from '../../../core/ui/admin-components.ts'
+import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { alert, descriptionList } from '../../../core/ui/components.ts'
+import { descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
+import type { Content } from '../../../core/ui/forms/fields.ts'
+import { attempt } from '../../../core/ui/forms/submission.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
 
@@ -32,7 +29,7 @@ const frameHeaders = {
   'X-Frame-Options': 'SAMEORIGIN',
 }
 
-async function messageView({ shop, context, staff }: AdminVisit, error: string | null = null): Promise<View> {
+async function messageView({ shop, context, staff }: AdminVisit, message: Content = ''): Promise<View> {
   const { event, audience, mail } = await requireMail(shop, context, staff)
   const href = mailHref(event.number, audience)
   const { order } = event
@@ -52,7 +49,7 @@ async function messageView({ shop, context, staff }: AdminVisit, error: string |
       <h1>${mail.subject}</h1>
       ${shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : ''}
     </header>
-    ${alert(error)} ${facts}
+    ${message} ${facts}
     <iframe src="${href}/html" sandbox="${sandbox}" title="Email preview"></iframe>
     <p class="intro">The preview uses the shop’s current branding and settings.</p>
     <details>
@@ -74,12 +71,9 @@ export const mailMessagePages = [
   }),
   adminPage('orders:write').post('/admin/mail/:event/:audience/resend', async (visit) => {
     const { shop, context } = visit
-    try {
-      await shop.node.mail.resend(...pathMail(context))
-      return seeOther(shop, '/admin/mail?done=queued')
-    } catch (error) {
-      const view = await messageView(visit, describeError(error))
-      return renderWithError(error, () => view)
-    }
+    return await attempt(
+      () => shop.node.mail.resend(...pathMail(context)).then(() => seeOther(shop, '/admin/mail?done=queued')),
+      (message) => messageView(visit, message),
+    )
   }),
 ]

@@ -3,7 +3,6 @@
 import { html } from 'hono/html'
 import {
   defaultMailLimits,
-  mailAddressLengthMax,
   mailLimitMax,
   mailSetting,
   type Audience,
@@ -11,19 +10,14 @@ import {
 import type { MailStatus } from '../../../../node/shop/mail/status.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { bestEffort, readForm, seeOther } from '../../../core/routes/page.ts'
-import { emailField } from '../../../core/routes/request-schemas.ts'
-import { notice, relativeTime, renderWithError } from '../../../core/ui/admin-components.ts'
-import { alert, descriptionList, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { bestEffort, seeOther } from '../../../core/routes/page.ts'
+import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { alert, descriptionList, nextPageLink, table } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import { field, section } from '../../../core/ui/forms/fields.ts'
-import {
-  createForm,
-  FormReader,
-  numberField,
-  submit,
-  type SettingsForm,
-} from '../../../core/ui/forms/settings-form.ts'
+import { Editor } from '../../../core/ui/forms/editor.ts'
+import { section, disclosure, asPair, type Content } from '../../../core/ui/forms/fields.ts'
+import { buttonForm, type FormPage } from '../../../core/ui/forms/form-page.ts'
+import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
 import { eventIdField, mayReadMail } from '../actions.ts'
@@ -35,25 +29,6 @@ const path = '/admin/mail'
 const listTimeoutMs = 5_000
 const deliveriesShown = 20
 const audienceNames = { customer: 'To customer', merchant: 'To you' } as const
-const notices = new Map([
-  ['saved', 'Email settings saved.'],
-  ['queued', 'The email is queued.'],
-  ['discarded', 'Waiting emails discarded.'],
-  ['tested', 'The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.'],
-])
-
-const limitFields = [
-  {
-    name: 'unverifiedPerHourMax',
-    label: 'Limit per hour',
-    hint: 'For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.',
-  },
-  {
-    name: 'unverifiedPerAddressMax',
-    label: 'Limit per address',
-    hint: 'Per day for unpaid orders, and per hour for accounts.',
-  },
-] as const
 
 type Overview = Awaited<ReturnType<typeof loadOverview>>
 
@@ -84,13 +59,8 @@ function offHtml({ nodes }: MailStatus): Html {
 
 function discardHtml({ nodes }: MailStatus): Html {
   const label = nodes.some(({ hasSmtp }) => hasSmtp) ? 'Discard waiting emails' : 'Turn email off'
-  return html`<details>
-    <summary>${label}</summary>
-    <form method="post" action="${path}/discard">
-      <p>The emails that are waiting or have failed will not be sent.</p>
-      <button class="secondary">${label}</button>
-    </form>
-  </details>`
+  const warning = html`<p>The emails that are waiting or have failed will not be sent.</p>`
+  return disclosure(label, buttonForm(`${path}/discard`, label, 'secondary', warning))
 }
 
 function statusHtml({ shop, staff }: AdminVisit, status: MailStatus): Html {
@@ -127,31 +97,6 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
   return rows.length === 0 ? '' : section('Undeliverable', table('list', [], rows), intro)
 }
 
-function addressesHtml(form: SettingsForm, status: MailStatus): Html {
-  const input = { type: 'email', lengthMax: mailAddressLengthMax } as const
-  const sender = {
-    name: 'senderAddress',
-    label: 'Sender address',
-    hint: 'Your SMTP account must be allowed to send from it.',
-  }
-  const merchant = {
-    name: 'merchantAddress',
-    label: 'Your address',
-    hint: 'Gets a copy of each new order and withdrawal.',
-  }
-  const testButton = html`<button class="secondary" name="test" value="on">Save and send test email</button>`
-  return html`<form class="settings-form" method="post" action="${path}">
-    ${hidden({ revision: form.typed['revision'] })}
-    <div class="pair">
-      ${field(form, { ...input, ...sender })} ${field(form, { ...input, ...merchant, isOptional: true })}
-    </div>
-    <div class="pair">${limitFields.map((limit) => numberField(form, limit))}</div>
-    <div class="toolbar">
-      <button>Save</button> ${status.nodes.some(({ hasSmtp }) => hasSmtp) ? testButton : ''}
-    </div>
-  </form>`
-}
-
 function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   if (page === null) return html`<p class="empty-state">Emails are temporarily unavailable.</p>`
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => [
@@ -166,7 +111,7 @@ function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
   ${nextPageLink(path, {}, page.next?.toString() ?? null, 'Older emails')}`
 }
 
-function mailView(visit: AdminVisit, { status, page }: Overview, form: SettingsForm): View {
+function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, message: Content): Html {
   const { shop, staff } = visit
   const list = listHtml(visit, page)
   const recentIntro = 'This list includes emails from before email was turned on, which were not sent.'
@@ -175,101 +120,85 @@ function mailView(visit: AdminVisit, { status, page }: Overview, form: SettingsF
     status.deliveries.slice(0, deliveriesShown),
     (event, { audience }) => html`<a href="${mailHref(event, audience)}">${audienceNames[audience]}</a>`,
   )
-  const body = html`<div class="settings mail">
+  return html`<div class="settings mail">
     <h1>Email</h1>
-    ${form.message} ${section('Status', statusHtml(visit, status))} ${failedHtml(visit, status)}
-    ${hasPermission(staff, 'system') ? section('Addresses and limits', addressesHtml(form, status)) : ''}
+    ${message} ${section('Status', statusHtml(visit, status))} ${failedHtml(visit, status)}
+    ${hasPermission(staff, 'system') ? section('Addresses and limits', form) : ''}
     ${status.isOn ? section('Recent emails', list, recentIntro) : section('Emails that would have been sent', list)}
     ${status.isOn ? section('Recent deliveries', deliveries) : ''}
   </div>`
-  return { title: 'Email', body, styles: [mailStyles] }
 }
 
-function storedForm({ shop }: AdminVisit, message: Html | ''): SettingsForm {
-  const { value, revision } = shop.node.settings.read(mailSetting)
-  const senderAddress = formatEmail(value.senderAddress ?? '')
-  const merchantAddress = formatEmail(value.merchantAddress ?? '')
-  const limits = limitFields.map(
-    ({ name }) => [name, String(value[name] ?? defaultMailLimits[name])] as const,
-  )
-  return createForm(
-    { senderAddress, merchantAddress, ...Object.fromEntries(limits), revision: String(revision) },
-    message,
-  )
+function mailInputs(input: InputTypes) {
+  const limit = (label: string, hint: string) =>
+    input.integer(label, 1, mailLimitMax, { hint, marker: '' }).default(undefined)
+  return {
+    senderAddress: input.email('Sender address', {
+      missing: 'Enter the address that emails are sent from.',
+      hint: 'Your SMTP account must be allowed to send from it.',
+    }),
+    merchantAddress: input
+      .email('Your address', { hint: 'Gets a copy of each new order and withdrawal.' })
+      .optional(),
+    unverifiedPerHourMax: limit(
+      'Limit per hour',
+      'For emails about unpaid orders, which anybody can place. Further ones wait, but as many again go to shoppers who have had none in that hour. Your copies and emails about accounts are counted separately.',
+    ),
+    unverifiedPerAddressMax: limit(
+      'Limit per address',
+      'Per day for unpaid orders, and per hour for accounts.',
+    ),
+  }
 }
 
-function readAddress(reader: FormReader, name: string, ifEmpty?: string): string | null {
-  const typed = reader.text(name, ifEmpty)
-  if (typed === null) return null
-  return emailField.safeParse(typed).data ?? reader.fail(name, 'Enter a valid email address.')
+/** Sends a test e-mail. Returns the URL of the confirmation, or the page with the reason if it fails. */
+async function sendTest(visit: AdminVisit, to: string): Promise<View | string> {
+  const { problem, answer } = await visit.shop.node.mail.test(to, visit.shop.branding.brand.name)
+  if (problem === null) return `${path}?done=tested`
+  const message = html`Saved, but the test email was not sent. ${remedies[problem]} <small>${answer}</small>`
+  return await editor.show(visit, alert(message))
 }
 
-/** Sends a test e-mail. Returns the page with the reason if it fails. */
-async function sendTest(visit: AdminVisit, to: string): Promise<View | Response> {
-  const { shop } = visit
-  const { problem, answer } = await shop.node.mail.test(to, shop.branding.brand.name)
-  if (problem === null) return seeOther(shop, `${path}?done=tested`)
-  const message = alert(
-    html`Saved, but the test email was not sent. ${remedies[problem]} <small>${answer}</small>`,
-  )
-  return mailView(visit, await loadOverview(visit), storedForm(visit, message))
-}
-
-async function save(visit: AdminVisit): Promise<View | Response> {
-  const { shop, context } = visit
-  const { settings } = shop.node
-  const reader = new FormReader(shop, await readForm(context))
-  const senderAddress = readAddress(reader, 'senderAddress', 'Enter the address that emails are sent from.')
-  const merchantAddress = readAddress(reader, 'merchantAddress')
-  const limits = limitFields.map(
-    ({ name }) => [name, reader.integer(name, 1, mailLimitMax) ?? undefined] as const,
-  )
-  const { revision = '' } = reader.typed
-  const overview = await loadOverview(visit)
-  const stale =
-    'Not saved. Someone else changed these settings while you were editing. Save again to overwrite them.'
-  const result = await submit(reader, {
-    save: async () => {
-      const seen = /^\d{1,15}$/.test(revision) ? Number(revision) : 0
-      await settings.write(
-        mailSetting,
-        { senderAddress, merchantAddress, ...Object.fromEntries(limits) },
-        seen,
-      )
-      return seeOther(shop, `${path}?done=saved`)
-    },
-    toInput: () => undefined,
-    view: (form) => mailView(visit, overview, form),
-    staleView: ({ typed }) => {
-      const current = String(settings.read(mailSetting).revision)
-      return mailView(visit, overview, createForm({ ...typed, revision: current }, alert(stale)))
-    },
-  })
-  const to = merchantAddress ?? senderAddress
-  return result instanceof Response && reader.isChecked('test') && to !== null
-    ? await sendTest(visit, to)
-    : result
-}
+const editor = new Editor({
+  route: { path },
+  noun: 'email settings',
+  notices: {
+    queued: 'The email is queued.',
+    discarded: 'Waiting emails discarded.',
+    tested: 'The SMTP server accepted the test email. Check that it arrives, and not in the spam folder.',
+  },
+  load: ({ shop }) => {
+    const { value, revision } = shop.node.settings.read(mailSetting)
+    return { value: { ...defaultMailLimits, ...value }, revision }
+  },
+  inputs: mailInputs,
+  save: async (settings, { shop, revision }) => {
+    await shop.node.settings.write(mailSetting, settings, revision)
+    return settings.merchantAddress ?? settings.senderAddress
+  },
+  next: (to, submit) => ('test' in submit.typed ? sendTest(submit, to) : `${path}?done=saved`),
+  layout: async (fields, visit): Promise<FormPage> => {
+    const overview = await loadOverview(visit)
+    const test = html`<button class="secondary" name="test" value="on">Save and send test email</button>`
+    return {
+      title: 'Email',
+      fields: asPair(fields),
+      buttons: html`<button>Save</button>
+        ${overview.status.nodes.some(({ hasSmtp }) => hasSmtp) ? test : ''}`,
+      body: (...parts) => mailHtml(visit, overview, ...parts),
+      styles: [mailStyles],
+    }
+  },
+})
 
 /** The admin pages about e-mail. Only an operator sets the addresses, because the merchant's copies have personal data. */
 export const mailPages = [
-  adminPage('orders:read').get(path, async (visit) => {
-    const done = notices.get(visit.context.req.query('done') ?? '')
-    return mailView(
-      visit,
-      await loadOverview(visit),
-      storedForm(visit, done === undefined ? '' : notice(done)),
-    )
-  }),
-  adminPage('system').post(path, save),
-  adminPage('system').post(`${path}/discard`, async (visit) => {
-    try {
+  ...editor.routes({ read: 'orders:read', write: 'system' }),
+  adminPage('system').post(`${path}/discard`, (visit) =>
+    editor.act(visit, async () => {
       await visit.shop.node.mail.discard()
       return seeOther(visit.shop, `${path}?done=discarded`)
-    } catch (error) {
-      const overview = await loadOverview(visit)
-      return renderWithError(error, (reason) => mailView(visit, overview, storedForm(visit, alert(reason))))
-    }
-  }),
+    }),
+  ),
   ...mailMessagePages,
 ]

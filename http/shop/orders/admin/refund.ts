@@ -1,7 +1,7 @@
 /** The page that takes items off an order, and refunds what the shop then owes. */
 
 import { randomUUID } from 'node:crypto'
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import { getExpectedLedger, getQuote, getRemainder } from '../../../../node/shop/orders/ledger.ts'
 import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { getOrderAtRevision } from '../../../../node/shop/orders/state-machine.ts'
@@ -19,6 +19,8 @@ import {
   type Errors,
   type FormState,
   type FormValues,
+  checkable,
+  fieldError,
 } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import {
@@ -61,6 +63,10 @@ export function refundLink(order: OrderRecord): Html | '' {
   >`
 }
 
+function flagBox(typed: FormValues, name: string, label: string): Html {
+  return checkable('checkbox', name, ['true', label], typed[name] === 'true')
+}
+
 function quantityInput({ typed, errors = {} }: FormState, line: number, title: string, left: number): Html {
   if (left === 0) return html`<small>Returned</small>`
   const name = `quantity-${line}`
@@ -77,7 +83,7 @@ function quantityInput({ typed, errors = {} }: FormState, line: number, title: s
       />
       of ${left}
     </span>
-    ${error === undefined ? '' : html`<small id="${name}-error" class="error">${error}</small>`}`
+    ${fieldError(`${name}-error`, error)}`
 }
 
 function feeField(state: FormState, order: OrderRecord): Html | '' {
@@ -103,15 +109,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
     quantityInput(state, line, title, quantities[line]!),
   ])
   const price = sum(quote.shipping.map(({ amount }) => amount))
-  const shipping = html`<label>
-    <input
-      type="checkbox"
-      name="shipping"
-      value="true"
-      ${raw(state.typed['shipping'] === 'true' ? 'checked' : '')}
-    />
-    Include shipping (${money(price)})
-  </label>`
+  const shipping = flagBox(state.typed, 'shipping', `Include shipping (${money(price)})`)
   return html`<section class="box">
       <h2>
         Items <small><a href="${refundHref(order)}?all=true">Select all</a></small>
@@ -126,14 +124,11 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
 }
 
 /** Renders the choice not to use Stripe, if it can refund anything. */
-function manualField(order: OrderRecord, { manual }: FormValues, refundable: number): Html | '' {
+function manualField(order: OrderRecord, typed: FormValues, refundable: number): Html | '' {
   if (!isPaidAtStripe(order)) return ''
   if (refundable === 0) return html`${hidden({ manual: 'true' })}`
   return html`<section class="box">
-    <label>
-      <input type="checkbox" name="manual" value="true" ${raw(manual === 'true' ? 'checked' : '')} />
-      I’ve sent the money another way. Don’t refund it through Stripe.
-    </label>
+    ${flagBox(typed, 'manual', 'I’ve sent the money another way. Don’t refund it through Stripe.')}
   </section>`
 }
 

@@ -7,8 +7,8 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
-import { section, type Field } from '../../../core/ui/forms/fields.ts'
-import { InputTypes } from '../../../core/ui/forms/inputs.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
+import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { getPaymentProvider } from '../payments.ts'
 import { stripeSection } from './stripe.ts'
@@ -50,7 +50,7 @@ const noMethodWarning = html`<p class="notice warning">
 </p>`
 
 function methodInputs(input: InputTypes) {
-  const method = (name: string, offer: string, label: string, options: Partial<Field>) => {
+  const method = (name: string, offer: string, label: string, options: InputOptions) => {
     const text = input.text(label, {
       name: `${name}Instructions`,
       lengthMax: instructionsLengthMax,

@@ -9,7 +9,10 @@ import {
   checkbox,
   fieldGroup,
   type Choice,
+  listChecked,
+  toChecked,
 } from '../../../core/ui/forms/fields.ts'
+import { Input, Invalid } from '../../../core/ui/forms/input.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { englishName, euCountries, listCountryChoices } from './places.ts'
 
@@ -22,23 +25,15 @@ export const countryPickerScript = defineAsset(
 const prefix = 'country.'
 
 /** Returns the checked countries. `eu` checks every member state but the shop's own, which has its own checkbox. */
-export function readCountries(typed: FormValues, home: string | null): string[] {
-  const single = Object.keys(typed).flatMap((name) =>
-    name.startsWith(prefix) ? name.slice(prefix.length) : [],
-  )
+function readCountries(typed: FormValues, home: string | null): string[] {
   const eu = typed['eu'] === undefined ? [] : [...euCountries].filter((country) => country !== home)
-  return [...new Set([...single, ...eu])].sort()
-}
-
-/** Returns the form values that check these countries. */
-export function toCountryValues(countries: readonly string[]): FormValues {
-  return Object.fromEntries(countries.map((country) => [prefix + country, 'on']))
+  return [...new Set([...listChecked(typed, prefix), ...eu])].sort()
 }
 
 /** Renders the picker. The member states are always checked one by one, so that each can be unchecked without JavaScript. */
-export function countryPicker(state: FormState, home: string | null): Html {
+function countryPicker(state: FormState, home: string | null): Html {
   const chosen = new Set(readCountries(state.typed, home))
-  const form = { ...state, typed: toCountryValues([...chosen]) }
+  const form = { ...state, typed: toChecked([...chosen], prefix) }
   const abroad = listCountryChoices().filter(([code]) => code !== home)
   const [eu = [], rest = []] = [true, false].map((isEu) =>
     abroad.filter(([code]) => euCountries.has(code) === isEu),
@@ -62,4 +57,15 @@ export function countryPicker(state: FormState, home: string | null): Html {
     </details>
     <p class="chosen-countries">${names.join(', ')}</p>`
   return fieldGroup(state, 'countries', 'Ships to', inputs)
+}
+
+/** Returns the input of a rate's countries. `home` is the shop's own. */
+export function countriesInput(home: string | null): Input<string[]> {
+  return new Input<string[]>({
+    format: (countries) => toChecked(countries, prefix),
+    parse: (typed) => readCountries(typed, home),
+    render: (form) => countryPicker(form, home),
+  }).refine<string[]>((countries) =>
+    countries.length > 0 ? countries : new Invalid('Choose at least one country.'),
+  )
 }

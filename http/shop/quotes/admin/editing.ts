@@ -2,80 +2,63 @@
 
 import { hash } from 'node:crypto'
 import { html } from 'hono/html'
+import { requireRevision } from '../../../../node/shop/collections/collection.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
-import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { alert } from '../../../core/ui/components.ts'
+import { describeConflict } from '../../../core/ui/forms/submission.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 
 type RateList = 'shippingRates' | 'taxRates'
 type Rate<List extends RateList> = CheckoutSettings[List][number]
 
-/** Identifies a part of the settings by its content. Unlike a position, it can never mean another rate. */
-export function fingerprint(part: object): string {
-  return hash('sha256', JSON.stringify(part)).slice(0, 16)
+/** Identifies a rate by its content. Unlike a position, it can never mean another rate. */
+export function fingerprint(rate: object): string {
+  return hash('sha256', JSON.stringify(rate)).slice(0, 16)
 }
 
-/** @throws `precondition-failed` unless `part` has the fingerprint that its form was rendered with */
-export function requireUnchanged(part: object, seen: string | undefined): void {
-  if (fingerprint(part) !== seen)
-    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
+/** Returns `load`, `save` and `remove` for the form of the rate whose fingerprint is in the path. */
+export function storeRate<List extends RateList>(list: List) {
+  const getRates = (settings: CheckoutSettings): readonly Rate<List>[] => settings[list]
+  const findRate = (settings: CheckoutSettings, { context }: AdminVisit) =>
+    getRates(settings).find((rate) => fingerprint(rate) === context.req.param('id'))
+  const listOthers = (settings: CheckoutSettings, visit: AdminVisit) => {
+    const old = findRate(settings, visit)
+    if (old === undefined && visit.context.req.param('id') !== undefined)
+      throw new SoukError('precondition-failed', describeConflict('this rate', true))
+    return getRates(settings).filter((rate) => rate !== old)
+  }
+  return {
+    load: (visit: AdminVisit) => {
+      const value = findRate(visit.shop.node.quotes.settings().value, visit)
+      return value === undefined ? null : { value }
+    },
+    save: (rate: Rate<List>, visit: AdminVisit) =>
+      visit.shop.node.quotes.update((settings) => {
+        // Of two overlapping rates, the later one gets the error.
+        const next = prepareSettings({ ...settings, [list]: [...listOthers(settings, visit), rate] })
+        const [old, prepared] = [findRate(settings, visit), getRates(next).at(-1)]
+        return old
+          ? { ...next, [list]: getRates(settings).map((one) => (one === old ? prepared : one)) }
+          : next
+      }),
+    remove: (visit: AdminVisit) =>
+      visit.shop.node.quotes.update((settings) => ({ ...settings, [list]: listOthers(settings, visit) })),
+  }
 }
 
-/** Returns the rate whose fingerprint is in the path. @throws `not-found` */
-export function requireRate<List extends RateList>({ shop, context }: AdminVisit, list: List): Rate<List> {
-  const rates: readonly Rate<List>[] = shop.node.quotes.settings().value[list]
-  const id = context.req.param('id')
-  const rate = rates.find((one) => fingerprint(one) === id)
-  if (rate === undefined) throw new SoukError('not-found', 'this rate was changed or deleted')
-  return rate
-}
-
-/**
- * Adds a rate, or replaces the one with the fingerprint `id`.
- * @throws `invalid-request`, or `precondition-failed` if that rate was changed or deleted
- */
-export async function putRate<List extends RateList>(
-  { node }: AppContext,
-  list: List,
-  id: string | undefined,
-  rate: Rate<List>,
+/** Replaces the part of the settings that `pick` returns. @throws `invalid-request`, `precondition-failed` */
+export async function replacePart<Part extends object>(
+  { shop, revision }: AdminVisit & { readonly revision: number },
+  pick: (settings: CheckoutSettings) => Part,
+  part: NoInfer<Part>,
 ): Promise<void> {
-  await node.quotes.update((settings) => {
-    const rates: readonly Rate<List>[] = settings[list]
-    const at = id === undefined ? -1 : rates.findIndex((one) => fingerprint(one) === id)
-    if (id !== undefined && at < 0)
-      throw new SoukError('precondition-failed', 'somebody else has changed or deleted this rate')
-    // Of two overlapping rates, the later one gets the error.
-    const next = prepareSettings({ ...settings, [list]: [...rates.filter((_, index) => index !== at), rate] })
-    const prepared: readonly Rate<List>[] = next[list]
-    return at < 0 ? next : { ...next, [list]: rates.with(at, prepared.at(-1)!) }
+  await shop.node.quotes.update((settings) => {
+    const next = prepareSettings({ ...settings, ...part })
+    requireRevision(pick(settings), pick(next), revision)
+    return next
   })
-}
-
-/** Deletes the rate with the fingerprint `id`. @throws `precondition-failed` if it was changed or deleted */
-export async function deleteRate(
-  { node }: AppContext,
-  list: RateList,
-  id: string | undefined,
-): Promise<void> {
-  await node.quotes.update((settings) => {
-    const rates: readonly object[] = settings[list]
-    const others = rates.filter((one) => fingerprint(one) !== id)
-    if (others.length === rates.length)
-      throw new SoukError('precondition-failed', 'this rate was already changed or deleted')
-    return { ...settings, [list]: others }
-  })
-}
-
-/** Renders the message of a form whose rate is gone. */
-export function staleRateAlert(listPath: string): Html | '' {
-  return alert(
-    html`Not saved. Someone else changed or deleted this rate while you were editing.
-      <a href="${listPath}" target="_blank">View the rates</a>, or save again to add yours as a new rate.`,
-  )
 }
 
 /** Renders the request for the shop's country, without which no rate can be saved. Renders nothing once it is set. */

@@ -4,22 +4,15 @@ import { html } from 'hono/html'
 import { otherCountries, type ShippingRate } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
-import { seeOther } from '../../../core/routes/page.ts'
-import { capitalize, renderWithError } from '../../../core/ui/admin-components.ts'
-import { alert, table } from '../../../core/ui/components.ts'
+import { capitalize } from '../../../core/ui/admin-components.ts'
+import { table } from '../../../core/ui/components.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
-import { createForm, formatMoney } from '../../../core/ui/forms/settings-form.ts'
+import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
-import { toCountryValues } from './country-picker.ts'
-import { countryReminder, deleteRate, fingerprint, requireRate } from './editing.ts'
+import { countryReminder, fingerprint } from './editing.ts'
 import { describeCountries } from './places.ts'
-import {
-  saveShippingRate,
-  shippingFormView,
-  shippingPath as path,
-  toShippingValues,
-} from './shipping-form.ts'
+import { shippingPath as path, shippingFormPages } from './shipping-form.ts'
 import { findShippingWarnings, findTaxWarnings, formatWeight, warningsHtml } from './warnings.ts'
 
 function describeConditions(shop: AppContext, rate: ShippingRate): string {
@@ -88,24 +81,5 @@ function listView(shop: AppContext, message: Html | ''): View {
 /** The admin pages that list, add, edit and delete shipping rates. */
 export const shippingPages = [
   adminPage('settings:read').get(path, (visit) => listView(visit.shop, doneNotice(visit, 'Rate'))),
-  adminPage('settings:write').get(`${path}/new`, ({ shop, context }) => {
-    const { country, shippingRates } = shop.node.quotes.settings().value
-    const like = shippingRates.find((rate) => fingerprint(rate) === context.req.query('like'))
-    const countries = like?.countries ?? (country === null || shippingRates.length > 0 ? [] : [country])
-    return shippingFormView(shop, undefined, createForm(toCountryValues(countries)))
-  }),
-  adminPage('settings:write').post(`${path}/new`, saveShippingRate),
-  adminPage('settings:read').get(`${path}/:id`, (visit) => {
-    const rate = requireRate(visit, 'shippingRates')
-    return shippingFormView(visit.shop, fingerprint(rate), createForm(toShippingValues(visit.shop, rate)))
-  }),
-  adminPage('settings:write').post(`${path}/:id`, saveShippingRate),
-  adminPage('settings:write').post(`${path}/:id/delete`, async ({ shop, context }) => {
-    try {
-      await deleteRate(shop, 'shippingRates', context.req.param('id'))
-      return seeOther(shop, `${path}?done=deleted`)
-    } catch (error) {
-      return renderWithError(error, (reason) => listView(shop, alert(reason)))
-    }
-  }),
+  ...shippingFormPages,
 ]

@@ -6,15 +6,14 @@ import { isCountry } from '../../../../node/util/countries.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb, capitalize, renderWithError, searchInput } from '../../../core/ui/admin-components.ts'
-import { alert, nextPageLink, select, table } from '../../../core/ui/components.ts'
+import { breadcrumb, capitalize, searchInput } from '../../../core/ui/admin-components.ts'
+import { nextPageLink, select, table } from '../../../core/ui/components.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
-import { createForm } from '../../../core/ui/forms/settings-form.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
-import { countryReminder, deleteRate, fingerprint, requireRate } from './editing.ts'
+import { countryReminder, fingerprint } from './editing.ts'
 import { englishName, listCountryChoices, regionName } from './places.ts'
-import { requireCountry, saveTaxRate, taxFormView, taxPath as path, toTaxValues } from './tax-form.ts'
+import { requireCountry, taxPath as path, taxFormPages } from './tax-form.ts'
 import { taxTablePages } from './tax-table.ts'
 import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
@@ -42,7 +41,6 @@ function overview(shop: AppContext, message: Html | ''): View {
   const rows = listCountryChoices(byCountry.keys()).map(([code]) =>
     countryRow(shop, code, byCountry.get(code)!),
   )
-  const countries = listCountryChoices().map(([code, name]) => [code, name] as const)
   const body = html`${settingsHead(shop, path)} ${message} ${countryReminder(settings)}
     ${warningsHtml(findTaxWarnings(shop, settings))}
     <p class="intro">
@@ -50,7 +48,7 @@ function overview(shop: AppContext, message: Html | ''): View {
       <a href="/admin/checkout">${settings.pricesIncludeTax ? 'include' : 'exclude'} tax</a>.
     </p>
     <form class="filters add-rate needs-write" method="get" action="${path}/new">
-      ${select('country', 'Country of the new rate', countries, settings.country ?? '')}
+      ${select('country', 'Country of the new rate', listCountryChoices(), settings.country ?? '')}
       <button>Add rate</button>
       <a href="${path}/table">Edit all rates as a table</a>
     </form>
@@ -122,22 +120,5 @@ export const taxPages = [
   adminPage('settings:read').get(`${path}/:country`, (visit) =>
     countryView(visit, doneNotice(visit, 'Rate')),
   ),
-  adminPage('settings:write').get(`${path}/:country/new`, (visit) =>
-    taxFormView(visit.shop, requireCountry(visit), undefined, createForm({ shipping: 'goods' })),
-  ),
-  adminPage('settings:write').post(`${path}/:country/new`, saveTaxRate),
-  adminPage('settings:read').get(`${path}/:country/:id`, (visit) => {
-    const rate = requireRate(visit, 'taxRates')
-    return taxFormView(visit.shop, rate.country, fingerprint(rate), createForm(toTaxValues(visit.shop, rate)))
-  }),
-  adminPage('settings:write').post(`${path}/:country/:id`, saveTaxRate),
-  adminPage('settings:write').post(`${path}/:country/:id/delete`, async (visit) => {
-    const country = requireCountry(visit)
-    try {
-      await deleteRate(visit.shop, 'taxRates', visit.context.req.param('id'))
-      return seeOther(visit.shop, `${path}/${country}?done=deleted`)
-    } catch (error) {
-      return renderWithError(error, (reason) => countryView(visit, alert(reason)))
-    }
-  }),
+  ...taxFormPages,
 ]

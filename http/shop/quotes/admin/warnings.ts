@@ -10,7 +10,7 @@ import {
 } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { toSubtotals, toWeights, type Range } from '../../../../node/shop/quotes/validation.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { formatMoney } from '../../../core/ui/forms/settings-form.ts'
+import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { describeCountries, englishName } from './places.ts'
 

@@ -3,17 +3,17 @@
 import { randomUUID } from 'node:crypto'
 import { html } from 'hono/html'
 import { lowQuantityMax, type StockChange } from '../../../../node/shop/stock/stock.ts'
-import { isSoukError } from '../../../../node/util/errors.ts'
 import { formatCount } from '../../../../node/util/format-count.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import { productSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb, notice, renderWithError, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { breadcrumb, notice, searchInput, tabs } from '../../../core/ui/admin-components.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import { attempt, describeConflict } from '../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/admin/history.ts'
 import { listStock, stockQuery, readConflicts } from '../actions.ts'
@@ -134,27 +134,18 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
   const done = seeOther(shop, formatHref(visit, changes.length))
   if (changes.length === 0) return done
   const { key } = form
-  try {
-    await shop.node.stock.update(
-      changes,
-      key === undefined ? undefined : computeCommandId('stock-form', [key, changes]),
-    )
-    return done
-  } catch (error) {
+  const id = key === undefined ? undefined : computeCommandId('stock-form', [key, changes])
+  const update = () => shop.node.stock.update(changes, id).then(() => done)
+  return await attempt(update, (message, error) => {
     // The form keeps its key, so saving again after an unknown outcome takes effect once.
-    if (!isSoukError(error) || error.code !== 'precondition-failed')
-      return renderWithError(error, (reason) => stockView(visit, { rows, key, message: alert(reason) }))
+    if (error.code !== 'precondition-failed') return stockView(visit, { rows, key, message })
     const quantities = new Map(readConflicts(error).map(({ variant, quantity }) => [variant, quantity]))
     const shown = rows.map((row) => {
       const quantity = quantities.get(row.item.variant)
       return quantity === undefined ? row : withConflict(row, quantity)
     })
-    return refuse(
-      shown,
-      `Orders or other staff have changed the stock of ${formatCount(quantities.size, 'variant')}.`,
-      412,
-    )
-  }
+    return refuse(shown, describeConflict(`the stock of ${formatCount(quantities.size, 'variant')}`), 412)
+  })
 }
 
 /** The admin pages that list and save stock. */

@@ -16,7 +16,7 @@ import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { tryParseJson } from '../../../../node/util/json.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { hidden } from '../../../core/ui/components.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { productHref } from '../../catalog/admin/history.ts'
@@ -142,7 +142,7 @@ export function rowHtml(row: StockRow, at: number, { canWrite, hasFocus }: RowOp
       <a href="${productHref(handle)}">${title}</a>
       ${status === 'active' ? '' : html`<span class="badge">${status}</span>`} ${stockBadge(level)}
       <small>${sku}</small>
-      ${row.error === undefined ? '' : html`<small class="error" id="error-${at}">${row.error}</small>`}
+      ${fieldError(`error-${at}`, row.error)}
     </th>
     <td>
       ${hidden({ [`variant.${at}`]: variant, [`seen.${at}`]: JSON.stringify(level) })}

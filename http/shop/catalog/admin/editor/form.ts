@@ -7,14 +7,14 @@ import { capitalize } from '../../../../core/ui/admin-components.ts'
 import { hidden } from '../../../../core/ui/components.ts'
 import { plainText } from '../../../../core/ui/description/plain-text.ts'
 import { slugify } from '../../../../core/ui/format.ts'
-import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, type FormValues, type Field, richTextHint } from '../../../../core/ui/forms/fields.ts'
 import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { imageSection } from '../../../images/admin/section.ts'
 import { productHref } from '../history.ts'
 import type { Draft, ProductTexts } from './draft.ts'
 import type { Source } from './editing.ts'
-import { areaField, selectField, textField } from './inputs.ts'
+import { draftField } from './inputs.ts'
 import { optionsSection } from './options-section.ts'
 import { selectPage } from './paging.ts'
 import { encodeState } from './submission.ts'
@@ -37,8 +37,13 @@ export type FormContent = {
 
 type Texts = { readonly texts: ProductTexts; readonly errors: Errors }
 
-function text({ texts, errors }: Texts, name: keyof ProductTexts, label: string, more = '', hint = ''): Html {
-  return textField(errors, { name, label, value: texts[name], more, hint })
+function text(
+  { texts, errors }: Texts,
+  name: keyof ProductTexts,
+  label: string,
+  more?: Partial<Field>,
+): Html {
+  return draftField(errors, name, label, texts[name], more)
 }
 
 /** Renders the SEO inputs below the search result that they produce. The script keeps the result current. */
@@ -52,26 +57,19 @@ function seoSection(shop: AppContext, handle: Handle | null, fields: Texts): Htm
       <strong data-shows="title">${seoTitle || title}</strong>
       <span data-shows="description">${seoDescription || plainText(description)}</span>
     </div>
-    ${text(fields, 'seoTitle', 'SEO title', '', 'About 60 characters are shown. If empty, the title is used.')}
-    ${areaField(fields.errors, {
-      name: 'seoDescription',
-      label: 'SEO description',
-      value: seoDescription,
-      more: 'rows="3"',
-      hint: 'About 160 characters are shown. If empty, the description is used.',
-    })}
-    ${handle === null ? text(fields, 'handle', 'URL handle', 'placeholder="Generated from the title"') : ''}
+    ${text(fields, 'seoTitle', 'SEO title', { hint: 'About 60 characters are shown. If empty, the title is used.' })}
+    ${text(fields, 'seoDescription', 'SEO description', { rows: 3, hint: 'About 160 characters are shown. If empty, the description is used.' })}
+    ${handle === null ? text(fields, 'handle', 'URL handle', { placeholder: 'Generated from the title' }) : ''}
   </section>`
 }
 
 function organizationSection(shop: AppContext, fields: Texts): Html {
   const statuses = productStatusSchema.options.map((name) => [name, capitalize(name)] as const)
-  const categories = shop.node.search.categories().map(({ name }) => html`<option value="${name}"></option>`)
+  const categories = shop.node.search.categories().map(({ name }) => name)
   return html`<section class="box">
-    ${selectField(fields.errors, { name: 'status', label: 'Status', value: fields.texts.status }, statuses)}
-    ${text(fields, 'category', 'Category', 'maxlength="255" list="categories" autocomplete="off"')}
-    <datalist id="categories">${categories}</datalist>
-    ${text(fields, 'vendor', 'Vendor', 'maxlength="255"')}
+    ${text(fields, 'status', 'Status', { choices: statuses })}
+    ${text(fields, 'category', 'Category', { lengthMax: 255, suggestions: categories })}
+    ${text(fields, 'vendor', 'Vendor', { lengthMax: 255 })}
     ${text(fields, 'tags', 'Tags, separated by commas')}
   </section>`
 }
@@ -105,9 +103,6 @@ export function productForm(
   const baseVersion = source.version?.toString()
   const state = encodeState(draft, source.stored)
   const isUnsaved = canWrite && content.draft !== source.stored
-  const hint =
-    'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
-  const description = { name: 'description', label: 'Description', value: draft.texts.description, hint }
   return html`<form method="post" action="${action}" class="product-edit" data-unsaved="${isUnsaved}">
     ${hidden({ key: randomUUID(), baseVersion, from: source.copyOf ?? '', state })}
     <div class="actions">
@@ -124,8 +119,8 @@ export function productForm(
     <div class="columns">
       <div>
         <section class="box">
-          ${text(fields, 'title', 'Title', 'required maxlength="500"')}
-          ${areaField(errors, { ...description, more: 'rows="8" class="rich"' })}
+          ${text(fields, 'title', 'Title', { isOptional: false, lengthMax: 500 })}
+          ${text(fields, 'description', 'Description', { rows: 8, isRich: true, hint: richTextHint })}
         </section>
         ${optionsSection(section)} ${variantsSection(section)} ${seoSection(shop, handle, fields)}
       </div>

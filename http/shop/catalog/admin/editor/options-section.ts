@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
-import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { type Errors, datalist, disclosure } from '../../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { optionsMax, toOptionDraft, type Draft, type OptionDraft } from './draft.ts'
-import { stepButton, textField } from './inputs.ts'
+import { stepButton, draftField } from './inputs.ts'
 import type { Row } from './paging.ts'
 
 /** An option with more values than this shows only those of the variants on the page. */
@@ -24,22 +24,20 @@ function valuesHtml({ errors, action, rows }: Section, { name, values }: OptionD
   const items = shown.map(([index, { value, text }]) => {
     const path = `${column}.${index}`
     const parts = [
-      textField(errors, { name: `choice.${path}`, label: `${name} value ${index + 1}`, value: text }),
+      draftField(errors, `choice.${path}`, `${name} value ${index + 1}`, text),
       index === 0 ? '' : stepButton(target, `up.${path}`, '←', `Move ${value} forward`),
       stepButton(target, `remove.${path}`, '×', `Remove ${value} and its variants`),
     ]
     return html`<li>${parts}</li>`
   })
+  const known = shown.map(([, { value }]) => value)
   const partial = html`<small
     >Showing the ${shown.length} of ${values.length} values that this page uses.</small
   >`
   return html`<ul class="option-values">
       ${items}
     </ul>
-    ${shown.length < values.length ? partial : ''}
-    <datalist id="known-${column}">
-      ${shown.map(([, { value }]) => html`<option value="${value}"></option>`)}
-    </datalist>`
+    ${shown.length < values.length ? partial : ''} ${datalist(`known-${column}`, known)}`
 }
 
 function optionHtml(section: Section, option: OptionDraft, column: number): Html {
@@ -48,19 +46,14 @@ function optionHtml(section: Section, option: OptionDraft, column: number): Html
   const target = `${action}#options`
   const isSpare = column === draft.options.length
   const [nameExample, valuesExample] = column === 0 ? ['Size', 'S, M, L'] : ['Color', 'Red, Blue']
-  const example = (text: string): string => (isSpare ? `placeholder="e.g. ${text}"` : '')
+  const example = (text: string) => ({ placeholder: isSpare ? `e.g. ${text}` : '' })
   const buttons = [
     column === 0 ? '' : stepButton(target, `up.${column}`, '↑', `Move ${name} up`),
     stepButton(target, `remove.${column}`, '×', `Remove the option ${name}`),
   ]
   return html`<fieldset class="option-edit" aria-label="${isSpare ? 'New option' : `Option ${column + 1}`}">
-    ${textField(errors, { name: `option.${column}`, label: 'Option name', value: name, more: example(nameExample) })}
-    ${textField(errors, {
-      name: `values.${column}`,
-      label: values.length === 0 ? 'Values, separated by commas' : 'Add values',
-      value: added,
-      more: example(valuesExample),
-    })}
+    ${draftField(errors, `option.${column}`, 'Option name', name, example(nameExample))}
+    ${draftField(errors, `values.${column}`, values.length === 0 ? 'Values, separated by commas' : 'Add values', added, example(valuesExample))}
     <div class="option-tools">${isSpare ? '' : buttons}</div>
     ${values.length === 0 ? '' : valuesHtml(section, option, column)}
   </fieldset>`
@@ -71,12 +64,7 @@ export function optionsSection(section: Section): Html {
   const { options } = section.draft
   const spare = optionHtml(section, toOptionDraft('', []), options.length)
   const hasOptions = options.length > 0
-  const another = hasOptions
-    ? html`<details>
-        <summary>Add another option</summary>
-        ${spare}
-      </details>`
-    : spare
+  const another = hasOptions ? disclosure('Add another option', spare) : spare
   const help = hasOptions
     ? 'Edit a name or a value to rename it. Its variants keep their prices and stay in shoppers’ carts.'
     : 'Add options if the product comes in several sizes or colors.'

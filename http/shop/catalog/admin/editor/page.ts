@@ -19,6 +19,8 @@ import { defineAsset } from '../../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
 import type { Errors } from '../../../../core/ui/forms/fields.ts'
+import { confirmButton } from '../../../../core/ui/forms/form-page.ts'
+import { describeConflict } from '../../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
@@ -50,14 +52,9 @@ const backToList = breadcrumb('/admin/products', 'Products')
 const scripts = [productFormScript]
 
 function deleteForm({ handle, title, catalogVersion }: Product): Html {
-  return html`<details class="import">
-    <summary role="button" class="secondary outline">Delete</summary>
-    <form method="post" action="${productHref(handle)}/delete">
-      ${hidden({ key: randomUUID(), version: String(catalogVersion) })}
-      <p>This removes the product from the shop. Existing orders are not affected.</p>
-      <button class="secondary">Delete ${title}</button>
-    </form>
-  </details>`
+  const warning = 'This removes the product from the shop. Existing orders are not affected.'
+  const fields = hidden({ key: randomUUID(), version: String(catalogVersion) })
+  return confirmButton(`${productHref(handle)}/delete`, ['Delete', `Delete ${title}`], warning, fields)
 }
 
 /** A form, and the message and HTTP status of a submission that was not saved. */
@@ -141,9 +138,8 @@ function toConflictState(
     rows.length === 0
       ? html`<p>The saved product matches this form.</p>`
       : table('striped', ['Field', 'Saved version', 'Your version'], rows)
-  const message = html`Not saved. Someone else changed this product while you were editing; see the history
-    below. ${differences} Save again to overwrite their changes, or
-    <a href="${productHref(saved.handle)}">discard yours</a>.`
+  const message = html`Not saved. ${describeConflict('this product')} See the history below. ${differences}
+    Save again to overwrite their changes, or <a href="${productHref(saved.handle)}">discard yours</a>.`
   return { source: toSource(shop, saved), draft, message, status: 412 }
 }
 
@@ -205,7 +201,7 @@ async function createProduct(visit: AdminVisit): Promise<Response | View> {
 
 /** Shows the stored product after a failed deletion or restore. `outcome` is the first sentence of the message. */
 async function failedActionView(shop: AppContext, product: Product, outcome: string, error: SoukError) {
-  const conflict = 'Someone else changed this product. Review their changes first.'
+  const conflict = `${describeConflict('this product')} Review their changes first.`
   const message = `${outcome} ${error.code === 'precondition-failed' ? conflict : describeError(error)}`
   const { status } = problemKinds[error.code]
   return await editView(shop, product, { ...toStoredState(shop, product), message, status })

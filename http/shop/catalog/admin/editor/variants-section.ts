@@ -1,10 +1,17 @@
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { notice } from '../../../../core/ui/admin-components.ts'
 import { hidden } from '../../../../core/ui/components.ts'
-import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
+import {
+  type Errors,
+  type FormValues,
+  type Field,
+  checkable,
+  disclosure,
+  fieldError,
+} from '../../../../core/ui/forms/fields.ts'
 import { readAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import type { I18n } from '../../../../core/ui/i18n/messages.ts'
 import { productImage } from '../../../../core/ui/image.ts'
@@ -12,7 +19,7 @@ import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { formatUnitPrice } from '../../storefront/price-notes.ts'
 import { listTaxClassChoices } from '../tax-classes.ts'
 import { checked, nameVariant, type Draft, type VariantDraft, type VariantTexts } from './draft.ts'
-import { errorHtml, selectField, stepButton, textField } from './inputs.ts'
+import { stepButton, draftField } from './inputs.ts'
 import { readMeasurement } from './measurement.ts'
 import { findMissingCombinations } from './option-edits.ts'
 import { pageLength, type Row, type VariantPage } from './paging.ts'
@@ -59,7 +66,7 @@ function imageField({ draft, errors, imageChoices }: List, [index, { image }]: R
   const isOther = image !== '' && position === -1
   const value = isOther ? keepImage : image === '' ? '' : String(position)
   const choices = isOther ? [...imageChoices, [keepImage, 'Its own image'] as const] : imageChoices
-  return selectField(errors, { name: `image.${index}`, label: 'Image', value }, choices)
+  return draftField(errors, `image.${index}`, 'Image', value, { choices })
 }
 
 /** Renders the choice of tax class, unless there is only the standard one. */
@@ -69,15 +76,20 @@ function taxClassField({ errors, taxClasses }: List, [index, { taxClass }]: Row)
   if (hasNoRate) choices.push([taxClass, taxClass])
   if (choices.length === 0) return ''
   const hint = hasNoRate ? 'No tax rate has this class, so the standard rate applies.' : ''
-  const input = { name: `taxClass.${index}`, label: 'Tax class', value: taxClass, hint }
-  return selectField(errors, input, [['', 'Standard'], ...choices])
+  return draftField(errors, `taxClass.${index}`, 'Tax class', taxClass, {
+    hint,
+    choices: [['', 'Standard'], ...choices],
+  })
+}
+
+/** Returns a function that renders a text field of a variant. */
+function variantFields(errors: Errors, [index, variant]: Row) {
+  return (name: keyof VariantTexts, label: string, more?: Partial<Field>): Html =>
+    draftField(errors, `${name}.${index}`, label, variant[name], more)
 }
 
 function checkbox([index, variant]: Row, name: keyof VariantTexts, label: string): Html {
-  const attributes = raw(
-    `name="${name}.${index}" value="${checked}"${variant[name] === '' ? '' : ' checked'}`,
-  )
-  return html`<label><input type="checkbox" ${attributes} /> ${label}</label>`
+  return checkable('checkbox', `${name}.${index}`, [checked, label], variant[name] !== '')
 }
 
 function getCompareAtHint({ price, compareAtPrice }: VariantDraft, { locale, digits }: AmountFormat): string {
@@ -97,29 +109,26 @@ function getUnitPriceHint(variant: VariantDraft, { currency, i18n }: List): stri
 function detailsHtml(list: List, row: Row, isOnly: boolean): Html {
   const { draft, errors } = list
   const [index, variant] = row
-  const text = (name: keyof VariantTexts, label: string, more = '', hint = ''): Html =>
-    textField(errors, { name: `${name}.${index}`, label, value: variant[name], more, hint })
+  const text = variantFields(errors, row)
   const values = draft.options.map(({ name, values: known }, column) =>
-    textField(errors, {
-      name: `value.${index}.${column}`,
-      label: name,
-      value: variant.values[column] ?? '',
-      more: known.length === 0 ? '' : `list="known-${column}"`,
+    draftField(errors, `value.${index}.${column}`, name, variant.values[column] ?? '', {
+      attributes: known.length === 0 ? html`` : html`list="known-${column}"`,
     }),
   )
-  const position = { name: `position.${index}`, label: 'Position', value: String(index + 1) }
   const fields = [
     ...values,
     isOnly && variant.image === '' ? '' : imageField(list, row),
     text('barcode', 'Barcode'),
-    text('weightGrams', 'Weight in grams', 'inputmode="numeric"'),
-    text('quantity', 'Total quantity', '', 'Shows a unit price. For example 250 g, 750 ml or 6 items.'),
-    text('reference', 'Unit price per', '', 'For example 1 kg or 100 ml. Leave empty for the usual unit.'),
+    text('weightGrams', 'Weight in grams', { inputMode: 'numeric' }),
+    text('quantity', 'Total quantity', { hint: 'Shows a unit price. For example 250 g, 750 ml or 6 items.' }),
+    text('reference', 'Unit price per', {
+      hint: 'For example 1 kg or 100 ml. Leave empty for the usual unit.',
+    }),
     taxClassField(list, row),
     isOnly && variant.name === '' ? '' : text('name', 'Custom name'),
     isOnly
-      ? hidden({ [position.name]: '1' })
-      : textField(errors, { ...position, more: 'inputmode="numeric"' }),
+      ? hidden({ [`position.${index}`]: '1' })
+      : draftField(errors, `position.${index}`, 'Position', String(index + 1), { inputMode: 'numeric' }),
   ]
   const boxes = [
     checkbox(row, 'taxable', 'Charge tax'),
@@ -141,16 +150,15 @@ function needsDetails({ errors, draft }: List, [index, { id, values, remove }]: 
 
 function rowHtml(list: List, row: Row): Html {
   const { draft, errors, currency, bySku } = list
-  const [index, variant] = row
+  const [, variant] = row
   const isOnly = draft.variants.length === 1 && draft.options.length === 0 && variant.remove === ''
-  const text = (name: keyof VariantTexts, label: string, more: string, hint = ''): Html =>
-    textField(errors, { name: `${name}.${index}`, label, value: variant[name], more, hint })
+  const text = variantFields(errors, row)
   const skuCount = variant.sku === '' ? 0 : (bySku.get(variant.sku)?.length ?? 0)
-  const amount = 'inputmode="decimal" class="amount"'
+  const amount = { inputMode: 'decimal', attributes: html`class="amount"` } as const
   const main = [
-    text('price', `Price in ${currency.code}`, amount, getUnitPriceHint(variant, list)),
-    text('compareAtPrice', 'Compare-at price', amount, getCompareAtHint(variant, currency)),
-    text('sku', 'SKU', '', skuCount < 2 ? '' : `Used by ${formatCount(skuCount, 'variant')}.`),
+    text('price', `Price in ${currency.code}`, { ...amount, hint: getUnitPriceHint(variant, list) }),
+    text('compareAtPrice', 'Compare-at price', { ...amount, hint: getCompareAtHint(variant, currency) }),
+    text('sku', 'SKU', { hint: skuCount < 2 ? '' : `Used by ${formatCount(skuCount, 'variant')}.` }),
   ]
   const details = detailsHtml(list, row, isOnly)
   if (isOnly)
@@ -171,27 +179,21 @@ function rowHtml(list: List, row: Row): Html {
 
 function toolsHtml({ draft, errors, action, matchesCount, imageChoices, taxClasses, unapplied }: List): Html {
   const target = `${action}#variants`
-  const filter = { name: 'filter', label: 'Find variants', value: draft.filter }
-  const more = `type="search" maxlength="${filterLengthMax}" placeholder="Option value, SKU or barcode"`
   const finder = html`<div class="variant-tools">
-    ${textField(errors, { ...filter, more })} ${stepButton(target, 'update', 'Find')}
+    ${draftField(errors, 'filter', 'Find variants', draft.filter, { type: 'search', lengthMax: filterLengthMax, placeholder: 'Option value, SKU or barcode' })}
+    ${stepButton(target, 'update', 'Find')}
   </div>`
-  const price = { name: 'all.price', label: 'New price', value: unapplied['all.price'] ?? '' }
-  const image = { name: 'all.image', label: 'New image', value: unapplied['all.image'] ?? keepImage }
-  const taxClass = { name: 'all.taxClass', label: 'New tax class', value: unapplied['all.taxClass'] ?? '' }
+  const { 'all.price': price = '', 'all.image': image = keepImage, 'all.taxClass': taxClass = '' } = unapplied
   const taxChoices = listTaxClassChoices(taxClasses)
+  const tools = html`<div class="variant-tools">
+    ${draftField(errors, 'all.price', 'New price', price, { inputMode: 'decimal' })}
+    ${draftField(errors, 'all.image', 'New image', image, { choices: [[keepImage, 'Unchanged'], ...imageChoices] })}
+    ${taxChoices.length === 0 ? '' : draftField(errors, 'all.taxClass', 'New tax class', taxClass, { choices: [['', 'Unchanged'], ...taxChoices] })}
+    ${stepButton(target, 'update', 'Apply')}
+  </div>`
+  const summary = `Edit all ${formatCount(matchesCount, draft.filter === '' ? 'variant' : 'matching variant')}`
   return html`${draft.variants.length > unfilteredMax || draft.filter !== '' ? finder : ''}
-    <details ${price.value !== '' || image.value !== keepImage || taxClass.value !== '' ? 'open' : ''}>
-      <summary>
-        Edit all ${formatCount(matchesCount, draft.filter === '' ? 'variant' : 'matching variant')}
-      </summary>
-      <div class="variant-tools">
-        ${textField(errors, { ...price, more: 'inputmode="decimal"' })}
-        ${selectField(errors, image, [[keepImage, 'Unchanged'], ...imageChoices])}
-        ${taxChoices.length === 0 ? '' : selectField(errors, taxClass, [['', 'Unchanged'], ...taxChoices])}
-        ${stepButton(target, 'update', 'Apply')}
-      </div>
-    </details>`
+  ${disclosure(summary, tools, price !== '' || image !== keepImage || taxClass !== '')}`
 }
 
 function pagerHtml({ action, page, pagesCount, matchesCount, rows, canWrite }: Section): Html | '' {
@@ -225,7 +227,7 @@ export function variantsSection(section: Section): Html {
   return html`<section class="box" id="variants">
     <h2>${isSimple ? 'Price and details' : html`Variants <small>${count.toLocaleString('en')}</small>`}</h2>
     ${summary === '' ? '' : notice(`${summary} Not saved yet: review the variants, then save.`)}
-    ${errorHtml(errors, 'variants')} ${count > 1 ? toolsHtml(list) : ''}
+    ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
     ${rows.length === 0 ? html`<p class="empty-state">No variants found.</p>` : ''} ${pagerHtml(section)}
     ${isSimple ? '' : buttons}

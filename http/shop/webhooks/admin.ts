@@ -172,6 +172,12 @@ function nameInput(input: InputTypes): Input<string> {
     .refine<string>((name) => (webhookNamePattern.test(name) ? name : error))
 }
 
+/** Rethrows an error. The reason why delivery refuses a URL becomes a sentence of its own. */
+function explainRefusal(error: unknown): never {
+  if (!isSoukError(error) || !error.message.startsWith('url: ')) throw error
+  throw invalidField('url', error.message.replace('url', 'this URL can’t receive events'))
+}
+
 const editor = new Editor({
   route: { path: `${path}/:name`, addPath: path, listPath: path },
   noun: 'webhook',
@@ -205,7 +211,7 @@ const editor = new Editor({
       name,
       { url, events, isOn: !stored?.value.disabled },
       requestKey,
-    )
+    ).catch(explainRefusal)
     return { name, secret }
   },
   next: async ({ name, secret }, submit): Promise<string | View> => {

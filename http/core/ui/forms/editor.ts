@@ -157,7 +157,8 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
     return attempt(action, async (message, error) => {
       const edit = await this.#load(visit)
       if (this.#isGone(edit)) throw error
-      return await this.render(edit, { message })
+      const conflict = alert(`${this.#describeConflict(edit)} Review their changes first.`)
+      return await this.render(edit, { message: error.code === 'precondition-failed' ? conflict : message })
     })
   }
 
@@ -184,11 +185,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
 
   /** Renders what was typed at the current revision, so that saving again overwrites the other change. */
   async #renderConflict(edit: Edit<Stored>, submitted: FormValues): Promise<View> {
-    const { path, addPath, listPath = path } = this.#form.route
+    const { path, listPath = path } = this.#form.route
     const isGone = this.#isGone(edit)
-    const subject = `${addPath === undefined ? 'the' : 'this'} ${this.#form.noun}`
     const href = fillPath(edit.stored === null ? listPath : path, edit)
-    const message = html`Not saved. ${describeConflict(subject, isGone)}
+    const message = html`Not saved. ${this.#describeConflict(edit)}
       <a href="${href}" target="_blank">View their changes</a>, or save again to
       ${isGone ? 'add yours as a new one' : 'overwrite them'}.`
     // The path has the name of a deleted record, which the form for a new one needs.
@@ -198,6 +198,11 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
       revision: String(this.#getCurrent(edit).revision ?? ''),
     }
     return { ...(await this.render(edit, { typed, message: alert(message) })), status: 412 }
+  }
+
+  #describeConflict(edit: Edit<Stored>): string {
+    const { route, noun } = this.#form
+    return describeConflict(`${route.addPath === undefined ? 'the' : 'this'} ${noun}`, this.#isGone(edit))
   }
 
   #isAdding({ context }: AdminVisit): boolean {

@@ -89,7 +89,7 @@ function control(spec: Field, value: string, attributes: Html): Html {
 
 /** Renders a field's error, if it has one. */
 export function fieldError(id: string, error: string | undefined): Html | '' {
-  return error === undefined ? '' : html`<small id="${id}" class="error">${error}</small>`
+  return error === undefined ? '' : html`<small class="error" id="${id}">${error}</small>`
 }
 
 /** Renders a form field with its label, hint and error message. The first invalid field gets the focus. */
@@ -129,7 +129,7 @@ export function checkable(
 ): Html {
   const [value, label, hint] = choice
   return html`<label class="check">
-    <input type="${type}" name="${name}" value="${value}" ${isChecked ? 'checked' : ''} />
+    <input type="${type}" name="${name}" ${isChecked ? 'checked' : ''} value="${value}" />
     <span>${label}${hint && html` <small>${hint}</small>`}</span>
   </label>`
 }

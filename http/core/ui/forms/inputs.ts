@@ -57,6 +57,7 @@ function control<Value>(
     format: (value, name) => ({ [name]: value === null ? '' : format(value) }),
     parse: (typed, name) => {
       const text = (isVerbatim ? typed[name] : typed[name]?.trim()) ?? ''
+      // Only a password may consist of white space.
       if ((options.type === 'password' ? text : text.trim()) === '') return new Invalid(missing)
       const value =
         text.length > lengthMax ? new Invalid(`Enter at most ${lengthMax} characters.`) : parse(text)

@@ -144,7 +144,8 @@ async function saveStock(visit: AdminVisit): Promise<View | Response> {
       const quantity = quantities.get(row.item.variant)
       return quantity === undefined ? row : withConflict(row, quantity)
     })
-    return refuse(shown, describeConflict(`the stock of ${formatCount(quantities.size, 'variant')}`), 412)
+    const conflict = describeConflict(`the stock of ${formatCount(quantities.size, 'variant')}`)
+    return refuse(shown, `${conflict} Orders also change stock.`, 412)
   })
 }
 

@@ -108,7 +108,7 @@ export function withConflict(row: StockRow, quantity: number | null): StockRow {
   return {
     ...row,
     item: { ...row.item, level },
-    error: `${change} while you were editing. Check your number, and save again.`,
+    error: `${change}. Check your number, and save again.`,
   }
 }
 

@@ -7,10 +7,9 @@ import {
   collectionsMax,
   type Collection,
   type HomePage,
-  getRevision,
-  requireRevision,
 } from '../../../node/shop/collections/collection.ts'
 import { SoukError } from '../../../node/util/errors.ts'
+import { getRevision, requireRevision } from '../../../node/util/revisions.ts'
 import type { AppContext } from '../../core/context.ts'
 import { administrator, JsonResult, type AdminRequest } from '../../core/routes/endpoint.ts'
 import { check, requireSameAsPath } from '../../core/routes/input.ts'

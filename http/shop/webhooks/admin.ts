@@ -2,7 +2,8 @@ import { html } from 'hono/html'
 import { eventTypes, type EventType } from '../../../node/api.ts'
 import type { ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
 import { webhookNamePattern, type WebhookView } from '../../../node/shop/webhooks/webhook.ts'
-import { invalidRequest } from '../../../node/util/field-errors.ts'
+import { isSoukError } from '../../../node/util/errors.ts'
+import { invalidRequest, invalidField } from '../../../node/util/field-errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
@@ -207,11 +208,9 @@ const editor = new Editor({
   save: async ({ key, name, ...fields }, { shop, stored }) => {
     const { url, events } = check(webhookBody, fields, 'webhook')
     const requestKey = stored ? undefined : check(keyField, key, 'key')
-    const secret = await shop.node.webhooks.save(
-      name,
-      { url, events, isOn: !stored?.value.disabled },
-      requestKey,
-    ).catch(explainRefusal)
+    const secret = await shop.node.webhooks
+      .save(name, { url, events, isOn: !stored?.value.disabled }, requestKey)
+      .catch(explainRefusal)
     return { name, secret }
   },
   next: async ({ name, secret }, submit): Promise<string | View> => {

@@ -1,10 +1,10 @@
 /** Schemas, limits and revisions of collections and the home page. */
 
-import { hash } from 'node:crypto'
 import { z } from 'zod'
 import { SoukError } from '../../util/errors.ts'
 import { isCleanText } from '../../util/ids.ts'
 import { priceAmountMax } from '../../util/money.ts'
+import { getRevision } from '../../util/revisions.ts'
 import type { ProductQuery } from '../search/product-query.ts'
 import type { Setting } from '../settings/setting.ts'
 
@@ -100,22 +100,6 @@ export const showcaseSetting: Setting<Showcase> = {
   name: 'showcase',
   schema: z.object({ collections: z.array(collectionSchema), home: stored.home }),
   initial: { collections: [], home: stored.home.parse({}) },
-}
-
-const revisions = new WeakMap<object, number>()
-
-/** Returns the revision of a collection or of the home page: 48 bits of a hash of its content. */
-export function getRevision(value: object): number {
-  const compute = (): number => Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
-  return revisions.getOrInsertComputed(value, compute)
-}
-
-/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
-export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
-  if (expected === null) return
-  const accepted = next === null ? [expected] : [expected, getRevision(next)]
-  if (current === null || !accepted.includes(getRevision(current)))
-    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
 }
 
 /** Returns the product query for a collection's active products, in its own sort order. */

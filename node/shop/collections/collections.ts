@@ -1,6 +1,7 @@
 import { SoukError } from '../../util/errors.ts'
 import { invalidField, requireValid, type FieldError } from '../../util/field-errors.ts'
 import type { Handle } from '../../util/ids.ts'
+import { requireRevision } from '../../util/revisions.ts'
 import type { CatalogService } from '../catalog/catalog.ts'
 import type { SettingsService } from '../settings/settings.ts'
 import {
@@ -11,7 +12,6 @@ import {
   type Collection,
   type HomePage,
   requireFound,
-  requireRevision,
 } from './collection.ts'
 
 /** Reads the collections and the home page from the local replica of the settings, and changes them. */

@@ -7,11 +7,10 @@ import {
   filterValuesMax,
   lengthsMax,
   type Collection,
-  getRevision,
-  requireRevision,
 } from '../../../../node/shop/collections/collection.ts'
 import type { FacetCount } from '../../../../node/shop/search/product-query.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
+import { getRevision, requireRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { slugify } from '../../../core/ui/format.ts'

@@ -5,8 +5,8 @@ import {
   bodySchemas,
   featuredCollectionsMax,
   lengthsMax,
-  getRevision,
 } from '../../../../node/shop/collections/collection.ts'
+import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
 import { collectionPath } from '../../../core/ui/format.ts'

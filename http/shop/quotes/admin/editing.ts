@@ -2,9 +2,9 @@
 
 import { hash } from 'node:crypto'
 import { html } from 'hono/html'
-import { requireRevision } from '../../../../node/shop/collections/collection.ts'
 import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
+import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
 import { describeConflict } from '../../../core/ui/forms/submission.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'

@@ -1,7 +1,6 @@
 /** The page for the shop's location, prices, payment deadlines, limits on unpaid orders, and seller. */
 
 import { html } from 'hono/html'
-import { getRevision } from '../../../../node/shop/collections/collection.ts'
 import {
   payOnlineWithinMinutesMin,
   payWithinHoursMax,
@@ -9,6 +8,7 @@ import {
   type CheckoutSettings,
 } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
+import { getRevision } from '../../../../node/util/revisions.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import {

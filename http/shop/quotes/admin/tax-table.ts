@@ -3,7 +3,6 @@
 import { CsvError, parse } from 'csv-parse/sync'
 import { stringify } from 'csv-stringify/sync'
 import { html } from 'hono/html'
-import { getRevision } from '../../../../node/shop/collections/collection.ts'
 import {
   taxRatesMax,
   type TaxRate,
@@ -12,6 +11,7 @@ import {
 import { isSoukError } from '../../../../node/util/errors.ts'
 import { requireValid, type FieldError, invalidField } from '../../../../node/util/field-errors.ts'
 import { normalizePercent } from '../../../../node/util/money.ts'
+import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { productSizeBytesMax } from '../../../core/limits.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'

@@ -1,0 +1,18 @@
+import { hash } from 'node:crypto'
+import { SoukError } from './errors.ts'
+
+const revisions = new WeakMap<object, number>()
+
+/** Returns the revision of a part of a setting, such as a collection: 48 bits of a hash of its content. */
+export function getRevision(value: object): number {
+  const compute = (): number => Number.parseInt(hash('sha256', JSON.stringify(value)).slice(0, 12), 16)
+  return revisions.getOrInsertComputed(value, compute)
+}
+
+/** @throws `precondition-failed` unless `current` has the `expected` revision or already equals `next`, as in a retry */
+export function requireRevision(current: object | null, next: object | null, expected: number | null): void {
+  if (expected === null) return
+  const accepted = next === null ? [expected] : [expected, getRevision(next)]
+  if (current === null || !accepted.includes(getRevision(current)))
+    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
+}

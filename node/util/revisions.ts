@@ -14,5 +14,5 @@ export function requireRevision(current: object | null, next: object | null, exp
   if (expected === null) return
   const accepted = next === null ? [expected] : [expected, getRevision(next)]
   if (current === null || !accepted.includes(getRevision(current)))
-    throw new SoukError('precondition-failed', 'somebody else has changed this since you read it')
+    throw new SoukError('precondition-failed', 'the revision is no longer current')
 }

@@ -55,7 +55,7 @@ export function failed(code: ErrorCode, message: string, data: ErrorData = {}): 
 
 /** Returns the outcome of a command whose expected revision is not the current `revision`. */
 export function staleRevision(revision: number): ApplyOutcome<never> {
-  return failed('precondition-failed', 'somebody else has changed this since you read it', { revision })
+  return failed('precondition-failed', 'the revision is no longer current', { revision })
 }
 
 /** Returns the outcome of a command that threw. The message is fixed, because exception texts vary between runtimes. */

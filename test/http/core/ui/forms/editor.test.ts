@@ -1,0 +1,65 @@
+/** The life cycle of admin forms, on the form of a discount code. */
+
+import { expect, test, vi } from 'vitest'
+import { SoukError } from '../../../../../node/util/errors.ts'
+import { invalidField } from '../../../../../node/util/field-errors.ts'
+import { startShop, type TestResponse } from '../../../../fixtures/shop.ts'
+import { readFormFields, AdminClient } from '../../../admin-client.ts'
+
+const [addPath, path] = ['/admin/discounts/new', '/admin/discounts/SPRING']
+const readFields = ({ text }: TestResponse) => ({ ...readFormFields(text, 'settings-form'), type: 'percent' })
+
+async function openForm() {
+  const { app } = await startShop()
+  const clerk = await AdminClient.at(app)
+  await clerk.post(addPath, { code: 'SPRING', type: 'percent', percent: '5' })
+  const readLimit = async () => (await app.node.discounts.get('SPRING'))?.usesMax
+  return { app, clerk, readLimit, form: readFields(await clerk.get(path)) }
+}
+
+test('saving and deleting redirect to a confirmation, and deleting twice succeeds', async () => {
+  const { clerk, form } = await openForm()
+  const follow = async ({ headers }: TestResponse) => (await clerk.get(headers.get('location')!)).text
+  expect(await follow(await clerk.post(path, form))).toMatch(/role="status">[\w ]+ saved\./)
+  const current = readFields(await clerk.get(path))
+  for (const _attempt of [1, 2])
+    expect(await follow(await clerk.post(`${path}/delete`, current))).toMatch(
+      /role="status">[\w ]+ deleted\./,
+    )
+  expect((await clerk.get(path)).status).toBe(404)
+})
+
+test('a stale form overwrites only after its conflict was shown, which an invalid input does not skip', async () => {
+  const { clerk, form, readLimit } = await openForm()
+  await clerk.post(path, { ...form, usesMax: '1' })
+  expect((await clerk.post(`${path}/delete`, form)).text).toContain('Someone else changed this code')
+  const invalid = await clerk.post(path, { ...form, usesMax: 'two' })
+  expect([invalid.status, readFields(invalid)]).toEqual([400, { ...form, usesMax: 'two' }])
+  const stale = await clerk.post(path, { ...readFields(invalid), usesMax: '2' })
+  expect([stale.status, await readLimit()]).toEqual([412, 1])
+  await clerk.post(path, readFields(stale))
+  expect(await readLimit()).toBe(2)
+})
+
+test('the form of a deleted record becomes that of a new one', async () => {
+  const { clerk, form, readLimit } = await openForm()
+  await clerk.post(`${path}/delete`, form)
+  const gone = await clerk.post(path, { ...form, usesMax: '2' })
+  expect([gone.status, await readLimit()]).toEqual([412, undefined])
+  expect(gone.text).toContain(`action="${addPath}"`)
+  await clerk.post(addPath, readFields(gone))
+  expect(await readLimit()).toBe(2)
+})
+
+test.each([
+  [invalidField('usesMax', 'too few'), 400, 'id="usesMax-error">Too few.'],
+  [invalidField('code', 'it is reserved'), 400, 'role="alert">Not saved. It is reserved.'],
+  [new SoukError('no-primary', 'an election'), 503, 'No changes were made'],
+])('a failed save keeps what was typed, and says why (%s)', async (error, status, message) => {
+  const { app, clerk, form } = await openForm()
+  vi.spyOn(app.node.discounts, 'put').mockRejectedValue(error)
+  const typed = { ...form, usesMax: '2' }
+  const failed = await clerk.post(path, typed)
+  expect([failed.status, readFields(failed)]).toEqual([status, typed])
+  expect(failed.text).toContain(message)
+})

@@ -1,4 +1,3 @@
-import { z } from '@hono/zod-openapi'
 import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader } from '../../core/routes/request-schemas.ts'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import type { ProductChange } from '../../../../../node/shop/catalog/product.ts'
-import type { Handle } from '../../../../../node/util/ids.ts'
-import { asAdmin, fetchFrom, lamp, shirt, stockedShop } from '../../../../fixtures/shop.ts'
+import type { ProductChange } from '../../../../node/shop/catalog/product.ts'
+import type { Handle } from '../../../../node/util/ids.ts'
+import { asAdmin, fetchFrom, lamp, shirt, stockedShop } from '../../../fixtures/shop.ts'
 
 describe('the catalog', () => {
   test('lists complete active products, with total, version and both Souk headers', async () => {

@@ -2,9 +2,9 @@
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { applyPriceChange } from '../../../../../http/shop/catalog/bulk.ts'
-import { importBatchProductsMax } from '../../../../../http/shop/imports/batches.ts'
-import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../../fixtures/shop.ts'
+import { applyPriceChange } from '../../../../http/shop/catalog/bulk.ts'
+import { importBatchProductsMax } from '../../../../http/shop/imports/batches.ts'
+import { adminToken, asAdmin, fetchFrom, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 
 async function shop(nodes = 1) {
   const made = await stockedShop({ nodes })

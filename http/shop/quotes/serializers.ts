@@ -9,7 +9,7 @@ import { serializeMoney } from '../../core/routes/money.ts'
 export type CartQuote = ReturnType<AppContext['node']['quotes']['estimate']>
 
 /** Serializes the net amount and the tax at each rate. */
-export function serializeTaxes(taxes: readonly TaxLine[], currency: Currency) {
+function serializeTaxes(taxes: readonly TaxLine[], currency: Currency) {
   return taxes.map(({ rate, net, tax }) => ({
     rate,
     net: serializeMoney(net, currency),

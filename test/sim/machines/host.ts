@@ -1,4 +1,3 @@
-import { hash } from 'node:crypto'
 import { currentTrace } from '../../../http/core/server/trace.ts'
 import { featureParts } from '../../../http/shop/features.ts'
 import type { Limits } from '../../../node/core/log/limits.ts'
@@ -8,7 +7,7 @@ import { SoukNode, type NodeOptions } from '../../../node/node.ts'
 import type { ScheduleSettings } from '../../../node/shop/backup/schedule.ts'
 import type { SendMail } from '../../../node/shop/mail/port.ts'
 import { application } from '../../../node/shop/modules.ts'
-import type { Logger, PasswordHasher } from '../../../node/util/clock.ts'
+import type { Logger } from '../../../node/util/clock.ts'
 import { StaleDataError } from '../../../node/util/errors.ts'
 import {
   createIncarnationId,
@@ -18,6 +17,7 @@ import {
 } from '../../../node/util/ids.ts'
 import type { NodeConfig } from '../../../node/util/node-config.ts'
 import type { OpenedStores } from '../../fixtures/stores.ts'
+import { quickHasher, signAs } from './crypto.ts'
 import { FaultyDisk, type DiskHooks, type FlushedStores } from './disk.ts'
 import { FlushTimes } from './flush-times.ts'
 import { composePlainMail } from './mail-server.ts'
@@ -59,17 +59,6 @@ export type HostOptions = {
 }
 
 const diskSizeBytes = 1_000_000_000
-
-/** Replaces scrypt, which would dominate the run time. */
-const quickHasher: PasswordHasher = {
-  hash: async (password) => `quick$${password}`,
-  verify: async (password, hash) => hash === `quick$${password}`,
-}
-
-/** Returns a fake signature of `text` by a member, without the cost of public-key cryptography. */
-export function signAs({ memberId }: { memberId: MemberId }, text: string): string {
-  return hash('sha256', `${memberId} ${text}`)
-}
 
 /** One run of a node's process, from start to exit. */
 export class SimIncarnation {

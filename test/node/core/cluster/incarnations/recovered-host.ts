@@ -6,7 +6,8 @@ import { confirmationFor, runRecovery, inspectSurvivor } from '../../../../../no
 import { application } from '../../../../../node/shop/modules.ts'
 import { temporaryDirectory } from '../../../../fixtures/stores.ts'
 import type { Cluster } from '../../../../sim/machines/cluster.ts'
-import { signAs, type Host } from '../../../../sim/machines/host.ts'
+import { signAs } from '../../../../sim/machines/crypto.ts'
+import type { Host } from '../../../../sim/machines/host.ts'
 
 const names = ['log', 'shop', 'local'] as const
 const logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }

@@ -131,17 +131,16 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
       return { ...(await this.render(edit, { typed, errors, message: alert(correctFields) })), status: 400 }
     }
     const submit = { ...edit, typed, revision: parseFormRevision(typed) }
-    return await attempt(
-      async () => {
-        const result = await this.#form.save(values, submit)
-        const next = (await this.#form.next?.(result, submit)) ?? this.#doneHref(visit, 'saved')
-        return typeof next === 'string' ? seeOther(visit.shop, next) : next
-      },
+    const outcome = await attempt(
+      async () => ({ result: await this.#form.save(values, submit) }),
       async (_, error) =>
         error.code === 'precondition-failed'
           ? await this.#renderConflict(await this.#load(visit), typed)
           : await this.render(edit, { typed, ...assignErrors(inputs, error) }),
     )
+    if (!('result' in outcome)) return outcome
+    const next = (await this.#form.next?.(outcome.result, submit)) ?? this.#doneHref(visit, 'saved')
+    return typeof next === 'string' ? seeOther(visit.shop, next) : next
   }
 
   /** Deletes the record and redirects to the list. A button of the form itself does so with `remove=true`. */

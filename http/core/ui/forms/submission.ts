@@ -5,7 +5,7 @@ import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest, type FieldError } from '../../../../node/util/field-errors.ts'
 import { isCleanText } from '../../../../node/util/ids.ts'
 import { contentType } from '../../routes/input.ts'
-import { readForm, readMultipart, type PageResult } from '../../routes/page.ts'
+import { readForm, readMultipart } from '../../routes/page.ts'
 import { problemKinds } from '../../routes/problems.ts'
 import { describeError, toSentence } from '../admin-components.ts'
 import { alert } from '../components.ts'
@@ -76,10 +76,10 @@ export function describeConflict(subject: string, isGone = false): string {
  * Runs an action. If it fails with a SoukError, returns the page that `show` renders around the reason, with the error's
  * HTTP status.
  */
-export async function attempt(
-  action: () => PageResult,
+export async function attempt<Result>(
+  action: () => Result | Promise<Result>,
   show: (message: Html | '', error: SoukError) => View | Promise<View>,
-): Promise<View | Response> {
+): Promise<Result | View> {
   try {
     return await action()
   } catch (error) {

@@ -3,25 +3,14 @@
 import { html } from 'hono/html'
 import { isSale } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
-import { toStoredEmail } from '../../../../node/util/email.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
-import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { emailField } from '../../../core/routes/request-schemas.ts'
-import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden } from '../../../core/ui/components.ts'
-import { formatEmail } from '../../../core/ui/email.ts'
-import { field, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
-import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import {
-  addressFields,
-  addressToFormValues,
-  validateAddress,
-  type AddressFormOptions,
-} from '../../addresses/address.ts'
+import { adminPage } from '../../../core/routes/admin-page.ts'
+import { seeOther } from '../../../core/routes/page.ts'
+import { Editor } from '../../../core/ui/forms/editor.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { type AddressFormOptions, addressInput } from '../../addresses/address.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
-import { describeFailure, formatOrderNumber, orderHref, readRevision, type Failure } from './components.ts'
+import { formatOrderNumber, orderHref, readRevision } from './components.ts'
 
 const addressHref = ({ id }: OrderRecord): string => `${orderHref(id)}/address`
 
@@ -40,60 +29,47 @@ function toOptions({ quote, contact }: OrderRecord): AddressFormOptions {
   return quote === undefined || contact?.country === undefined ? {} : { countries: [contact.country] }
 }
 
-function addressView(
-  shop: AppContext,
-  order: OrderRecord,
-  typed: FormValues,
-  failure: Partial<Failure> = {},
-): View {
-  const state = { typed, errors: failure.errors ?? {}, optional: '(optional)' }
-  const title = 'Edit address'
-  const body = html`${breadcrumb(orderHref(order.id), `Order ${formatOrderNumber(order)}`)}
-    <h1>${title}</h1>
-    ${alert(failure.message ?? null)}
-    <form class="box correction" method="post" action="${addressHref(order)}">
-      ${hidden({ revision: formatRevision(shop, order) })}
-      <p>
-        Shipping, tax and issued invoices stay as they are.
-        ${toOptions(order).countries === undefined ? '' : 'For another country, cancel the order and place a new one.'}
-      </p>
-      ${addressFields(shop.branding.english, state, toOptions(order))}
-      ${field(state, { name: 'email', label: 'Email', type: 'email', lengthMax: 254, isOptional: true })}
-      <button>Save</button>
-    </form>`
-  return { title, body, status: failure.status ?? 200 }
-}
+const path = '/admin/orders/:id/address'
 
-async function save({ shop, context, staff }: AdminVisit): Promise<View | Response> {
-  const { orders } = shop.node
-  const { english } = shop.branding
-  const typed = await readForm(context)
-  const revision = readRevision(shop, typed)
-  const { order } = await orders.get(pathOrder(context))
-  const { address, errors: addressErrors } = validateAddress(english, typed, toOptions(order))
-  const email = (typed['email'] ?? '').trim()
-  const wrongEmail =
-    email === '' || emailField.safeParse(email).success ? null : english.t('entry.emailWrong')
-  const errors = wrongEmail === null ? addressErrors : { ...addressErrors, email: wrongEmail }
-  if (hasErrors(errors)) return addressView(shop, order, typed, { status: 400, errors })
-  try {
-    const contact = email === '' ? address : { ...address, email: toStoredEmail(email) }
-    await orders.correctContact(order.id, { contact, revision, by: staff.name })
-    return seeOther(shop, orderHref(order.id))
-  } catch (error) {
-    return addressView(shop, order, typed, describeFailure(shop, error))
-  }
-}
-
-/** The address page of an order. */
-export const orderAddressPages = [
-  adminPage('orders:write').get('/admin/orders/:id/address', async ({ shop, context }) => {
+const editor = new Editor({
+  route: { path, listPath: '/admin/orders/:id', donePath: '/admin/orders/:id' },
+  noun: 'order',
+  load: async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
-    if (!isCorrectable(order)) return seeOther(shop, orderHref(order.id))
-    return addressView(shop, order, {
-      ...addressToFormValues(order.contact ?? {}),
-      email: formatEmail(order.contact?.email ?? ''),
-    })
+    const { email, ...address } = order.contact ?? {}
+    return { order, value: { address, email }, revision: Number(formatRevision(shop, order)) }
+  },
+  inputs: (input, { shop, stored }) => ({
+    address: addressInput(shop.branding.english, toOptions(stored.order)),
+    email: input.email('Email').default(undefined),
   }),
-  adminPage('orders:write').post('/admin/orders/:id/address', save),
+  save: ({ address, email }, { shop, staff, stored, typed }) => {
+    const contact = email === undefined ? address : { ...address, email }
+    const revision = readRevision(shop, typed)
+    return shop.node.orders.correctContact(stored.order.id, { contact, revision, by: staff.name })
+  },
+  layout: ({ address, email }, { stored: { order } }) => ({
+    title: 'Edit address',
+    listLabel: `Order ${formatOrderNumber(order)}`,
+    isWide: true,
+    formClass: 'box correction',
+    fields: html`<p>
+        Shipping, tax and issued invoices stay as they are.
+        ${toOptions(order).countries && 'For another country, cancel the order and place a new one.'}
+      </p>
+      ${address} ${email} <button>Save</button>`,
+    buttons: '',
+  }),
+})
+
+/** The address page of an order. Like every form of an order, a stale one gets the status 409. */
+export const orderAddressPages = [
+  adminPage('orders:write').get(path, async (visit) => {
+    const { order } = await visit.shop.node.orders.get(pathOrder(visit.context))
+    return isCorrectable(order) ? await editor.show(visit) : seeOther(visit.shop, orderHref(order.id))
+  }),
+  adminPage('orders:write').post(path, async (visit) => {
+    const result = await editor.save(visit)
+    return result instanceof Response || result.status !== 412 ? result : { ...result, status: 409 }
+  }),
 ]

@@ -1,37 +1,60 @@
-const looksLikeHtml = /<\/?[a-z][^>]*>|&[a-z]+;|&#\d+;/i
+/** Converts the Markdown that staff type to HTML. Only the HTML is stored, and pages sanitize it like any other. */
 
-function escapeHtml(text: string): string {
-  return text
-    .replaceAll('&', '&amp;')
-    .replaceAll('<', '&lt;')
-    .replaceAll('>', '&gt;')
-    .replaceAll('"', '&quot;')
-}
+import { runInNewContext } from 'node:vm'
+import { Marked } from 'marked'
+import { escapeHtml } from './format.ts'
 
-function inline(text: string): string {
-  return escapeHtml(text)
-    .replace(/\[([^\]\n]+)\]\(((?:https?:\/\/|mailto:|\/)[^\s)]+)\)/g, '<a href="$2">$1</a>')
-    .replace(/\*\*([^*\n]+)\*\*/g, '<strong>$1</strong>')
-    .replace(/(?<![*\w])\*([^*\n]+)\*(?!\w)/g, '<em>$1</em>')
-}
+/** How long a conversion may block the event loop. `marked` does not guarantee linear time. */
+const timeoutMs = 250
 
-function renderBlock(block: string): string {
-  const lines = block.split('\n')
-  if (lines.every((line) => /^[-*] /.test(line)))
-    return `<ul>${lines.map((line) => `<li>${inline(line.slice(2))}</li>`).join('')}</ul>`
-  if (lines.length === 1 && block.startsWith('## ')) return `<h3>${inline(block.slice(3))}</h3>`
-  return `<p>${lines.map(inline).join('<br>')}</p>`
-}
+const looksLikeHtml = /<\/?[a-z][\w:-]*(\s[^<>]*|\/)?>|&([a-z][a-z\d]*|#\d+|#x[\da-f]+);/i
+
+/** In `marked`, a tokenizer returns undefined to leave text as it is, and false to apply the standard rule. */
+const off = (): undefined => undefined
+
+/** GitHub Flavored Markdown, without the rules that would swallow or distort the text of somebody who does not know it. */
+const markdown = new Marked({
+  breaks: true,
+  tokenizer: {
+    code: off,
+    def: off,
+    html: off,
+    tag: off,
+    // As in "20*30*40 cm" and "5~10 or 20~30".
+    emStrong: (text, _masked, before = '') =>
+      /^\w\*[^*]/.test(before + text.slice(0, 2)) ? undefined : false,
+    del: (text) => (text.startsWith('~~') ? false : undefined),
+  },
+  renderer: {
+    // The page has its own `h1`.
+    heading({ depth, tokens }) {
+      const tag = `h${Math.min(depth + 1, 6)}`
+      return `<${tag}>${this.parser.parseInline(tokens)}</${tag}>\n`
+    },
+    link: ({ href, raw }) => (/^(https?:|mailto:|tel:|\/)/i.test(href) ? false : escapeHtml(raw)),
+    // Pages show no inputs.
+    checkbox: ({ checked }) => (checked ? '☑ ' : '☐ '),
+  },
+})
+
+/** The error of a field whose text `markdownToHtml` gave up on. */
+export const tooComplex = 'This text is too long or too deeply nested to format. Shorten it, or use HTML.'
 
 /**
- * Converts plain text to HTML, with paragraphs, lists, `## ` headings, **bold**, *italic* and [links](url). Text that
- * already looks like HTML is returned unchanged.
+ * Returns the HTML to store for a typed text, or null if it is too complex. Text that has HTML in it is returned as it is, and
+ * so is the `stored` text if it was not edited: the API and imports may have stored it without any tag.
  */
-export function plainTextToHtml(typed: string): string {
-  const text = typed.trim()
-  if (text === '' || looksLikeHtml.test(text)) return typed
-  return text
-    .split(/\n[ \t]*\n+/)
-    .map((block) => renderBlock(block.trim()))
-    .join('\n')
+export function markdownToHtml(typed: string, stored = ''): string | null {
+  // A form normalizes line ends.
+  if (typed.trim() === stored.replaceAll(/\r\n?/g, '\n').trim()) return stored
+  if (typed.trim() === '' || looksLikeHtml.test(typed)) return typed
+  const convert = (): string => markdown.parse(typed, { async: false }).trim()
+  try {
+    // Only a script's timeout can interrupt synchronous code.
+    return runInNewContext('convert()', { convert }, { timeout: timeoutMs }) as string
+  } catch (error) {
+    const isTimeout = (error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
+    if (isTimeout || error instanceof RangeError) return null
+    throw error
+  }
 }

@@ -53,7 +53,7 @@ export type Field = {
 
 /** The hint of a field with `isRich`. */
 export const richTextHint =
-  'Use HTML or plain text: a blank line starts a paragraph, - starts a list item, and **text** is bold.'
+  'Use HTML or Markdown: a blank line starts a paragraph, - or 1. starts a list item, and **text** is bold.'
 
 function attribute(name: string, value: string | number | undefined): Html | '' {
   return value === undefined || value === '' ? '' : html` ${name}="${value}"`

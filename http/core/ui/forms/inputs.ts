@@ -8,7 +8,7 @@ import { emailField } from '../../routes/request-schemas.ts'
 import { hidden } from '../components.ts'
 import { formatEmail } from '../email.ts'
 import { parsePrice, formatPrice } from '../i18n/price.ts'
-import { plainTextToHtml } from '../markdown.ts'
+import { markdownToHtml, tooComplex } from '../markdown.ts'
 import {
   checkbox,
   field,
@@ -96,11 +96,11 @@ export class InputTypes {
     return control(label, options, String)
   }
 
-  /** HTML, which may be typed as Markdown, and may be empty. A script turns the control into an editor. */
-  richText(label: string, options: InputOptions = {}): Input<string> {
-    return control(label, { rows: 5, hint: richTextHint, isRich: true, ...options }, plainTextToHtml).default(
-      '',
-    )
+  /** HTML, which may be typed as Markdown, and may be empty. The `stored` text stays as it is unless it is edited. */
+  richText(label: string, stored: string | undefined, options: InputOptions = {}): Input<string> {
+    const parse = (text: string) => markdownToHtml(text, stored) ?? new Invalid(tooComplex)
+    const textarea = { rows: 5, hint: richTextHint, isRich: true, isVerbatim: true }
+    return control(label, { ...textarea, ...options }, parse).default('')
   }
 
   /** An e-mail address, in the form in which it is stored. */

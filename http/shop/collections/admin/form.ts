@@ -146,7 +146,7 @@ export const collectionFormPages = editPages({
   inputs: (input, { shop, stored }) => ({
     title: input.text('Title', { lengthMax: lengthsMax.title, missing: 'Enter a title.' }),
     handle: stored ? input.fixed(stored.value.handle) : handleInput(input),
-    description: input.richText('Description', { lengthMax: lengthsMax.html }),
+    description: input.richText('Description', stored?.value.description, { lengthMax: lengthsMax.html }),
     type: stored ? input.hidden() : input.radios('Type', types),
     filter: stored?.value.filter === null ? input.fixed(null) : filterInput(input, shop),
     sort: stored

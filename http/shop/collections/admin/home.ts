@@ -69,11 +69,11 @@ export const homePagePages = editPages({
     value: node.collections.home,
     revision: getRevision(node.collections.home),
   }),
-  inputs: (input, { shop }) => ({
+  inputs: (input, { shop, stored }) => ({
     heading: input
       .text('Heading', { lengthMax: lengthsMax.title, hint: `By default: ${shop.branding.brand.name}` })
       .default(''),
-    text: input.richText('Text', { lengthMax: lengthsMax.html }),
+    text: input.richText('Text', stored.value.text, { lengthMax: lengthsMax.html }),
     button: buttonInput(input, shop),
     image: coverInput(input, shop),
     collections: featuredInput(input, shop),

@@ -70,10 +70,10 @@ const editor = new Editor({
     const title = legal && shop.i18n.t(`legal.${legal}`)
     return { ...shop.node.settings.read(contentPagesSetting), value: { title, legal } }
   },
-  inputs: (input) => ({
+  inputs: (input, { stored }) => ({
     legal: input.hidden().convert(parseLegalKind, String),
     title: input.text('Title', { lengthMax: titleLengthMax, errorPath: /\.name$/ }),
-    text: input.richText('Text', { rows: 12, marker: '' }),
+    text: input.richText('Text', stored?.value.text, { rows: 12, marker: '' }),
   }),
   save: async ({ legal, title, text }, { shop, stored, revision }) => {
     const { settings } = shop.node

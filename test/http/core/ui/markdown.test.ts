@@ -1,15 +1,70 @@
-import { expect, test } from 'vitest'
-import { plainTextToHtml } from '../../../../http/core/ui/markdown.ts'
+import fc from 'fast-check'
+import { Lexer } from 'marked'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { safeDescription } from '../../../../http/core/ui/description/sanitize.ts'
+import { markdownToHtml } from '../../../../http/core/ui/markdown.ts'
 
-test('plain text is converted to HTML, and HTML is unchanged', () => {
-  expect(
-    plainTextToHtml(
-      'Cool & light\nin **summer**\n\n- linen\n- *soft*\n\n## Care\n\n[Wash](https://x.example) < 30°',
-    ),
-  ).toBe(
-    '<p>Cool &amp; light<br>in <strong>summer</strong></p>\n<ul><li>linen</li><li><em>soft</em></li></ul>\n' +
-      '<h3>Care</h3>\n<p><a href="https://x.example">Wash</a> &lt; 30°</p>',
+test.for([
+  ['Sizes:\n- S\n- M', '<p>Sizes:</p><ul><li>S</li><li>M</li></ul>'],
+  ['Care:\n1. Wash\n2. Dry', '<p>Care:</p><ol><li>Wash</li><li>Dry</li></ol>'],
+  ['- a\n  - b', '<ul><li>a<ul><li>b</li></ul></li></ul>'],
+  ['- [x] a', '<ul><li>☑ a</li></ul>'],
+  ['a\n**b**\n\n*c* ~~d~~', '<p>a<br><strong>b</strong></p><p><em>c</em> <del>d</del></p>'],
+  ['# A\n## B', '<h2>A</h2><h3>B</h3>'],
+  ['[Wash](/care) < 30° & dry', '<p><a href="/care">Wash</a> &lt; 30° &amp; dry</p>'],
+  ['<https://a.example>', '<p><a href="https://a.example">https://a.example</a></p>'],
+  ['a <b, and <!-- c -->', '<p>a &lt;b, and &lt;!-- c --&gt;</p>'],
+  [
+    '| a |\n|---|\n| 1 |',
+    '<table><thead><tr><th>a</th></tr></thead><tbody><tr><td>1</td></tr></tbody></table>',
+  ],
+  ['a\n\n    **b**', '<p>a</p><p><strong>b</strong></p>'],
+] as const)('%j is formatted', ([typed, expected]) => {
+  expect(markdownToHtml(typed)?.replaceAll('\n', '')).toBe(expected)
+})
+
+test.for([
+  '5 * 3 * 2',
+  '20*30*40 cm',
+  '5~10 or 20~30',
+  '#1 seller',
+  'SKU_A_1',
+  '[Color]: red',
+  '[x](javascript:alert(1))',
+])('%j stays text', (typed) => expect(markdownToHtml(typed)).toBe(`<p>${typed}</p>`))
+
+test.for(['', 'A&nbsp;B', '<p>Sizes:<br>- S</p>\n<h3>*a*</h3>', '* a<br/>'])(
+  'the HTML %j is unchanged',
+  (same) => {
+    expect(markdownToHtml(same)).toBe(same)
+  },
+)
+
+test('a stored text without tags is converted only once it is edited', () => {
+  expect(markdownToHtml('*a*\nb', '*a*\r\nb\n')).toBe('*a*\r\nb\n')
+  expect(markdownToHtml('*b*', '*a*')).toBe('<p><em>b</em></p>')
+})
+
+test('converting the result again changes nothing', () => {
+  const unit = fc.constantFrom(...'a 1 . - * _ # > < & | ` [ ] ( ) ~'.split(' '), ' ', '    ', '\t', '\n')
+  fc.assert(
+    fc.property(fc.string({ unit, maxLength: 40, size: 'max' }), (typed) => {
+      const once = markdownToHtml(typed)!
+      expect(markdownToHtml(once)).toBe(once)
+    }),
   )
-  expect(plainTextToHtml('[x](javascript:alert(1))')).toBe('<p>[x](javascript:alert(1))</p>')
-  for (const same of ['', '<p>Cool</p>', 'A&nbsp;B']) expect(plainTextToHtml(same)).toBe(same)
+})
+
+test('pages sanitize the result', async () => {
+  expect(String(await safeDescription(markdownToHtml('![a](javascript:b)')!))).not.toContain('javascript:')
+})
+
+test('a conversion that does not end, or overflows the stack, is given up', () => {
+  const lex = vi.spyOn(Lexer.prototype, 'lex')
+  onTestFinished(() => lex.mockRestore())
+  const recurse = (): never => recurse()
+  lex.mockImplementationOnce(recurse).mockImplementationOnce(() => {
+    for (;;) continue
+  })
+  expect(['a', 'b', 'c'].map((typed) => markdownToHtml(typed))).toEqual([null, null, '<p>c</p>'])
 })

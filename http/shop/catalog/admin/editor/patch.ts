@@ -20,7 +20,7 @@ import {
   readDecimal,
   type AmountFormat,
 } from '../../../../core/ui/forms/numbers.ts'
-import { plainTextToHtml } from '../../../../core/ui/markdown.ts'
+import { markdownToHtml, tooComplex } from '../../../../core/ui/markdown.ts'
 import { productPatchBody } from '../../schemas.ts'
 import { toCombinationKey, type Draft, type VariantDraft } from './draft.ts'
 import { readMeasurement } from './measurement.ts'
@@ -49,7 +49,9 @@ function describeIssue(name: string, issue: z.core.$ZodIssue | undefined): strin
 function convertTexts({ draft: { texts, images }, stored, errors }: Conversion): ProductPatch {
   const { handle: _handle, ...given } = texts
   const tags = texts.tags.split(',').flatMap((tag) => tag.trim() || [])
-  const values = { ...given, description: plainTextToHtml(texts.description), tags, images }
+  const description = markdownToHtml(texts.description, stored?.texts.description)
+  if (description === null) errors['description'] = tooComplex
+  const values = { ...given, description, tags, images }
   const edited = Object.entries(values).filter(([name]) =>
     name === 'images'
       ? JSON.stringify(images) !== JSON.stringify(stored?.images)

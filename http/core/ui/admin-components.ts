@@ -4,7 +4,6 @@ import { html, raw } from 'hono/html'
 import { minuteMs, dayMs } from '../../../node/util/durations.ts'
 import { isSoukError, type ErrorCode } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { listChecked } from './forms/fields.ts'
 import type { I18n } from './i18n/messages.ts'
 import type { Html } from './layouts/layout.ts'
 
@@ -54,46 +53,6 @@ export function tabs(
         html`<a href="${href}" ${isCurrent ? raw('aria-current="page"') : ''}>${text}</a> `,
     )}
   </nav>`
-}
-
-type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
-
-/** Renders the input `q` of a list's filter form. */
-export function searchInput(
-  value: string | undefined,
-  { placeholder, label = placeholder, lengthMax }: SearchOptions,
-): Html {
-  return html`<input
-    type="search"
-    name="q"
-    value="${value ?? ''}"
-    ${lengthMax === undefined ? '' : html`maxlength="${lengthMax}"`}
-    placeholder="${placeholder}"
-    aria-label="${label}"
-  />`
-}
-
-/** Renders the checkbox that selects a table row. */
-export function rowCheckbox(id: string, label: string, isSelected = false): Html {
-  return html`<input
-    type="checkbox"
-    name="pick.${id}"
-    value="on"
-    aria-label="Select ${label}"
-    ${isSelected ? raw('checked') : ''}
-  />`
-}
-/** The "select all" checkbox. It is hidden until the script enables it. */
-export const selectAllCheckbox = html`<input
-  type="checkbox"
-  class="pick-all"
-  aria-label="Select all"
-  hidden
-/>`
-
-/** Returns the ids of the rows selected in a submitted form. */
-export function selectedIds(form: { readonly [name: string]: string }): string[] {
-  return listChecked(form, 'pick.')
 }
 
 const errorMessages: { readonly [code in ErrorCode]?: string } = {

@@ -4,6 +4,8 @@ import { type Choice, selectOptions } from './forms/fields.ts'
 import type { Html, View } from './layouts/layout.ts'
 
 type Content = Html | string | number
+/** The cells of a table row. */
+export type Cells = readonly Content[]
 type Values = { readonly [name: string]: string | undefined }
 
 /** Renders an error notice, or nothing for null. */
@@ -25,12 +27,7 @@ export function select(name: string, label: string, options: readonly Choice[], 
 }
 
 /** Renders a table with the CSS class `name`. It has no header row if `heads` is empty. */
-export function table(
-  name: string,
-  heads: readonly Content[],
-  rows: readonly (readonly Content[])[],
-  foot: Html | '' = '',
-): Html {
+export function table(name: string, heads: Cells, rows: readonly Cells[], foot: Html | '' = ''): Html {
   const head = html`<thead>
     <tr>
       ${heads.map((title) => (title === '' ? html`<td></td>` : html`<th scope="col">${title}</th>`))}
@@ -52,14 +49,19 @@ export function table(
   </div>`
 }
 
+/** Renders the terms and descriptions of a `<dl>`. */
+export function definitions(facts: readonly (readonly [string, Content])[]): Html[] {
+  return facts.map(
+    ([name, value]) =>
+      html`<dt>${name}</dt>
+        <dd>${value}</dd>`,
+  )
+}
+
 /** Renders names and values as a description list. */
 export function descriptionList(values: { readonly [name: string]: Content }): Html {
-  const fact = ([name, value]: [string, Content]): Html =>
-    html`<div>
-      <dt>${name}</dt>
-      <dd>${value}</dd>
-    </div>`
-  return html`<dl class="facts">${Object.entries(values).map(fact)}</dl>`
+  const facts = definitions(Object.entries(values)).map((fact) => html`<div>${fact}</div>`)
+  return html`<dl class="facts">${facts}</dl>`
 }
 
 /** Renders the link to the next page of a list, or nothing on the last page. */

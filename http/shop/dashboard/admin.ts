@@ -9,7 +9,7 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { bestEffort } from '../../core/routes/page.ts'
 import { notice, relativeTime } from '../../core/ui/admin-components.ts'
-import { table } from '../../core/ui/components.ts'
+import { listTable, emptyState } from '../../core/ui/admin-lists.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { productHref } from '../catalog/admin/history.ts'
 import { getImportJobs } from '../imports/jobs.ts'
@@ -117,7 +117,7 @@ function toShipHtml(shop: AppContext, toShip: Dashboard['toShip']): Html {
   const emptyText = toShip === null ? 'Orders are temporarily unavailable.' : 'No orders to ship.'
   return html`<section>
     <h2>To ship <small>oldest first</small></h2>
-    ${rows.length === 0 ? html`<p class="empty-state">${emptyText}</p>` : table('list brief', [], rows)}
+    ${listTable('list brief', [], rows, emptyText)}
   </section>`
 }
 
@@ -132,7 +132,7 @@ function bestSellersHtml(shop: AppContext, { best, lookedAt, isComplete }: Order
   })
   return html`<section>
     <h2>Best sellers ${lookedAt === 0 ? '' : html`<small>in the last ${period}</small>`}</h2>
-    ${rows.length === 0 ? html`<p class="empty-state">No sales yet.</p>` : table('list amounts', [], rows)}
+    ${listTable('list amounts', [], rows, 'No sales yet.')}
   </section>`
 }
 
@@ -200,7 +200,7 @@ function problemsHtml(shop: AppContext, dashboard: Dashboard): Html {
     ${isHealthHidden ? '' : health}
     ${
       problems.length === 0
-        ? html`<p class="empty-state">No rejected orders or failed imports.</p>`
+        ? emptyState('No rejected orders or failed imports.')
         : html`<ul class="problems">
             ${problems}
           </ul>`

@@ -7,7 +7,7 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { seeOther } from '../../core/routes/page.ts'
-import { table } from '../../core/ui/components.ts'
+import { listTable } from '../../core/ui/admin-lists.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../catalog/actions.ts'
@@ -25,7 +25,7 @@ async function findOrderByNumber(shop: AppContext, q: string): Promise<OrderReco
 function section(title: string, href: string, rows: (Html | string)[][], hasMore: boolean): Html {
   return html`<section>
     <h2>${title}</h2>
-    ${rows.length === 0 ? html`<p class="empty-state">No results.</p>` : table('list brief amounts', [], rows)}
+    ${listTable('list brief amounts', [], rows, 'No results.')}
     ${hasMore ? html`<p><a href="${href}">View all ${title.toLowerCase()}</a></p>` : ''}
   </section>`
 }

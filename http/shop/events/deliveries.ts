@@ -4,6 +4,7 @@ import { html } from 'hono/html'
 import type { Delivery, ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
 import type { AppContext } from '../../core/context.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
+import { emptyState } from '../../core/ui/admin-lists.ts'
 import { table } from '../../core/ui/components.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
@@ -48,6 +49,6 @@ export function deliveriesHtml<Attempt extends Delivery>(
     responseCell(delivery),
     delivery.event === null ? '' : action(delivery.event, delivery),
   ])
-  if (rows.length === 0) return html`<p class="empty-state">No recent deliveries.</p>`
+  if (rows.length === 0) return emptyState('No recent deliveries.')
   return table('list deliveries', ['Time', 'Event', 'Response', ''], rows)
 }

@@ -6,6 +6,7 @@ import { formatCount } from '../../../node/util/format-count.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { readQuery } from '../../core/routes/input.ts'
 import { seeOther, type PageResult } from '../../core/routes/page.ts'
+import { pageHead } from '../../core/ui/admin-lists.ts'
 import { table } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
@@ -84,10 +85,7 @@ function imagesView(status: CopyStatus, cursor?: string, message: Content = ''):
   const href = `${path}${toQueryString({ cursor })}`
   const polling = html`hx-get="${href}" hx-trigger="every 2s" hx-select="#copies" hx-target="#copies"
   hx-swap="outerHTML"`
-  const body = html`<header class="page-head">
-      <h1>Images</h1>
-      ${buttonForm(`${path}/copy`, 'Copy all images')}
-    </header>
+  const body = html`${pageHead('Images', buttonForm(`${path}/copy`, 'Copy all images'))}
     <p>
       Images at another host, such as your former shop, disappear when that host closes. Souk copies them from
       products, variants and descriptions into this shop. An import does that automatically.

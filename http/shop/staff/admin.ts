@@ -7,7 +7,7 @@ import { adminPage } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
-import { table } from '../../core/ui/components.ts'
+import { listTable } from '../../core/ui/admin-lists.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { confirmButton } from '../../core/ui/forms/form-page.ts'
@@ -73,9 +73,7 @@ function listHtml(shop: AppContext, form: Html, message: Content): Html {
   return html`<h1>API keys</h1>
     ${message}
     <div class="columns">
-      <section>
-        ${rows.length === 0 ? html`<p class="empty-state">No API keys yet.</p>` : table('list', heads, rows)}
-      </section>
+      <section>${listTable('list', heads, rows, 'No API keys yet.')}</section>
       <section class="box">
         <h2>New key</h2>
         ${form}

@@ -10,6 +10,7 @@ import { check } from '../../core/routes/input.ts'
 import { readForm, seeOther } from '../../core/routes/page.ts'
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { breadcrumb, relativeTime } from '../../core/ui/admin-components.ts'
+import { pageHead } from '../../core/ui/admin-lists.ts'
 import { hidden, table } from '../../core/ui/components.ts'
 import { Editor } from '../../core/ui/forms/editor.ts'
 import {
@@ -151,10 +152,7 @@ function actionsHtml({ name, disabled }: WebhookDetails, form: Html, isEditing: 
 function detailHtml(shop: AppContext, found: WebhookDetails, actions: Html, message: Content): Html {
   const { name, url, disabled, state, deliveries } = found
   return html`${breadcrumb(path, 'Webhooks')}
-    <header class="page-head">
-      <h1>${name} <small class="receiver">${url}</small></h1>
-    </header>
-    ${message}
+    ${pageHead(html`${name} <small class="receiver">${url}</small>`)} ${message}
     <p>${stateHtml(shop, found)}</p>
     ${disabled === null ? '' : html`<p>${disabled.why ?? 'Disabled by an operator.'} Delivery resumes where it stopped when you enable it.</p>`}
     ${actions} ${state === null ? '' : failedEventsHtml(shop, name, state)}

@@ -12,18 +12,13 @@ import type { AppContext } from '../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../core/routes/input.ts'
 import { bestEffort, readForm, seeOther } from '../../core/routes/page.ts'
-import {
-  breadcrumb,
-  relativeTime,
-  rowCheckbox,
-  selectAllCheckbox,
-  selectedIds,
-  tabs,
-} from '../../core/ui/admin-components.ts'
-import { hidden, nextPageLink, table } from '../../core/ui/components.ts'
+import { breadcrumb, relativeTime, tabs } from '../../core/ui/admin-components.ts'
+import { rowCheckbox, selectAllCheckbox, selectedIds, pageHead } from '../../core/ui/admin-lists.ts'
+import { hidden, nextPageLink, table, definitions } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import { editPages } from '../../core/ui/forms/editor.ts'
+import { section } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { orderHref } from '../orders/admin/components.ts'
@@ -88,13 +83,10 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
     { href: path, text: 'Open', isCurrent: status === 'open' },
     { href: `${path}?status=resolved`, text: 'Resolved', isCurrent: status === 'resolved' },
   ]
+  const rows = items.map((item) => row(shop, item))
   const list = html`<form method="post" class="selectable" action="${path}">
     ${hidden({ status: status === 'open' ? 'resolved' : 'open' })}
-    ${table(
-      'list withdrawals',
-      [selectAllCheckbox, 'Customer', 'Order', 'Status'],
-      items.map((item) => row(shop, item)),
-    )}
+    ${table('list withdrawals', [selectAllCheckbox, 'Customer', 'Order', 'Status'], rows)}
     <div class="toolbar">
       <button class="secondary">
         ${status === 'open' ? 'Mark selected as resolved' : 'Reopen selected'}
@@ -104,11 +96,8 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
   const empty = html`<p class="empty-state">
     No ${status} withdrawals. Customers send them through the <a href="/admin/legal">withdrawal function</a>.
   </p>`
-  const body = html`<header class="page-head">
-      <h1>Withdrawals</h1>
-      <p>Export <a href="${path}/export">JSON Lines</a></p>
-    </header>
-    ${tabs('Status', links)} ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
+  const body = html`${pageHead('Withdrawals', html`<p>Export <a href="${path}/export">JSON Lines</a></p>`)}
+  ${tabs('Status', links)} ${items.length === 0 ? empty : list} ${nextPageLink(path, { status }, next)}`
   return { title: 'Withdrawals', body }
 }
 
@@ -139,17 +128,9 @@ function statementCard(shop: AppContext, withdrawal: Withdrawal): Html {
     }),
     Receipt: html`${receiptTexts[receipt]} ${receiptLink(shop, withdrawal)}`,
   }
-  return html`<section class="box">
-    <h2>Statement</h2>
-    ${statement === undefined ? html`<p>The customer’s data was erased.</p>` : ''}
-    <dl class="statement">
-      ${Object.entries(facts).map(
-        ([name, value]) =>
-          html`<dt>${name}</dt>
-            <dd>${value}</dd>`,
-      )}
-    </dl>
-  </section>`
+  const card = html`${statement === undefined ? html`<p>The customer’s data was erased.</p>` : ''}
+    <dl class="statement">${definitions(Object.entries(facts))}</dl>`
+  return section('Statement', card)
 }
 
 function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
@@ -167,12 +148,10 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
             ${search(statement.name, 'Find orders with this name')}
           </ul>`
     }`
-  return html`<section class="box">
-    <h2>Order</h2>
-    ${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">Order ${order.number}</a></p>`}
-    ${isLate ? html`<p class="notice warning">This may have arrived after the withdrawal period. Check the day of delivery.</p>` : ''}
-    ${form}
-  </section>`
+  const card = html`${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">Order ${order.number}</a></p>`}
+  ${isLate ? html`<p class="notice warning">This may have arrived after the withdrawal period. Check the day of delivery.</p>` : ''}
+  ${form}`
+  return section('Order', card)
 }
 
 function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
@@ -182,11 +161,9 @@ function statusCard(shop: AppContext, { id, resolvedAt }: Withdrawal): Html {
     resolvedAt === null
       ? 'Its order is on hold while this is open. Cancel or refund the order, then mark this as resolved.'
       : html`Resolved ${relativeTime(shop, resolvedAt)}.`
-  return html`<section class="box">
-    <h2>Status</h2>
-    <p>${text}</p>
-    ${resolvedAt === null ? button('resolved', 'Mark as resolved') : button('open', 'Reopen', 'secondary')}
-  </section>`
+  const card = html`<p>${text}</p>
+    ${resolvedAt === null ? button('resolved', 'Mark as resolved') : button('open', 'Reopen', 'secondary')}`
+  return section('Status', card)
 }
 
 /** The form of the order number. The button of the status posts to the same route, without that input. */
@@ -207,9 +184,7 @@ const withdrawalPages = editPages({
       <button class="secondary">${withdrawal.order ? 'Change' : 'Assign'} order</button>`,
     buttons: '',
     body: (form, message) =>
-      html`${breadcrumb(path, 'Withdrawals')}
-        <header class="page-head"><h1>Withdrawal ${badges(withdrawal)}</h1></header>
-        ${message}
+      html`${breadcrumb(path, 'Withdrawals')} ${pageHead(html`Withdrawal ${badges(withdrawal)}`)} ${message}
         <div class="columns">
           <div>${statementCard(shop, withdrawal)}</div>
           <div>${orderCard(withdrawal, form)} ${statusCard(shop, withdrawal)}</div>

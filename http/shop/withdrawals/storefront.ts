@@ -12,7 +12,7 @@ import { bestEffort, loadProfile, readForm, visitors, type Visit } from '../../c
 import { keyField } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
-import { alert, hidden, narrowView } from '../../core/ui/components.ts'
+import { alert, hidden, narrowView, definitions } from '../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../core/ui/email.ts'
 import { toQueryString, contentPageHref } from '../../core/ui/format.ts'
 import type { FormValues } from '../../core/ui/forms/fields.ts'
@@ -63,16 +63,6 @@ export function formatReceipt(shop: Sources, receipt: Receipt): string {
   return `${shop.i18n.t('withdraw.receiptTitle')}\n\n${factsText(listReceiptFacts(shop, receipt))}`
 }
 
-function factsHtml(facts: readonly Fact[]): Html {
-  return html`<dl>
-    ${facts.map(
-      ([label, value]) =>
-        html`<dt>${label}</dt>
-          <dd>${value}</dd>`,
-    )}
-  </dl>`
-}
-
 /** Renders a form that sends the statement again. With the same key, it is the same withdrawal. */
 function repeatForm(statement: Statement, key: string, buttons: Html): Html {
   return html`<form method="post" action="${withdrawPath}">${hidden({ ...statement, key })} ${buttons}</form>`
@@ -85,7 +75,8 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
   return view(
     i18n.t('withdraw.reviewTitle'),
     html`${failure === null ? html`<p>${i18n.t('withdraw.review')}</p>` : alert(failure)}
-    ${factsHtml(listFacts(shop, statement))} ${repeatForm(statement, key, buttons)}`,
+      <dl>${definitions(listFacts(shop, statement))}</dl>
+      ${repeatForm(statement, key, buttons)}`,
   )
 }
 
@@ -113,7 +104,8 @@ function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
   return view(
     i18n.t('withdraw.receiptTitle'),
     html`<p role="status">${i18n.t('withdraw.received')}</p>
-      ${factsHtml(listReceiptFacts(shop, receipt))} ${repeatForm(receipt.statement, key, download)}`,
+      <dl>${definitions(listReceiptFacts(shop, receipt))}</dl>
+      ${repeatForm(receipt.statement, key, download)}`,
   )
 }
 

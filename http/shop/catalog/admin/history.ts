@@ -11,7 +11,9 @@ import type { AppContext } from '../../../core/context.ts'
 import { nonEmptyQuery, adminPage } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
+import { listTable, pageHead } from '../../../core/ui/admin-lists.ts'
+import { hidden, nextPageLink } from '../../../core/ui/components.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { historyQuery } from '../schemas.ts'
 import { changeHtml } from './changes.ts'
@@ -29,13 +31,12 @@ function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
 }
 
 function historyTable(shop: AppContext, items: readonly CatalogHistoryEntry[]): Html {
-  if (items.length === 0) return html`<p class="empty-state">No changes recorded.</p>`
   const rows = items.map((entry) => [
     authorHtml(shop, entry),
     html`<a href="${productHref(entry.handle)}">${entry.handle}</a>`,
     changeHtml(shop.i18n, entry.change, entry.fields),
   ])
-  return table('list history', ['Changed by', 'Product', 'Change'], rows)
+  return listTable('list history', ['Changed by', 'Product', 'Change'], rows, 'No changes recorded.')
 }
 
 /** Returns the product as of a catalog version, or null if that is unavailable. Nodes retain about 2,000 versions. */
@@ -47,10 +48,8 @@ export function findProductVersion(shop: AppContext, handle: Handle, version: nu
 function restoreForm(shop: AppContext, entry: CatalogHistoryEntry, current: number | null): Html | '' {
   const { handle, version } = entry
   if (version === current || findProductVersion(shop, handle, version) === null) return ''
-  return html`<form method="post" action="${productHref(handle)}/back">
-    ${hidden({ key: randomUUID(), to: String(version), version: current === null ? '' : String(current) })}
-    <button class="secondary outline">Restore this version</button>
-  </form>`
+  const fields = hidden({ key: randomUUID(), to: String(version), version: current?.toString() })
+  return buttonForm(`${productHref(handle)}/back`, 'Restore this version', 'secondary outline', fields)
 }
 
 /**
@@ -76,7 +75,7 @@ export async function productHistory(
     }
     return html`<section id="history">
       <h2>History</h2>
-      ${rows.length === 0 ? html`<p class="empty-state">No changes recorded.</p>` : table('list history', [], rows)}
+      ${listTable('list history', [], rows, 'No changes recorded.')}
       ${nextPageLink('/admin/history', { handle }, next)}
     </section>`
   } catch (error) {
@@ -95,9 +94,8 @@ export const historyPages = [
     const { items, next } = await shop.node.catalog.history(omitUndefined(query))
     const { handle, limit } = query
     const all = html`<p class="active-filters"><a href="/admin/history">Product: ${handle} ×</a></p>`
-    const body = html`<header class="page-head"><h1>Product history</h1></header>
-      ${handle === undefined ? '' : all} ${historyTable(shop, items)}
-      ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
+    const body = html`${pageHead('Product history')} ${handle === undefined ? '' : all}
+    ${historyTable(shop, items)} ${nextPageLink('/admin/history', { handle, limit: String(limit) }, next)}`
     return { title: 'History', body }
   }),
 ]

@@ -3,14 +3,15 @@ import { productStatusSchema, type Product } from '../../../../node/shop/catalog
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
+import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
 import {
-  capitalize,
-  relativeTime,
   rowCheckbox,
   searchInput,
   selectAllCheckbox,
-  tabs,
-} from '../../../core/ui/admin-components.ts'
+  filterTabs,
+  searchForm,
+  emptyState,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
@@ -66,11 +67,7 @@ function productsView({ shop, context }: AdminVisit): View {
   const filter = toFilter(query)
   const path = '/admin/products'
   const panel = { path, filter, currency, i18n: shop.branding.english, locale: shop.i18n.locale }
-  const links = [undefined, ...productStatusSchema.options].map((status) => ({
-    href: `${path}${toQueryString({ ...filter, status })}`,
-    text: status === undefined ? 'All' : capitalize(status),
-    isCurrent: status === query.status,
-  }))
+  const statuses = productStatusSchema.options.map((status) => [status, capitalize(status)] as const)
   const rows = found.items.map((text) => {
     const product = JSON.parse(text) as Product
     return [rowCheckbox(product.handle, product.title), ...productRow(shop, product)]
@@ -87,11 +84,8 @@ function productsView({ shop, context }: AdminVisit): View {
         >
       </div>
     </header>
-    ${tabs('Status', links)}
-    <form class="filters" method="get" action="${path}" aria-label="Find products">
-      ${hidden(others)} ${searchInput(query.q, { placeholder: 'Search products' })}
-      <button class="secondary">Search</button>
-    </form>
+    ${filterTabs('Status', path, filter, 'status', [[undefined, 'All'], ...statuses])}
+    ${searchForm(path, 'Find products', [hidden(others), searchInput(query.q, { placeholder: 'Search products' })])}
     <details class="filter-panel">
       <summary>Filter</summary>
       <div class="facets">${facetPanel(panel, search.facets(wanted))}</div>
@@ -99,7 +93,7 @@ function productsView({ shop, context }: AdminVisit): View {
     ${activeFilters(panel)} ${saveFilterLink(filter)}
     ${
       rows.length === 0
-        ? html`<p class="empty-state">No products found.</p>`
+        ? emptyState('No products found.')
         : html`<form method="post" action="/admin/bulk" class="selectable">
             ${bulkActions(filter, found.total, shop)}
             ${table('list products amounts', [selectAllCheckbox, '', 'Product', 'Status', 'Category', 'Updated', 'Price'], rows)}

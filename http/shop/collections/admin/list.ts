@@ -10,7 +10,7 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
-import { table } from '../../../core/ui/components.ts'
+import { pageHead, addLink, listTable } from '../../../core/ui/admin-lists.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
@@ -60,16 +60,12 @@ function row(shop: AppContext, collection: Collection, index: number): (Html | s
 
 function listView(shop: AppContext, message: Html | ''): View {
   const rows = shop.node.collections.all.map((collection, index) => row(shop, collection, index))
-  const body = html`<header class="page-head">
-      <h1>Collections</h1>
-      <div class="toolbar needs-write"><a role="button" href="${addPath}">Add collection</a></div>
-    </header>
-    ${message}
+  const body = html`${pageHead('Collections', addLink(addPath, 'Add collection'))} ${message}
     <p class="intro">
       A collection groups products on a page of its own. The shop’s header lists collections in this order,
       and you can feature them on the <a href="/admin/home">home page</a>.
     </p>
-    ${rows.length === 0 ? html`<p class="empty-state">No collections yet.</p>` : table('list members', ['', 'Collection', 'Shown in', ''], rows)}`
+    ${listTable('list members', ['', 'Collection', 'Shown in', ''], rows, 'No collections yet.')}`
   return toView('Collections', body)
 }
 

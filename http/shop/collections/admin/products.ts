@@ -16,7 +16,7 @@ import { productFormSizeBytesMax, queryTextLengthMax } from '../../../core/limit
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { rowCheckbox, searchInput, selectedIds } from '../../../core/ui/admin-components.ts'
+import { rowCheckbox, searchInput, selectedIds, emptyState } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { type FormValues, section } from '../../../core/ui/forms/fields.ts'
@@ -67,14 +67,14 @@ function matchingProducts(shop: AppContext, collection: Collection, { cursor }: 
     cursor === undefined ? query : { ...query, cursor },
   )
   const rows = items.map((text) => JSON.parse(text) as Product).map((one) => productCells(one, one.handle))
-  const list = html`${total === 0 ? html`<p class="empty-state">No active product matches this filter.</p>` : table('list members', ['', 'Product'], rows)}
+  const list = html`${total === 0 ? emptyState('No active product matches this filter.') : table('list members', ['', 'Product'], rows)}
   ${nextPageLink(pageHref(collection), {}, next)}`
   return section(formatCount(total, 'product'), list, describeMembers(shop, collection))
 }
 
 function chosenProducts(shop: AppContext, collection: Collection, place: Place, typed: FormValues): Html {
   const { products, sort } = collection
-  if (products.length === 0) return html`<p class="empty-state">No products yet. Select some below.</p>`
+  if (products.length === 0) return emptyState('No products yet. Select some below.')
   const pages = Math.ceil(products.length / pageLength)
   const page = Math.min(Number(place.page ?? 1), pages)
   const first = (page - 1) * pageLength
@@ -142,7 +142,7 @@ function productPicker(shop: AppContext, collection: Collection, place: Place, t
     <button class="secondary">Search</button>
   </form>`
   return html`<div id="add" class="needs-write">
-    ${section('Add products', html`${search} ${rows.length === 0 ? html`<p class="empty-state">No products found.</p>` : results}`)}
+    ${section('Add products', html`${search} ${rows.length === 0 ? emptyState('No products found.') : results}`)}
   </div>`
 }
 

@@ -11,6 +11,7 @@ import { legalPageKinds, legalSetting } from '../../../../node/shop/content/lega
 import type { AppContext } from '../../../core/context.ts'
 import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
+import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
 import { contentPageHref, slugify } from '../../../core/ui/format.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
@@ -27,10 +28,7 @@ const parseLegalKind = (raw: string | undefined) => legalPageKinds.find((kind) =
 
 function editLayout(page: ContentPage): Omit<FormPage, 'fields'> {
   const head = html`<a href="${listPath}">Pages</a>
-    <header class="page-head">
-      <h1>${page.title}</h1>
-      <a href="${contentPageHref(page)}">View in shop</a>
-    </header>`
+    ${pageHead(page.title, html`<a href="${contentPageHref(page)}">View in shop</a>`)}`
   const buttons = html`<button>Save</button>
     <details class="confirm">
       <summary role="button" class="secondary outline">Delete</summary>

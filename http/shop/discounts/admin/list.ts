@@ -8,8 +8,9 @@ import {
 } from '../../../../node/shop/discounts/discount.ts'
 import type { AppContext } from '../../../core/context.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { capitalize, searchInput } from '../../../core/ui/admin-components.ts'
-import { nextPageLink, table } from '../../../core/ui/components.ts'
+import { capitalize } from '../../../core/ui/admin-components.ts'
+import { searchInput, pageHead, addLink, listTable } from '../../../core/ui/admin-lists.ts'
+import { nextPageLink } from '../../../core/ui/components.ts'
 import { doneNotice } from '../../../core/ui/forms/form-page.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import { toDay } from '../../../core/ui/i18n/days.ts'
@@ -95,12 +96,9 @@ export async function listView(visit: AdminVisit): Promise<View> {
   const empty = isFiltered
     ? 'No codes found.'
     : 'No discount codes yet. A code takes a percentage or an amount off an order, or makes its shipping free.'
-  const body = html`<header class="page-head">
-      <h1>Discounts</h1>
-      <div class="toolbar needs-write"><a role="button" href="${discountsPath}/new">Add code</a></div>
-    </header>
-    ${doneNotice(visit, 'Code')} ${rows.length > 20 || isFiltered ? search : ''}
-    ${rows.length === 0 ? html`<p class="empty-state">${empty}</p>` : table('list amounts discounts', ['Code', 'Discount', 'Status', 'Uses'], rows)}
-    ${nextPageLink(discountsPath, { q }, next)}`
+  const body = html`${pageHead('Discounts', addLink(`${discountsPath}/new`, 'Add code'))}
+  ${doneNotice(visit, 'Code')} ${rows.length > 20 || isFiltered ? search : ''}
+  ${listTable('list amounts discounts', ['Code', 'Discount', 'Status', 'Uses'], rows, empty)}
+  ${nextPageLink(discountsPath, { q }, next)}`
   return { title: 'Discounts', body }
 }

@@ -8,6 +8,7 @@ import { check, readQuery } from '../../../core/routes/input.ts'
 import { readMultipart, seeOther } from '../../../core/routes/page.ts'
 import { exportQuery, keyField } from '../../../core/routes/request-schemas.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import type { Content } from '../../../core/ui/forms/fields.ts'
@@ -147,14 +148,13 @@ async function importsView(shop: AppContext, message: Content = ''): Promise<Vie
       <small>${job.by}, ${relativeTime(shop, job.startedAt)}</small>`,
     countsHtml(job),
   ])
-  const body = html`<header class="page-head"><h1>Import products</h1></header>
-    ${message} ${fileForm()}
-    ${
-      rows.length === 0
-        ? ''
-        : html`<h2>Recent imports</h2>
-            ${table('list', [], rows)}`
-    }`
+  const body = html`${pageHead('Import products')} ${message} ${fileForm()}
+  ${
+    rows.length === 0
+      ? ''
+      : html`<h2>Recent imports</h2>
+          ${table('list', [], rows)}`
+  }`
   return { title: 'Import', body, scripts: [importScript] }
 }
 

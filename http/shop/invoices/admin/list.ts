@@ -6,7 +6,15 @@ import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery } from '../../../core/routes/input.ts'
-import { searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import {
+  searchInput,
+  emptyState,
+  exportLinks,
+  dateRange,
+  pageHead,
+  filterTabs,
+  searchForm,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
@@ -19,9 +27,9 @@ import { formatInvoiceTotal, invoiceDayStyle, invoiceKindLabels, invoiceLink } f
 const path = '/admin/invoices'
 const pageLength = 50
 const kindTabs = [
-  ['All', undefined],
-  ['Invoices', 'invoice'],
-  ['Credit notes', 'credit-note'],
+  [undefined, 'All'],
+  ['invoice', 'Invoices'],
+  ['credit-note', 'Credit notes'],
 ] as const
 
 /** Converts a search text, which is the number of a document or of an order, to a filter. Null matches nothing. */
@@ -32,22 +40,6 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
   if (/^\d+$/.test(number)) return { number: `INV-${number.padStart(6, '0')}` }
   const [order] = (await node.orders.list({ number, limit: 1 })).items
   return order === undefined ? { number } : { order: order.id }
-}
-
-function filterForm({
-  kind,
-  q = '',
-  from = '',
-  to = '',
-}: {
-  readonly [name: string]: string | undefined
-}): Html {
-  return html`<form class="filters" method="get" action="${path}" aria-label="Find invoices">
-    ${hidden({ kind })} ${searchInput(q, { placeholder: 'Invoice or order number' })}
-    <label>From <input type="date" name="from" value="${from}" /></label>
-    <label>Before <input type="date" name="to" value="${to}" /></label>
-    <button class="secondary">Search</button>
-  </form>`
 }
 
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
@@ -64,7 +56,7 @@ function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
 function listHtml(shop: AppContext, { items }: InvoicePage, isFiltered: boolean): Html {
   const rows = items.map((invoice) => invoiceRow(shop, invoice))
   if (rows.length > 0) return table('list amounts', ['Number', 'Customer', 'Total'], rows)
-  if (isFiltered) return html`<p class="empty-state">No invoices or credit notes found.</p>`
+  if (isFiltered) return emptyState('No invoices or credit notes found.')
   const hasSeller = shop.node.quotes.settings().value.seller !== null
   return html`<p class="empty-state">
     No invoices yet. An order gets its invoice when it is paid or
@@ -82,21 +74,15 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
       : await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
   const { kind, from, to } = query
   const filter = { kind, q, from, to }
-  const links = kindTabs.map(([text, own]) => ({
-    href: `${path}${toQueryString({ ...filter, kind: own })}`,
-    text,
-    isCurrent: own === kind,
-  }))
-  const exportLink = (format: string, text: string, decimalMark?: string): Html =>
-    html`<a href="${path}/export${toQueryString({ kind, from, to, ...search, format, decimalMark })}"
-      >${text}</a
-    >`
-  const body = html`<header class="page-head">
-      <h1>Invoices</h1>
-      ${page.items.length === 0 ? '' : html`<p>Export ${exportLink('csv', 'CSV')}, ${exportLink('csv', 'CSV with decimal commas', 'comma')} or ${exportLink('jsonl', 'JSON Lines')}</p>`}
-    </header>
-    ${tabs('Kind', links)} ${filterForm(filter)} ${listHtml(shop, page, toQueryString(filter) !== '')}
-    ${nextPageLink(path, filter, page.next)}`
+  const exports = page.items.length === 0 ? '' : exportLinks(path, { kind, from, to, ...search })
+  const controls = [
+    hidden({ kind }),
+    searchInput(q, { placeholder: 'Invoice or order number' }),
+    dateRange(filter),
+  ]
+  const body = html`${pageHead('Invoices', exports)} ${filterTabs('Kind', path, filter, 'kind', kindTabs)}
+  ${searchForm(path, 'Find invoices', controls)} ${listHtml(shop, page, toQueryString(filter) !== '')}
+  ${nextPageLink(path, filter, page.next)}`
   return { title: 'Invoices', body }
 }
 

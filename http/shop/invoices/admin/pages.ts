@@ -13,6 +13,7 @@ import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { table } from '../../../core/ui/components.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
 import { pathOrder } from '../../orders/schemas.ts'
@@ -94,10 +95,7 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
         ? issueForm(shop, order)
         : html`${table('list amounts', [], rows)}
           ${rows.length === order.voidedDocuments ? issueForm(shop, order) : ''}`
-  return await html`<section class="box">
-    <h2>Invoices</h2>
-    ${content} ${withheldNotesForm(order)}
-  </section>`
+  return await section('Invoices', [content, withheldNotesForm(order)])
 }
 
 async function loadInvoices({ node }: AppContext, order: OrderId): Promise<Invoice[]> {

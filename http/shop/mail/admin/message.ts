@@ -6,6 +6,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
+import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -45,10 +46,7 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   </form>`
   const body = html`<div class="settings mail">
     ${breadcrumb('/admin/mail', 'Email')}
-    <header class="page-head">
-      <h1>${mail.subject}</h1>
-      ${shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : ''}
-    </header>
+    ${pageHead(mail.subject, shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : '')}
     ${message} ${facts}
     <iframe src="${href}/html" sandbox="${sandbox}" title="Email preview"></iframe>
     <p class="intro">The preview uses the shop’s current branding and settings.</p>

@@ -12,6 +12,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
+import { emptyState } from '../../../core/ui/admin-lists.ts'
 import { alert, descriptionList, nextPageLink, table } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
@@ -98,7 +99,7 @@ function failedHtml({ shop }: AdminVisit, { queues }: MailStatus): Html | '' {
 }
 
 function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
-  if (page === null) return html`<p class="empty-state">Emails are temporarily unavailable.</p>`
+  if (page === null) return emptyState('Emails are temporarily unavailable.')
   const rows = page.items.map(({ event, audience, mail: { to, subject } }) => [
     relativeTime(shop, event.at),
     html`${mayReadMail(staff, event) ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>` : subject}

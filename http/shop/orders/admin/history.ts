@@ -2,6 +2,7 @@ import { html } from 'hono/html'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { capitalize, relativeTime } from '../../../core/ui/admin-components.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { statusLabels } from './components.ts'
 
@@ -64,10 +65,8 @@ export function historyHtml(shop: AppContext, order: OrderRecord): Html {
       ${amount === undefined ? '' : html`<span class="number">${status === 'paid' || status === 'refund-failed' ? '' : '−'}${shop.i18n.money(amount, currency)}</span>`}
     </li>`
   })
-  return html`<section class="box">
-    <h2>History</h2>
-    <ol class="history ledger">
-      ${items.toReversed()}
-    </ol>
-  </section>`
+  const card = html`<ol class="history ledger">
+    ${items.toReversed()}
+  </ol>`
+  return section('History', card)
 }

@@ -5,6 +5,7 @@ import { hasHold, isInReview } from '../../../../node/shop/orders/holds.ts'
 import { canReopen } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { section } from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref, stepForm } from './components.ts'
 
@@ -25,17 +26,15 @@ export const releaseCheckboxes = html`<fieldset>
 </fieldset>`
 
 function reviewCard({ id }: OrderRecord): Html {
-  return html`<section class="box">
-    <h2>In review</h2>
-    <p>
+  const card = html`<p>
       This order is from before <a href="${reviewPath}">a restore</a>, so it may be out of date. Record the
       payments, shipment and refunds that it lacks. Until you release it, it does not expire, and gets no
       email, invoice or refund.
     </p>
     <form method="post" action="${orderHref(id)}/release" class="needs-write">
       ${releaseCheckboxes} <button>Release order</button>
-    </form>
-  </section>`
+    </form>`
+  return section('In review', card)
 }
 
 function reopenCard(shop: AppContext, order: OrderRecord): Html {

@@ -11,10 +11,17 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/
 import { checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
-import { notice, relativeTime, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { notice, relativeTime, tabs } from '../../../core/ui/admin-components.ts'
+import {
+  searchInput,
+  searchForm,
+  dateRange,
+  emptyState,
+  pageHead,
+  exportLinks,
+} from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink, select } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { exportOrders } from '../export.ts'
@@ -65,21 +72,19 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
 }
 
 function filterForm(filter: FormValues): Html {
-  const date = (name: string, label: string): Html =>
-    html`<label>${label} <input type="date" name="${name}" value="${filter[name] ?? ''}" /></label>`
   const sorts = [
     ['newest', 'Newest first'],
     ['oldest', 'Oldest first'],
   ] as const
   const payments = [['', 'Any payment'] as const, ...Object.entries(paymentLabels)]
   const { status = '', payment, open, user } = filter
-  return html`<form class="filters" method="get" action="/admin/orders" aria-label="Find orders">
-    <input type="hidden" name="status" value="${status}" />${hidden({ open, user })}
-    ${searchInput(filter['q'], { placeholder: 'Name, email, number or product' })} ${date('from', 'From')}
-    ${date('to', 'Before')} ${select('payment', 'Payment', payments, payment)}
-    ${select('sort', 'Sort by', sorts, filter['sort'])}
-    <button class="secondary">Search</button>
-  </form>`
+  return searchForm('/admin/orders', 'Find orders', [
+    html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user })}`,
+    searchInput(filter['q'], { placeholder: 'Name, email, number or product' }),
+    dateRange(filter),
+    select('payment', 'Payment', payments, payment),
+    select('sort', 'Sort by', sorts, filter['sort']),
+  ])
 }
 
 /** Renders when an unpaid order expires. In a shop without payment methods, that is one of the orders to ship. */
@@ -139,7 +144,7 @@ function emptyText({ node }: AppContext, { next }: OrderPage, filter: FormValues
 }
 
 function listHtml(shop: AppContext, found: OrderPage, filter: FormValues): Html {
-  if (found.items.length === 0) return html`<p class="empty-state">${emptyText(shop, found, filter)}</p>`
+  if (found.items.length === 0) return emptyState(emptyText(shop, found, filter))
   const rows = found.items.map((order) => orderRow(shop, order))
   return html`<form method="post" class="selectable" action="/admin/orders/ship">
     ${noImplicitSubmit} ${hidden({ key: randomUUID(), back: listHref(filter) })} ${actions(filter)}
@@ -176,21 +181,12 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
     text,
     isCurrent: tabParams.every((name) => tabFilter[name] === list[name]),
   }))
-  const exportHref = (format: string, decimalMark?: string): string =>
-    `/admin/orders/export${toQueryString({ ...filter, format, decimalMark })}`
   const { user } = filter
-  const body = html`<header class="page-head">
-      <h1>Orders</h1>
-      <p>
-        Export <a href="${exportHref('csv')}">CSV</a>,
-        <a href="${exportHref('csv', 'comma')}">CSV with decimal commas</a> or
-        <a href="${exportHref('jsonl')}">JSON Lines</a>
-      </p>
-    </header>
-    ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
-    ${tabs('Status', links)} ${filterForm(filter)}
-    ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
-    ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
+  const body = html`${pageHead('Orders', exportLinks('/admin/orders', filter))}
+  ${Object.entries({ shipped, canceled, deleted }).map(doneNotice)} ${staleNotice(found)}
+  ${tabs('Status', links)} ${filterForm(filter)}
+  ${user === undefined ? '' : html`<p class="active-filters"><a href="${listHref(filter, { user: '' })}">Customer filter ×</a></p>`}
+  ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
 }

@@ -19,7 +19,7 @@ import { breadcrumb, relativeTime } from '../../../core/ui/admin-components.ts'
 import { alert, table } from '../../../core/ui/components.ts'
 import { formatEmail, toMailtoUrl } from '../../../core/ui/email.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
-import { hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
+import { section, hasErrors, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { hasZipOfOtherState } from '../../addresses/validation.ts'
 import { invoicesCard } from '../../invoices/admin/pages.ts'
@@ -132,15 +132,13 @@ function customerCard(shop: AppContext, order: OrderRecord): Html {
   const { contact, note, user } = order
   const email = contact?.email
   const all = toQueryString({ user, sort: 'newest' })
-  return html`<section class="box">
-    <h2>Customer</h2>
-    <address>${addressHtml(shop, order)}</address>
+  const card = html`<address>${addressHtml(shop, order)}</address>
     ${hasZipOfOtherState(contact ?? {}) ? html`<p class="notice">This ZIP code is unusual for the state. Check the address and the tax before you ship.</p>` : ''}
     ${email === undefined ? '' : html`<p><a href="${toMailtoUrl(email)}">${formatEmail(email)}</a></p>`}
     ${contact?.phone === undefined ? '' : html`<p>${contact.phone}</p>`}
     ${note === undefined ? '' : html`<p class="notice">${note}</p>`} ${addressLink(order)}
-    <p><a href="/admin/orders${all}">View this customer’s orders</a></p>
-  </section>`
+    <p><a href="/admin/orders${all}">View this customer’s orders</a></p>`
+  return section('Customer', card)
 }
 
 function cancelForm(shop: AppContext, order: OrderRecord): Html | '' {

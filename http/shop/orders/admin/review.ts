@@ -10,7 +10,8 @@ import type { AppContext } from '../../../core/context.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { check, checkQuery } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb, rowCheckbox, selectedIds } from '../../../core/ui/admin-components.ts'
+import { breadcrumb } from '../../../core/ui/admin-components.ts'
+import { rowCheckbox, selectedIds, emptyState } from '../../../core/ui/admin-lists.ts'
 import { nextPageLink, table } from '../../../core/ui/components.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
@@ -37,7 +38,7 @@ export function reviewNotice(review: Review | null): Html | '' {
 }
 
 function ordersHtml(shop: AppContext, { items, next }: OrderPage): Html {
-  if (items.length === 0) return html`<p class="empty-state">No orders await review.</p>`
+  if (items.length === 0) return emptyState('No orders await review.')
   const rows = items.map((order) => [
     rowCheckbox(order.id, formatOrderNumber(order)),
     ...orderCells(shop, order),
@@ -113,7 +114,7 @@ async function reviewView({ shop, context }: AdminVisit): Promise<View> {
   const title = 'Review after a restore'
   const body = html`${breadcrumb('/admin/orders', 'Orders')}
     <h1>${title}</h1>
-    ${review.isOpen ? reviewForm(shop, review, page) : html`<p class="empty-state">No review is open.</p>`}
+    ${review.isOpen ? reviewForm(shop, review, page) : emptyState('No review is open.')}
     ${paymentsHtml(shop, backlog?.unmatchedPayments ?? [])}`
   return { title, body }
 }

@@ -6,7 +6,7 @@ import type { OrderRecord, Shipment } from '../../../../node/shop/orders/order.t
 import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check, computeCommandId } from '../../../core/routes/input.ts'
-import { rowCheckbox, selectAllCheckbox } from '../../../core/ui/admin-components.ts'
+import { rowCheckbox, selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
 import { alert, hidden, table } from '../../../core/ui/components.ts'
 import { datalist } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'

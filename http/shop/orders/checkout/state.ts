@@ -55,11 +55,8 @@ export function listOfferedCountries({ shop, cart }: Pick<Checkout, 'shop' | 'ca
 
 /** Returns the valid parts of the form's contact, and the errors of all fields. */
 export function validateContact(checkout: Checkout): { contact: Contact; errors: Errors } {
-  const {
-    shop: { i18n },
-    typed,
-    saved,
-  } = checkout
+  const { shop, typed, saved } = checkout
+  const { i18n } = shop
   const email = emailField.safeParse(typed['email'] ?? '')
   const emailError = (typed['email'] ?? '').trim() === '' ? 'checkout.emailMissing' : 'checkout.emailWrong'
   const chosen = saved.find(({ id }) => id === typed['to'])

@@ -27,10 +27,8 @@ function shippingRefusalText({ shop }: Checkout, { quoted, destination }: Pricin
 
 /** Renders the choice of a shipping method, unless the cart needs none. */
 export function shippingFields(checkout: Checkout, pricing: Pricing): Html {
-  const {
-    shop: { i18n },
-    cart,
-  } = checkout
+  const { shop, cart } = checkout
+  const { i18n } = shop
   const { quoted } = pricing
   const refusal = shippingRefusalText(checkout, pricing)
   const choice = (option: ShippingOption, index: number): Html =>
@@ -131,10 +129,8 @@ function isTaxOpen({ shop }: Checkout, { destination: { country, region, postalC
 
 /** Renders the totals with the hash that agrees to them, so that the two are never replaced separately. */
 export function summaryTotals(checkout: Checkout, pricing: Pricing): Html {
-  const {
-    shop: { i18n },
-    cart,
-  } = checkout
+  const { shop, cart } = checkout
+  const { i18n } = shop
   const { hash, quote, shippingProblem } = pricing.quoted
   const remark = (text: string): Html => html`<p class="total-remark">${text}</p>`
   return html`<div id="totals">
@@ -146,18 +142,13 @@ export function summaryTotals(checkout: Checkout, pricing: Pricing): Html {
 
 /** Renders the live region that tells screen readers the result of an update. */
 export function updateStatus(checkout: Checkout, pricing: Pricing): Html {
-  const {
-    shop: { i18n },
-    cart,
-  } = checkout
-  const {
-    quoted: { quote },
-    codeError,
-  } = pricing
+  const { shop, cart } = checkout
+  const { i18n } = shop
+  const { quote } = pricing.quoted
   const applied =
     quote.discountCode === null ? '' : `${i18n.t('discount.applied', { code: quote.discountCode.code })}.`
   const total = i18n.t('checkout.totalNow', { total: i18n.money(quote.total, cart.currency) })
-  const texts = [codeError?.text ?? applied, shippingRefusalText(checkout, pricing), total]
+  const texts = [pricing.codeError?.text ?? applied, shippingRefusalText(checkout, pricing), total]
   return html`<p id="checkout-status" class="visually-hidden" role="status">
     ${texts.filter(Boolean).join(' ')}
   </p>`

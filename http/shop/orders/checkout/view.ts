@@ -58,11 +58,8 @@ function updateButton(text: string, anchor: string): Html {
 }
 
 function contactFields(checkout: Checkout, filled: FormState): Html {
-  const {
-    shop: { i18n },
-    cart,
-    typed,
-  } = checkout
+  const { shop, cart, typed } = checkout
+  const { i18n } = shop
   const isForGuest = isGuest(cart.user)
   const save = html`<label>
     <input type="checkbox" name="save" value="true" ${raw(typed['save'] === 'true' ? 'checked' : '')} />
@@ -128,11 +125,8 @@ function defaultButton({ shop }: Checkout): Html {
 }
 
 function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback): Html {
-  const {
-    shop: { i18n, node },
-    typed,
-    key,
-  } = checkout
+  const { shop, typed, key } = checkout
+  const { i18n, node } = shop
   const { errors = {}, shortages = [], attemptedHash: hash = pricing.quoted.hash } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
@@ -178,10 +172,8 @@ function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback):
 
 /** Renders the checkout page. */
 export function checkoutView(checkout: Checkout, pricing: Pricing, feedback: Feedback = {}): View {
-  const {
-    shop: { i18n },
-    cart,
-  } = checkout
+  const { shop, cart } = checkout
+  const { i18n } = shop
   const title = i18n.t('checkout.title')
   const { message = null, errors = {}, attemptedHash } = feedback
   const count = Object.keys(errors).length

@@ -18,6 +18,7 @@ import { staleHeaders } from '../../../core/routes/response-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden, nextPageLink, table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { savedAddresses } from '../../accounts/storefront/prefill.ts'
@@ -125,10 +126,8 @@ function isOpen({ status }: OrderRecord): boolean {
 
 /** Renders what the order's own shopper can do with it. */
 function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
-  const again = html`<form method="post" action="/orders/${order.id}/again">
-    ${hidden({ key: randomUUID() })}
-    <button class="secondary">${i18n.t('order.again')}</button>
-  </form>`
+  const key = hidden({ key: randomUUID() })
+  const again = buttonForm(`/orders/${order.id}/again`, i18n.t('order.again'), 'secondary', key)
   return html`<div class="toolbar">
       ${order.number !== null && !isNew ? again : ''}
       ${isOpen(order) && !isInReview(order) ? cancelForm(i18n, order) : ''}

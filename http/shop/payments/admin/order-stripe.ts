@@ -18,7 +18,7 @@ import { sum } from '../../../../node/shop/quotes/rounding.ts'
 import { ignoreExpected } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
-import type { FormValues } from '../../../core/ui/forms/fields.ts'
+import { section, type FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
 
@@ -131,11 +131,9 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
     <button class="secondary">Withdraw queued refund</button>
   </form>`
   if (sessions.length === 0) return ''
-  return html`<section class="box">
-    <h2>Stripe</h2>
-    <ol class="history ledger">
+  const card = html`<ol class="history ledger">
       ${[...sessions, ...refunds, ...disputes].toReversed()}
     </ol>
-    ${record?.refunds.some((refund) => canWithdraw(refund, order)) === true ? withdrawal : ''}
-  </section>`
+    ${record?.refunds.some((refund) => canWithdraw(refund, order)) === true ? withdrawal : ''}`
+  return section('Stripe', card)
 }

@@ -6,8 +6,9 @@ import { isCountry } from '../../../../node/util/countries.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb, capitalize, searchInput } from '../../../core/ui/admin-components.ts'
-import { nextPageLink, select, table } from '../../../core/ui/components.ts'
+import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
+import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
+import { nextPageLink, select } from '../../../core/ui/components.ts'
 import { doneNotice, settingsView } from '../../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
@@ -53,7 +54,7 @@ function overview(shop: AppContext, message: Html | ''): View {
       <a href="${path}/table">Edit all rates as a table</a>
     </form>
     <section class="box">
-      ${rows.length === 0 ? html`<p class="empty-state">You have no tax rates, so no tax is charged.</p>` : table('list amounts', ['Country', 'Other rates', 'Standard rate'], rows)}
+      ${listTable('list amounts', ['Country', 'Other rates', 'Standard rate'], rows, 'You have no tax rates, so no tax is charged.')}
     </section>`
   return settingsView('Tax rates', body)
 }
@@ -96,14 +97,10 @@ function countryView(visit: AdminVisit, message: Html | ''): View {
     <button class="secondary">Find</button>
   </form>`
   const title = `Tax in ${englishName(country)}`
-  const body = html`${breadcrumb(path, 'Tax')}
-    <header class="page-head">
-      <h1>${title}</h1>
-      <div class="toolbar needs-write"><a role="button" href="${listPath}/new">Add rate</a></div>
-    </header>
+  const body = html`${breadcrumb(path, 'Tax')} ${pageHead(title, addLink(`${listPath}/new`, 'Add rate'))}
     ${message} ${all.length > 20 || q !== '' ? search : ''}
     <section class="box">
-      ${rows.length === 0 ? html`<p class="empty-state">No rates found.</p>` : table('list amounts', ['Place', 'Tax class', 'Shipping', 'Rate'], rows)}
+      ${listTable('list amounts', ['Place', 'Tax class', 'Shipping', 'Rate'], rows, 'No rates found.')}
     </section>
     ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}`
   return settingsView(title, body)

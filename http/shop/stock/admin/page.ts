@@ -9,7 +9,8 @@ import { productSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage, nonEmptyQuery, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { checkQuery, computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
-import { breadcrumb, notice, searchInput, tabs } from '../../../core/ui/admin-components.ts'
+import { breadcrumb, notice } from '../../../core/ui/admin-components.ts'
+import { searchInput, filterTabs, searchForm, emptyState } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
@@ -78,11 +79,11 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
   const { q, handle, sku, state, cursor } = readQuery(visit)
   const filter = { q, handle, sku, state }
   const product = handle === undefined ? null : catalog.product(handle)
-  const links = states.map(([name, text]) => ({
-    href: `${path}${toQueryString({ ...filter, state: name })}`,
-    text,
-    isCurrent: name === state,
-  }))
+  const search = searchInput(q, {
+    placeholder: 'Product, SKU or barcode',
+    label: 'Search variants',
+    lengthMax: 200,
+  })
   const emptyText = next === null ? states.find(([name]) => name === state)?.[2] : 'None found so far.'
   const body = html`${product === null ? '' : breadcrumb(productHref(product.handle), product.title)}
     <header class="page-head">
@@ -92,13 +93,9 @@ function stockView(visit: AdminVisit, { rows, message, next = null, key = random
         <span>Export <a href="/admin/export?format=csv">CSV</a></span>
       </div>
     </header>
-    ${message} ${tabs('Stock', links)}
-    <form class="filters" method="get" action="${path}" aria-label="Find variants">
-      ${hidden({ state })}
-      ${searchInput(q, { placeholder: 'Product, SKU or barcode', label: 'Search variants', lengthMax: 200 })}
-      <button class="secondary">Search</button>
-    </form>
-    ${rows.length === 0 ? html`<p class="empty-state">${emptyText}</p>` : formHtml(visit, rows, key)}
+    ${message} ${filterTabs('Stock', path, filter, 'state', states)}
+    ${searchForm(path, 'Find variants', [hidden({ state }), search])}
+    ${rows.length === 0 ? emptyState(emptyText) : formHtml(visit, rows, key)}
     <p>
       ${nextPageLink(path, filter, next)}
       ${cursor === undefined ? '' : html`<a href="${path}${toQueryString(filter)}">First page</a>`}

@@ -7,6 +7,7 @@ import { stockChangesMax, type StockLevel } from '../../../../node/shop/stock/st
 import { formatCount } from '../../../../node/util/format-count.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { bestEffort } from '../../../core/routes/page.ts'
+import { emptyState } from '../../../core/ui/admin-lists.ts'
 import { table } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
@@ -36,7 +37,7 @@ export async function productStock({ node }: AppContext, { handle, variants }: P
   const rest = variants.length - shown.length
   return html`<section class="box" id="stock">
     <h2>Stock</h2>
-    ${levels === null ? html`<p class="empty-state">Stock is temporarily unavailable.</p>` : table('list amounts', [], rows)}
+    ${levels === null ? emptyState('Stock is temporarily unavailable.') : table('list amounts', [], rows)}
     <p>
       <a href="${stockHref(handle)}">Manage stock</a>
       ${rest === 0 ? '' : html`<small>of these and ${formatCount(rest, 'more variant')}</small>`}

@@ -15,6 +15,7 @@ import { adminPage, type AdminVisit } from '../../../../core/routes/admin-page.t
 import { readForm, seeOther } from '../../../../core/routes/page.ts'
 import { problemKinds } from '../../../../core/routes/problems.ts'
 import { notice, breadcrumb, describeError, relativeTime } from '../../../../core/ui/admin-components.ts'
+import { pageHead } from '../../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../../core/ui/assets/sources.ts'
 import { alert, hidden, table } from '../../../../core/ui/components.ts'
 import { toQueryString, slugify } from '../../../../core/ui/format.ts'
@@ -94,9 +95,8 @@ async function editView(shop: AppContext, product: Product, state: FormState, is
 }
 
 function newView(shop: AppContext, state: FormState): View {
-  const body = html`${backToList}
-    <header class="page-head"><h1>New product</h1></header>
-    ${alert(state.message ?? null)} ${productForm(shop, null, state)}`
+  const body = html`${backToList} ${pageHead('New product')} ${alert(state.message ?? null)}
+  ${productForm(shop, null, state)}`
   return { title: 'New product', body, scripts, status: state.status ?? 200 }
 }
 

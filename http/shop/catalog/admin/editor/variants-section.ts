@@ -3,6 +3,7 @@ import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
 import { notice } from '../../../../core/ui/admin-components.ts'
+import { emptyState } from '../../../../core/ui/admin-lists.ts'
 import { hidden } from '../../../../core/ui/components.ts'
 import {
   type Errors,
@@ -229,7 +230,7 @@ export function variantsSection(section: Section): Html {
     ${summary === '' ? '' : notice(`${summary} Not saved yet: review the variants, then save.`)}
     ${fieldError('error-variants', errors['variants'])} ${count > 1 ? toolsHtml(list) : ''}
     <div class="variant-rows">${rows.map((row) => rowHtml(list, row))}</div>
-    ${rows.length === 0 ? html`<p class="empty-state">No variants found.</p>` : ''} ${pagerHtml(section)}
+    ${rows.length === 0 ? emptyState('No variants found.') : ''} ${pagerHtml(section)}
     ${isSimple ? '' : buttons}
   </section>`
 }

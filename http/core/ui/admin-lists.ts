@@ -1,0 +1,105 @@
+/** The parts of the admin's lists. */
+
+import { html, raw } from 'hono/html'
+import { tabs } from './admin-components.ts'
+import { table, type Cells } from './components.ts'
+import { toQueryString } from './format.ts'
+import { type Content, type Choice, listChecked, type FormValues } from './forms/fields.ts'
+import type { Html } from './layouts/layout.ts'
+
+type SearchOptions = { readonly placeholder: string; readonly label?: string; readonly lengthMax?: number }
+
+/** Renders the input `q` of a list's filter form. */
+export function searchInput(
+  value: string | undefined,
+  { placeholder, label = placeholder, lengthMax }: SearchOptions,
+): Html {
+  return html`<input
+    type="search"
+    name="q"
+    value="${value ?? ''}"
+    ${lengthMax === undefined ? '' : html`maxlength="${lengthMax}"`}
+    placeholder="${placeholder}"
+    aria-label="${label}"
+  />`
+}
+
+/** Renders the checkbox that selects a table row. */
+export function rowCheckbox(id: string, label: string, isSelected = false): Html {
+  return html`<input
+    type="checkbox"
+    name="pick.${id}"
+    value="on"
+    aria-label="Select ${label}"
+    ${isSelected ? raw('checked') : ''}
+  />`
+}
+/** The "select all" checkbox. It is hidden until the script enables it. */
+export const selectAllCheckbox = html`<input
+  type="checkbox"
+  class="pick-all"
+  aria-label="Select all"
+  hidden
+/>`
+/** Returns the ids of the rows selected in a submitted form. */
+export function selectedIds(form: { readonly [name: string]: string }): string[] {
+  return listChecked(form, 'pick.')
+}
+
+type Filter = Partial<FormValues>
+
+/** Renders a page's heading, with its actions beside it. */
+export function pageHead(title: Content, actions: Content = ''): Html {
+  return html`<header class="page-head">
+    <h1>${title}</h1>
+    ${actions}
+  </header>`
+}
+
+/** Renders the action that leads to the form for a new record. */
+export function addLink(href: string, label: string): Html {
+  return html`<div class="toolbar needs-write"><a role="button" href="${href}">${label}</a></div>`
+}
+
+/** Renders the links to `PATH/export` in each format. */
+export function exportLinks(path: string, filter: Filter): Html {
+  const link = (text: string, format: string, decimalMark?: string): Html =>
+    html`<a href="${path}/export${toQueryString({ ...filter, format, decimalMark })}">${text}</a>`
+  const withCommas = link('CSV with decimal commas', 'csv', 'comma')
+  return html`<p>Export ${link('CSV', 'csv')}, ${withCommas} or ${link('JSON Lines', 'jsonl')}</p>`
+}
+
+type Tabs = readonly Choice<string | undefined>[]
+
+/** Renders a tab for each value of the parameter `name`. The rest of the filter stays. */
+export function filterTabs(label: string, path: string, filter: Filter, name: string, choices: Tabs): Html {
+  const links = choices.map(([value, text]) => ({
+    href: `${path}${toQueryString({ ...filter, [name]: value })}`,
+    text,
+    isCurrent: value === filter[name],
+  }))
+  return tabs(label, links)
+}
+
+/** Renders the form that filters a list. */
+export function searchForm(path: string, label: string, controls: Content): Html {
+  return html`<form class="filters" method="get" action="${path}" aria-label="${label}">
+    ${controls} <button class="secondary">Search</button>
+  </form>`
+}
+
+/** Renders the inputs `from` and `to` of a list's filter form. */
+export function dateRange({ from, to }: Filter): Html {
+  return html`<label>From <input type="date" name="from" value="${from}" /></label>
+    <label>Before <input type="date" name="to" value="${to}" /></label>`
+}
+
+/** Renders the text that stands in for an empty list. */
+export function emptyState(text: Content = ''): Html {
+  return html`<p class="empty-state">${text}</p>`
+}
+
+/** Renders a `table`, or the text `empty` if it has no rows. */
+export function listTable(name: string, heads: Cells, rows: readonly Cells[], empty: Content): Html {
+  return rows.length === 0 ? emptyState(empty) : table(name, heads, rows)
+}

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { brandPages } from './admin/brand.ts'
 import { adminContentPages } from './admin/content-pages.ts'
 import { legalPages } from './admin/legal.ts'
@@ -24,4 +25,5 @@ export const contentFeature = defineFeature({
     { section: 'settings', position: 80, href: '/admin/legal', label: 'Legal' },
   ],
   storefront: contentLinks,
+  assets: [appendTo('admin.css', new URL('./admin/content.css', import.meta.url))],
 })

@@ -1,5 +1,6 @@
 import { defineFeature } from '../../core/feature.ts'
 import { tagged } from '../../core/routes/endpoint.ts'
+import { appendTo } from '../../core/ui/assets/sources.ts'
 import { checkoutSettingsRoutes, checkoutSettingsEvents } from './admin-api.ts'
 import { countryPickerScript } from './admin/country-picker.ts'
 import { generalPages } from './admin/general.ts'
@@ -22,7 +23,7 @@ export const quotesFeature = defineFeature({
     { section: 'settings', position: 60, href: '/admin/shipping', label: 'Shipping' },
     { section: 'settings', position: 70, href: '/admin/tax', label: 'Tax' },
   ],
-  assets: [countryPickerScript],
+  assets: [appendTo('admin.css', new URL('./admin/quotes.css', import.meta.url)), countryPickerScript],
   events: checkoutSettingsEvents,
   problemFields: quoteProblemFields,
 })

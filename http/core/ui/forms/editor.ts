@@ -24,7 +24,7 @@ import {
 import { InputTypes, createInputs } from './inputs.ts'
 import {
   attempt,
-  readSubmission,
+  readInputs,
   correctFields,
   assignErrors,
   describeConflict,
@@ -122,7 +122,7 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   readonly save = async (visit: AdminVisit): Promise<View | Response> => {
     const edit = await this.#load(visit)
     const inputs = this.#form.inputs(createInputs(visit.shop), edit)
-    const { typed, errors: fileErrors } = await readSubmission(visit.context, inputs)
+    const { typed, errors: fileErrors } = await readInputs(visit.context, inputs)
     if (typed['remove'] === 'true' && this.#form.remove !== undefined) return await this.remove(visit, typed)
     if (this.#isGone(edit)) return await this.#renderConflict(edit, typed)
     const values = parseInputs(inputs, typed)

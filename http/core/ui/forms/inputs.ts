@@ -6,7 +6,6 @@ import { priceAmountMax, percentSchema, normalizePercent } from '../../../../nod
 import type { AppContext } from '../../context.ts'
 import { emailField } from '../../routes/request-schemas.ts'
 import { hidden } from '../components.ts'
-import { formatEmail } from '../email.ts'
 import { parsePrice, formatPrice } from '../i18n/price.ts'
 import { markdownToHtml, tooComplex } from '../markdown.ts'
 import {
@@ -107,7 +106,7 @@ export class InputTypes {
   email(label: string, options: InputOptions = {}): Input<string> {
     const parse = (text: string) =>
       emailField.safeParse(text).data ?? new Invalid('Enter a valid email address.')
-    return control(label, { type: 'email', lengthMax: 254, ...options }, parse, formatEmail)
+    return control(label, { type: 'email', lengthMax: 254, ...options }, parse)
   }
 
   /** A day, such as `2027-01-31`. */

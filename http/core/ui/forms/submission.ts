@@ -37,7 +37,7 @@ export async function readFormWithFiles(context: Context) {
 }
 
 /** Reads a form, and passes each attached file to its input. The errors are those of rejected files. */
-export async function readSubmission(context: Context, inputs: Inputs) {
+export async function readInputs(context: Context, inputs: Inputs) {
   const { typed, files } = await readFormWithFiles(context)
   const errors: { [name: string]: string } = {}
   for (const { input, name } of listUploads(inputs)) {

@@ -146,9 +146,16 @@ function brandInputs(input: InputTypes, visit: AdminVisit) {
     ),
   })
   return {
-    name: restrict(text('Name', { lengthMax: 60 })),
+    name: restrict(text('Name', { lengthMax: 60, attributes: html`required` })),
     description: text('Description', { lengthMax: 300, hint: hints.description }),
-    locale: restrict(text('Language', { lengthMax: 35, suggestions: languages, hint: hints.locale })),
+    locale: restrict(
+      text('Language', {
+        lengthMax: 35,
+        attributes: html`required`,
+        suggestions: languages,
+        hint: hints.locale,
+      }),
+    ),
     logo: restrict(logoInput(visit.shop, 'logo', 'Logo', hints.logo)),
     darkLogo: restrict(logoInput(visit.shop, 'darkLogo', 'Logo for dark mode', hints.darkLogo)),
     accent: text('Buttons and links', { type: 'color' }),

@@ -195,19 +195,24 @@ export function wantsFragment(context: Context): boolean {
 
 type CartFormRequest<Form> = Visit & { readonly shopper: Shopper; readonly form: Form }
 type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
+/** Responds to a script with an error, instead of the whole cart. */
+type ErrorFragment = (shop: AppContext, text: string) => Promise<Response>
 
 /** Defines the POST route of a form that changes the cart. A visitor without a session gets a guest session. */
 function cartForm<Form extends z.ZodType>(
   path: string,
   schema: Form,
   run: (request: CartFormRequest<z.output<Form>>) => Promise<CartFormResult>,
+  errorFragment?: ErrorFragment,
 ): Page {
   return visitors.post(path, { cost: costs.cartChange }, async ({ shop, context, shopper: known }) => {
     const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
     const shopper = known ?? (await guestSession(shop, context))
-    const { cart, response: result } = await run({ shop, context, shopper, form })
+    const request = { shop, context, shopper, form }
+    const showError = (error: unknown) => cartErrorResult(request, error, errorFragment)
+    const { cart, response: result } = await run(request).catch(showError)
     const response = await renderStorefront(shop, shopper, result)
     response.headers.append('Set-Cookie', itemCountCookie(shop, context, cart))
     if (known === null) response.headers.append('Set-Cookie', shop.auth.createSessionCookie(context, shopper))
@@ -224,14 +229,14 @@ async function guestSession(shop: AppContext, context: Context): Promise<Shopper
 async function cartErrorResult(
   { shop, context, shopper }: CartFormRequest<unknown>,
   error: unknown,
-  renderFragment: (view: View, text: string) => View | Promise<Response>,
+  errorFragment?: ErrorFragment,
 ): Promise<CartFormResult> {
   const key = isSoukError(error) ? cartErrors[error.code] : undefined
   if (key === undefined) throw error
   const text = shop.i18n.t(key, { max: quantityMax })
   const cart = await shop.node.carts.view(shopper.claims.user)
   const view = cartView(shop, cart, { error: text })
-  if (wantsFragment(context)) return { cart, response: await renderFragment(view, text) }
+  if (wantsFragment(context)) return { cart, response: (await errorFragment?.(shop, text)) ?? view }
   const status = isSoukError(error) && error.code === 'invalid-request' ? 400 : 409
   return { cart, response: { ...view, status } }
 }
@@ -244,18 +249,14 @@ function requireQuantity(typed: number | null, min: number): number {
 
 async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<CartFormResult> {
   const { shop, context, shopper, form } = request
-  try {
-    const count = requireQuantity(form.quantity, 1)
-    const selector = toSelector(form)
-    const change = { kind: 'add', ...selector, quantity: count } as const
-    const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
-    const response = wantsFragment(context)
-      ? await addedNotice(shop, cart, selector, count)
-      : seeOther(shop, '/cart')
-    return { cart, response }
-  } catch (error) {
-    return await cartErrorResult(request, error, (_view, text) => addFailedNotice(shop, text))
-  }
+  const count = requireQuantity(form.quantity, 1)
+  const selector = toSelector(form)
+  const change = { kind: 'add', ...selector, quantity: count } as const
+  const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
+  const response = wantsFragment(context)
+    ? await addedNotice(shop, cart, selector, count)
+    : seeOther(shop, '/cart')
+  return { cart, response }
 }
 
 /** Renders the status message for a cart change. After a removal, it includes an undo button. */
@@ -276,24 +277,20 @@ function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<
 async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
   const { shop, context, shopper, form } = request
   const { key, quantity: typed, step = 0, remove } = form
-  try {
-    const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
-    // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
-    const idempotencyKey = deriveIdempotencyKey(key, String(count))
-    const user = shopper.claims.user
-    const selector = toSelector(form)
-    const { cart } = await changeCart(
-      shop,
-      user,
-      quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count)),
-      idempotencyKey,
-    )
-    const done = changedText(shop, cart, form)
-    const response = wantsFragment(context) ? cartView(shop, cart, { done }) : seeOther(shop, '/cart')
-    return { cart, response }
-  } catch (error) {
-    return await cartErrorResult(request, error, (view) => view)
-  }
+  const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
+  // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
+  const idempotencyKey = deriveIdempotencyKey(key, String(count))
+  const user = shopper.claims.user
+  const selector = toSelector(form)
+  const { cart } = await changeCart(
+    shop,
+    user,
+    quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count)),
+    idempotencyKey,
+  )
+  const done = changedText(shop, cart, form)
+  const response = wantsFragment(context) ? cartView(shop, cart, { done }) : seeOther(shop, '/cart')
+  return { cart, response }
 }
 
 /** The `/cart` page and the routes of its forms. */
@@ -311,6 +308,6 @@ export const cartPages = [
     const view = cartView(shop, cart, leftOut ? { error: i18n.t('cart.leftOut') } : {})
     return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
   }),
-  cartForm('/cart/items', addForm, add),
+  cartForm('/cart/items', addForm, add, addFailedNotice),
   cartForm('/cart/change', changeForm, change),
 ]

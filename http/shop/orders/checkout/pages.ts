@@ -9,7 +9,6 @@ import { unpaidLimitSchema } from '../../../../node/shop/orders/order.ts'
 import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
 import { variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
-import type { Shopper } from '../../../core/auth/auth.ts'
 import { check, parseJson } from '../../../core/routes/input.ts'
 import {
   bestEffort,
@@ -45,7 +44,7 @@ import {
   type Checkout,
   type Pricing,
 } from './state.ts'
-import { checkoutView } from './view.ts'
+import { checkoutView, type Feedback } from './view.ts'
 
 const controlFields = z.object({
   key: keyField,
@@ -81,6 +80,10 @@ function formatTotal({ shop, cart }: Checkout, { quoted }: Pricing): string {
   return shop.i18n.money(quoted.quote.total, cart.currency)
 }
 
+async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View> {
+  return checkoutView(checkout, await priceCheckout(checkout), feedback)
+}
+
 /** Prices the form, without its code if the log has found that used under the e-mail address, which no quote tells. */
 async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<Pricing> {
   if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
@@ -91,11 +94,8 @@ async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<
 
 /** Shows the form again after `placeOrder` has failed. */
 async function failureView(before: Checkout, hash: string, error: SoukError): Promise<View> {
-  const {
-    shop,
-    key,
-    cart: { user },
-  } = before
+  const { shop, key } = before
+  const { user } = before.cart
   const isFinal = error.code in finalErrors
   const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
   const pricing = await priceAfterRefusal(checkout, error)
@@ -146,16 +146,10 @@ async function saveAddress(
 }
 
 async function submitOrder(checkout: Checkout, hash: string): Promise<View | Response> {
-  const {
-    shop,
-    context,
-    typed,
-    key,
-    cart: { user },
-  } = checkout
+  const { shop, context, typed, key } = checkout
+  const { user } = checkout.cart
   const { contact, errors } = validateContact(checkout)
-  if (hasErrors(errors))
-    return { ...checkoutView(checkout, await priceCheckout(checkout), { errors }), status: 422 }
+  if (hasErrors(errors)) return { ...(await pricedView(checkout, { errors })), status: 422 }
   const objection = await findObjection(checkout, hash)
   if (objection !== null) return objection
   const choices = ['note', 'shippingMethod', 'discountCode', 'paymentMethod']
@@ -172,7 +166,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
   } catch (error) {
     if (isMethodRefusal(error)) {
       const message = shop.i18n.t('checkout.paymentChanged')
-      return { ...checkoutView(checkout, await priceCheckout(checkout), { message }), status: 409 }
+      return { ...(await pricedView(checkout, { message })), status: 409 }
     }
     if (!isSoukError(error) || error.code === 'invalid-request') throw error
     return await failureView(checkout, hash, error)
@@ -190,8 +184,7 @@ async function update(checkout: Checkout): Promise<View | Response> {
   const { codeError } = pricing
   // The shopper may have pressed the order button, or Enter, with a code that was not applied yet.
   const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
-  const message =
-    codeError === null ? shop.i18n.t('checkout.review') : shop.i18n.t('checkout.discountInvalid')
+  const message = shop.i18n.t(codeError === null ? 'checkout.review' : 'checkout.discountInvalid')
   const view = checkoutView(checkout, pricing, isHeldUp ? { message } : {})
   if (codeError === null || wantsFragment(context)) return view
   return codeError.cause === undefined ? { ...view, status: 422 } : withProblemStatus(view, codeError.cause)
@@ -199,11 +192,8 @@ async function update(checkout: Checkout): Promise<View | Response> {
 
 /** Lowers the cart's quantities to those in `json`. It never raises one, so it needs no idempotency key. */
 async function adjustCart(before: Checkout, json: string): Promise<View | Response> {
-  const {
-    shop,
-    context,
-    cart: { user, items },
-  } = before
+  const { shop, context } = before
+  const { user, items } = before.cart
   const left = new Map(check(quantitiesSchema, parseJson(json, 'the form'), 'form'))
   const short = items.filter(
     ({ variant, quantity, forSale }) => forSale && quantity > (left.get(variant) ?? quantity),
@@ -218,14 +208,12 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   }
   const cookie = itemCountCookie(shop, context, cart)
   if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
-  const checkout = { ...before, cart }
-  const view = checkoutView(checkout, await priceCheckout(checkout), {
-    message: shop.i18n.t('checkout.adjusted'),
-  })
+  const view = await pricedView({ ...before, cart }, { message: shop.i18n.t('checkout.adjusted') })
   return { ...view, headers: { ...view.headers, 'Set-Cookie': cookie } }
 }
 
-async function submit({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
+async function submit({ shop, context, shopper }: Visit): Promise<View | Response> {
+  if (shopper === null) return seeOther(shop, '/cart')
   const typed = await readForm(context)
   const { key, hash, step, adjust } = check(controlFields, typed, 'form')
   const [cart, saved] = await Promise.all([
@@ -241,7 +229,8 @@ async function submit({ shop, context }: Visit, shopper: Shopper): Promise<View 
     : await update(checkout)
 }
 
-async function show({ shop, context }: Visit, shopper: Shopper): Promise<View | Response> {
+async function show({ shop, context, shopper }: Visit): Promise<View | Response> {
+  if (shopper === null) return seeOther(shop, '/cart')
   const [cart, profile, saved] = await Promise.all([
     shop.node.carts.view(shopper.claims.user),
     loadProfile(shop, shopper),
@@ -260,15 +249,11 @@ async function show({ shop, context }: Visit, shopper: Shopper): Promise<View | 
     to: saved.find(isOffered)?.id ?? newAddress,
   }
   const checkout = { shop, context, cart, saved, typed, key: randomUUID() }
-  return { ...checkoutView(checkout, await priceCheckout(checkout)), profile }
+  return { ...(await pricedView(checkout)), profile }
 }
 
 /** The checkout form, and the route that takes it. */
 export const checkoutPages = [
-  visitors.get('/checkout', { cost: costs.remote }, async (visit) =>
-    visit.shopper === null ? seeOther(visit.shop, '/cart') : await show(visit, visit.shopper),
-  ),
-  visitors.post('/checkout', { cost: costs.order }, async (visit) =>
-    visit.shopper === null ? seeOther(visit.shop, '/cart') : await submit(visit, visit.shopper),
-  ),
+  visitors.get('/checkout', { cost: costs.remote }, show),
+  visitors.post('/checkout', { cost: costs.order }, submit),
 ]

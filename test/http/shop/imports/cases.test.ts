@@ -7,7 +7,7 @@ import { fetchFrom, guest, type TestNode } from '../../../fixtures/shop.ts'
 import { startImportingShop } from './importing-shop.ts'
 
 function read(name: string): string {
-  return readFileSync(new URL(`../../cases/import/${name}.csv`, import.meta.url), 'utf8')
+  return readFileSync(new URL(`../../../cases/import/${name}.csv`, import.meta.url), 'utf8')
 }
 
 /** Imports a case into an empty shop, and checks that its dry run reports the same. */

@@ -1,5 +1,4 @@
 import { html } from 'hono/html'
-import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { visitors, type Visit } from '../../core/routes/page.ts'
@@ -10,21 +9,9 @@ import { contentPageHref } from '../../core/ui/format.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 
-type PageRequest = Pick<Visit, 'shop' | 'context'>
-
-/** Returns the content page that the path names, or null. */
-export function findPage({ shop, context }: PageRequest): ContentPage | null {
-  return shop.node.content.pages.find(({ name }) => name === context.req.param('name')) ?? null
-}
-
-/** Returns the content page that the path names. @throws `not-found` */
-export function requirePage(request: PageRequest): ContentPage {
-  const found = findPage(request)
-  if (found === null) throw new SoukError('not-found', 'there is no such page')
-  return found
-}
-
-function contentPageView(page: ContentPage): View {
+function contentPageView({ shop, context }: Visit): View {
+  const page = shop.node.content.findPage(context.req.param('name'))
+  if (page === null) throw new SoukError('not-found', 'there is no such page')
   const body = html`<section class="content-page">
     <h1>${page.title}</h1>
     ${safeDescription(page.text)}
@@ -33,9 +20,7 @@ function contentPageView(page: ContentPage): View {
 }
 
 /** The storefront route that shows a content page. */
-export const storefrontContentPages = [
-  visitors.get('/pages/:name', { cost: costs.local }, (visit) => contentPageView(requirePage(visit))),
-]
+export const storefrontContentPages = [visitors.get('/pages/:name', { cost: costs.local }, contentPageView)]
 
 /** Returns the footer's links to the content pages. */
 export function contentLinks({ node }: AppContext): StorefrontParts {

@@ -38,7 +38,7 @@ export type Mail = {
 export type ComposeMail = (event: FeedEvent, audience: Audience) => Promise<Mail | null>
 
 /** Maximum length of an e-mail address, in characters (RFC 5321). */
-export const mailAddressLengthMax = 254
+const mailAddressLengthMax = 254
 
 /** The limits on e-mails to unverified addresses, unless the merchant sets others. */
 export const defaultMailLimits = { unverifiedPerAddressMax: 10, unverifiedPerHourMax: 100 } as const

@@ -30,7 +30,7 @@ const badges: { readonly [status in DiscountStatus]: readonly [style: string, la
 }
 
 /** Returns the path of a discount's page. */
-export function discountHref(code: string): string {
+function discountHref(code: string): string {
   return `${discountsPath}/${encodeURIComponent(code)}`
 }
 

@@ -2,9 +2,8 @@
 
 import { strict as assert } from 'node:assert'
 import { describe, test } from 'vitest'
-import { CartDocument, requestKey, writerId } from '../../crdt/cart.ts'
+import { CartDocument, requestKey, writerId, type CartEdit, type OrderIntent } from '../../crdt/cart.ts'
 import { decodeFrame, encodeFrame } from '../../crdt/encoding.ts'
-import type { CartEdit, OrderIntent } from '../../crdt/types.ts'
 import { checkUpdate } from '../../crdt/updates.ts'
 import { isSoukError, type ErrorCode } from '../../node/util/errors.ts'
 import type { OrderId, VariantId, Tag, UserId } from '../../node/util/ids.ts'

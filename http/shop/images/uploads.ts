@@ -19,7 +19,7 @@ export type UploadedImage = {
 }
 
 /** Resizes and stores uploaded images, with a limit on concurrent uploads. */
-export class ImageUploader {
+class ImageUploader {
   readonly #images: NodeApi['images']
   #count = 0
 

@@ -55,7 +55,7 @@ function withoutDetails(job: ImportJob): ImportJob {
 }
 
 /** Runs this node's imports and looks up the imports of all nodes. Jobs are held in memory only. */
-export class ImportJobs {
+class ImportJobs {
   readonly #clusterImports: NodeApi['imports']
   readonly #logger: Logger
   readonly #now: () => number

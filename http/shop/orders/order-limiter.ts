@@ -33,7 +33,7 @@ function listBudgets({ discountCode }: OrderRequest): Budget[] {
 }
 
 /** Rate-limits new orders. Each idempotency key is charged only once, with a surcharge for a large or refused order. */
-export class OrderLimiter {
+class OrderLimiter {
   readonly #limiter: RateLimiter
   readonly #orders: NodeApi['orders']
   readonly #admitted = new LruMap<OrderId, Admission>(rememberedOrdersMax)

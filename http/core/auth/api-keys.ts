@@ -4,9 +4,13 @@ import type { NodeApi } from '../../../node/api.ts'
 import { apiKeyUsesName, type Setting } from '../../../node/shop/settings/setting.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
-import { keyShownAgainMs, keysMax } from '../limits.ts'
 import { roles, type Staff } from './roles.ts'
 import type { TokenSigner } from './tokens.ts'
+
+/** The limit of API keys. They are stored in one setting, at about 300 bytes each. */
+const keysMax = 500
+/** How long after an API key's creation a retry of that request still returns the key's secret. */
+const keyShownAgainMs = 86_400_000
 
 const keySchema = z.object({
   /** The API key's id. It changes when a key is recreated under the same name. */

@@ -6,13 +6,18 @@ import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
-import { adminGuessWindowMs, adminGuessesMax, throttledLogIntervalMs } from '../limits.ts'
+import { throttledLogIntervalMs } from '../limits.ts'
 import { getIncoming } from '../routes/input.ts'
 import type { ClientIpResolver } from '../server/client-ip.ts'
 import { WindowCounter } from '../server/rate-limits/window-counter.ts'
 import type { ApiKeys } from './api-keys.ts'
 import { parseStaffName, defaultAdminName, roles, type Role, type Staff } from './roles.ts'
 import { isSessionToken, type SessionClaims, type SessionTokens } from './tokens.ts'
+
+/** The limit of wrong admin tokens and API keys per IP address in `adminGuessWindowMs`. */
+export const adminGuessesMax = 30
+/** The window in which wrong admin tokens and API keys are counted. */
+const adminGuessWindowMs = 60_000
 
 /** The name of the cookie that holds a shopper's session token. */
 export const sessionCookie = 'souk_session'

@@ -1,17 +1,25 @@
 import { randomUUID } from 'node:crypto'
 import { SoukError } from '../../../node/util/errors.ts'
-import {
-  heartbeatMs,
-  idleChannelsMax,
-  replayEventsMax,
-  replayLengthMax,
-  replayLifetimeMs,
-  sessionCheckMs,
-  streamQueueSizeBytesMax,
-  streamsMax,
-  streamsPerUserMax,
-} from '../limits.ts'
 import { ConcurrencyLimiter } from '../server/concurrency-limiter.ts'
+
+/** The keep-alive interval of event streams. It prevents idle timeouts in proxies and detects dead clients. */
+export const heartbeatMs = 15_000
+/** How often streams revalidate their session, so that they close within a second of a logout. */
+export const sessionCheckMs = 500
+/** The limits of open event streams per node, by kind, so that anonymous clients cannot starve accounts and staff. */
+export const streamsMax = { guest: 1_500, account: 1_000, visitor: 200, administrator: 100 } as const
+/** The limit of open event streams per user: a few tabs on a few devices. */
+const streamsPerUserMax = 16
+/** The most users without an open event stream whose recent events stay buffered for replay after a reconnect. */
+const idleChannelsMax = 2_000
+/** The most events that are buffered for a client that reconnects with Last-Event-ID. */
+export const replayEventsMax = 32
+/** The most characters of events that are buffered per user for replay. Each cart event contains the whole cart. */
+export const replayLengthMax = 64 * 1024
+/** How long a user's recent events stay buffered for replay after the user's last event stream has closed. */
+export const replayLifetimeMs = 60_000
+/** How many bytes may queue on a client's event stream before the node closes the stream as too slow. */
+export const streamQueueSizeBytesMax = 256 * 1024
 
 const encoder = new TextEncoder()
 

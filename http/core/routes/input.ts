@@ -12,8 +12,13 @@ import {
   invalidField,
 } from '../../../node/util/field-errors.ts'
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
-import { idempotencyKeyLengthMax, jsonDepthMax, jsonSizeBytesMax } from '../limits.ts'
+import { jsonSizeBytesMax } from '../limits.ts'
 import { getRouteFacts } from './facts.ts'
+
+/** The nesting limit of request JSON. No valid body is deeper. */
+const jsonDepthMax = 16
+/** The length limit of an idempotency key, in characters. */
+const idempotencyKeyLengthMax = 200
 
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100

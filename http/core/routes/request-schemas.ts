@@ -2,7 +2,10 @@
 
 import { z } from '@hono/zod-openapi'
 import { isEmail, toStoredEmail } from '../../../node/util/email.ts'
-import { cursorLengthMax, listLimitDefault, listLimitMax } from '../limits.ts'
+import { listLimitDefault, listLimitMax } from '../limits.ts'
+
+/** The length limit of a pagination cursor, which holds a sort key and a handle. */
+const cursorLengthMax = 2_000
 
 /** An idempotency key in a form. */
 export const keyField = z.string().regex(/^[\x21-\x7e]{1,200}$/)

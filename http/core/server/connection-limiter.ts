@@ -1,9 +1,12 @@
 import type { Socket } from 'node:net'
 import type { Logger } from '../../../node/util/clock.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
-import { connectionsMax, throttledLogIntervalMs, type Timeouts } from '../limits.ts'
+import { throttledLogIntervalMs, type Timeouts } from '../limits.ts'
 import type { ClientIpResolver } from './client-ip.ts'
 import { ConcurrencyLimiter } from './concurrency-limiter.ts'
+
+/** The limit of open HTTP connections per node. Each takes about 10 kB of memory. */
+const connectionsMax = 10_000
 
 type SendProgress = { sentBytes: number; sinceMs: number }
 type Traffic = { readonly receivedBytes: number; readonly sentBytes: number }

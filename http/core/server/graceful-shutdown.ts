@@ -1,7 +1,9 @@
 import { ServerResponse, type IncomingMessage, type OutgoingHttpHeaders, type Server } from 'node:http'
 import { Server as Listener, type Socket } from 'node:net'
 import { setImmediate as nextTick, setTimeout as sleep } from 'node:timers/promises'
-import { closeGraceMs } from '../limits.ts'
+
+/** How long a stopping node waits for requests in flight. */
+const closeGraceMs = 10_000
 
 /** At shutdown, an event loop iteration shorter than this that accepts nothing means the accept queue is empty. */
 const idleIterationMs = 0.05

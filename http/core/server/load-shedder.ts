@@ -3,9 +3,19 @@ import type { NodeApi } from '../../../node/api.ts'
 import type { Logger } from '../../../node/util/clock.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { ThrottledLog } from '../../../node/util/throttled-log.ts'
-import { requestsInFlightMax, tickBudgetMs, tickRequestsMin, throttledLogIntervalMs } from '../limits.ts'
+import { throttledLogIntervalMs } from '../limits.ts'
 import type { RequestMetrics } from './metrics.ts'
 import { StaticError, type StaticErrorContext } from './static-errors.ts'
+
+/**
+ * How long one event loop tick serves new requests before it rejects the rest with 503. In this time it can serve several
+ * hundred requests, whose writes share one disk flush.
+ */
+export const tickBudgetMs = 150
+/** The first this many requests of an event loop tick are served even if the tick has exceeded `tickBudgetMs`. */
+export const tickRequestsMin = 64
+/** The most requests that may wait for the disk or another member at once. Each takes about 20 kB of memory. */
+export const requestsInFlightMax = 2_000
 
 /** The paths that load shedding never rejects, because operators need them during an overload. */
 const exemptPaths =

@@ -13,7 +13,7 @@ import { RequestError, getRequestListener } from '@hono/node-server'
 import { TrieRouter } from 'hono/router/trie-router'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
-import { headersSizeBytesMax, jsonSizeBytesMax, keepAliveTimeoutMs } from '../limits.ts'
+import { jsonSizeBytesMax } from '../limits.ts'
 import { toRouterPath } from '../routes/facts.ts'
 import { toProblemOrInternal, toProblem } from '../routes/problems.ts'
 import { hasBody } from './body-buffer.ts'
@@ -22,6 +22,11 @@ import { createFetchHandler } from './requests.ts'
 import { ResponseCache } from './response-cache.ts'
 import { SharedPort, type Address } from './shared-port.ts'
 import { StaticError } from './static-errors.ts'
+
+/** The idle timeout of keep-alive connections. It exceeds that of common proxies, so the proxy closes first. */
+const keepAliveTimeoutMs = 65_000
+/** The size limit of a request's headers. */
+const headersSizeBytesMax = 16 * 1024
 
 /** How a node whose files are lost or damaged responds: it rejects every request with `error`. */
 export type Fence = {

@@ -2,14 +2,17 @@ import { createHash } from 'node:crypto'
 import { hourMs } from '../../../../node/util/durations.ts'
 import { normalizeEmail } from '../../../../node/util/email.ts'
 import { isSoukError, type ErrorCode } from '../../../../node/util/errors.ts'
-import {
-  attackedAccountFailuresMin,
-  attackedAccountLoginFailuresMax,
-  loginFailuresMax,
-  loginWindowMs,
-} from '../../limits.ts'
 import type { IpLimits } from './ip-limits.ts'
 import { WindowCounter } from './window-counter.ts'
+
+/** The window in which failed logins are counted. */
+const loginWindowMs = 300_000
+/** The limit of failed logins per account and IP address in `loginWindowMs`. */
+export const loginFailuresMax = 20
+/** An account counts as under attack once it has this many failed logins across all IP addresses. */
+export const attackedAccountFailuresMin = 100
+/** The limit of failed logins per IP address for an account under attack. It is above 0, so the owner can log in. */
+export const attackedAccountLoginFailuresMax = 3
 
 /** Hashes the email, so that the counters hold no personal data. */
 function hashAccount(text: string): string {

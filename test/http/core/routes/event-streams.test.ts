@@ -6,8 +6,10 @@ import {
   replayLifetimeMs,
   sessionCheckMs,
   streamQueueSizeBytesMax,
-} from '../../../../http/core/limits.ts'
-import { Channel, ChannelRegistry, StreamRegistry } from '../../../../http/core/routes/event-streams.ts'
+  Channel,
+  ChannelRegistry,
+  StreamRegistry,
+} from '../../../../http/core/routes/event-streams.ts'
 import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
 import { asAdmin, fetchFrom, guest, startShop, stockedShop, type TestNode } from '../../../fixtures/shop.ts'
 

@@ -1,8 +1,8 @@
 /** Anonymous event streams cannot use up the slots of accounts and staff. */
 
 import { expect, test } from 'vitest'
-import { streamsMax } from '../../../../http/core/limits.ts'
 import {
+  streamsMax,
   StreamRegistry,
   type EventStream,
   type StreamKind,

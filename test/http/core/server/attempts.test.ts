@@ -1,12 +1,12 @@
 /** Brute-force protection: a guessing client is throttled, while the owner at another IP address is not. */
 
 import { describe, expect, test } from 'vitest'
+import { adminGuessesMax } from '../../../../http/core/auth/auth.ts'
 import {
-  adminGuessesMax,
   attackedAccountFailuresMin,
   attackedAccountLoginFailuresMax,
   loginFailuresMax,
-} from '../../../../http/core/limits.ts'
+} from '../../../../http/core/server/rate-limits/attempt-limiter.ts'
 import { computeIpLimits } from '../../../../http/core/server/rate-limits/ip-limits.ts'
 import { WindowCounter } from '../../../../http/core/server/rate-limits/window-counter.ts'
 import { SoukError } from '../../../../node/util/errors.ts'

@@ -3,8 +3,12 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { requestsInFlightMax, tickBudgetMs, tickRequestsMin } from '../../../../http/core/limits.ts'
-import { LoadShedder } from '../../../../http/core/server/load-shedder.ts'
+import {
+  requestsInFlightMax,
+  tickBudgetMs,
+  tickRequestsMin,
+  LoadShedder,
+} from '../../../../http/core/server/load-shedder.ts'
 import { RequestMetrics } from '../../../../http/core/server/metrics.ts'
 import type { HttpServer } from '../../../../http/core/server/server.ts'
 import { startShop, stockedShop, type TestShop } from '../../../fixtures/shop.ts'

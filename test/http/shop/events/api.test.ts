@@ -1,7 +1,7 @@
 /** The event feed over HTTP: pagination, streaming and expired cursors. */
 
 import { expect, test } from 'vitest'
-import { streamQueueSizeBytesMax } from '../../../../http/core/limits.ts'
+import { streamQueueSizeBytesMax } from '../../../../http/core/routes/event-streams.ts'
 import { asAdmin, fetchFrom, guest, stockedShop, type TestNode, type Json } from '../../../fixtures/shop.ts'
 
 const path = '/api/admin/events'

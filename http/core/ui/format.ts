@@ -1,17 +1,10 @@
 import { html } from 'hono/html'
 import type { HtmlEscapedString } from 'hono/utils/html'
-import type { Collection } from '../../../node/shop/collections/collection.ts'
-import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { normalizeUnicode } from '../../../node/util/unicode.ts'
 
 /** Escapes text for HTML or XML that is built as a plain string. */
 export function escapeHtml(text: string): string {
   return (html`${text}` as HtmlEscapedString).toString()
-}
-
-/** Returns the path of a product's page in the storefront. */
-export function productPath(handle: string): string {
-  return `/products/${encodeURIComponent(handle)}`
 }
 
 /** Returns a query string with its `?`, without empty values. Returns an empty string if no value is set. */
@@ -22,11 +15,6 @@ export function toQueryString(values: { [name: string]: string | undefined }): s
   return entries.length === 0 ? '' : `?${new URLSearchParams(entries).toString()}`
 }
 
-/** Returns the storefront path of a collection. */
-export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
-  return `/collections/${encodeURIComponent(handle)}`
-}
-
 /** Converts a title to a URL slug. */
 export function slugify(title: string): string {
   return normalizeUnicode(title, 'NFKD')
@@ -35,9 +23,4 @@ export function slugify(title: string): string {
     .replace(/[^\p{L}\p{N}]+/gu, '-')
     .replace(/^-|-$/g, '')
     .slice(0, 100)
-}
-
-/** Returns the storefront path of a content page. */
-export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
-  return `/pages/${encodeURIComponent(name)}`
 }

@@ -4,7 +4,7 @@ import type { ProductChange, ProductOutcome, Product } from '../../../node/shop/
 import type { ProductQuery } from '../../../node/shop/search/product-query.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
-import type { CommandId } from '../../../node/util/ids.ts'
+import type { CommandId, Handle } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathHandle, productsQuery } from './schemas.ts'
 
@@ -46,5 +46,12 @@ export function toProductQuery(
 export function activeProduct(shop: AppContext, context: Context): Product {
   const product = shop.node.catalog.product(pathHandle(context))
   if (product?.status !== 'active') throw new SoukError('not-found', 'there is no such product')
+  return product
+}
+
+/** Returns the product with this handle. @throws `not-found` */
+export function requireProduct(shop: AppContext, handle: Handle): Product {
+  const product = shop.node.catalog.product(handle)
+  if (product === null) throw new SoukError('not-found', 'there is no such product')
   return product
 }

@@ -1,6 +1,9 @@
+import { html } from 'hono/html'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../node/shop/catalog/variant.ts'
 import type { Money } from '../../../node/util/money.ts'
+import type { I18n } from '../../core/ui/i18n/messages.ts'
+import type { Html } from '../../core/ui/layouts/layout.ts'
 
 /** Returns the price of the cheapest variant, and whether other variants cost more. */
 export function findLowestPrice({ variants }: Pick<Product, 'variants'>): ProductPrice {
@@ -17,3 +20,36 @@ export function findCheapestVariant({ variants }: Pick<Product, 'variants'>): Va
 
 /** The lowest price of a product's variants. */
 export type ProductPrice = { readonly price: Money; readonly hasOtherPrices: boolean }
+
+/** Formats a list price, as "from X" if the variants differ in price. */
+export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {
+  const money = i18n.money(price.amount, price.currency)
+  return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
+}
+
+/** Returns a variant's compare-at price if its price is lower, or null. */
+export function findFormerPrice({ price, compareAtPrice }: Variant): Money | null {
+  return compareAtPrice !== null && compareAtPrice.amount > price.amount ? compareAtPrice : null
+}
+
+/** Screen readers don't announce that text is struck out, so both prices get a label. */
+function withFormerPrice(i18n: I18n, current: string, former: Money | null): Html | string {
+  if (former === null) return current
+  return html`<span class="visually-hidden">${i18n.t('product.salePrice')}</span> ${current}
+    <span class="visually-hidden">${i18n.t('product.formerPrice')}</span>
+    <s class="former-price">${i18n.money(former.amount, former.currency)}</s>`
+}
+
+/** Renders a variant's price, and the former one if it is reduced. */
+export function variantPrice(i18n: I18n, variant: Variant): Html | string {
+  const { amount, currency } = variant.price
+  return withFormerPrice(i18n, i18n.money(amount, currency), findFormerPrice(variant))
+}
+
+/** Renders a product's lowest price, and the former one if a variant at that price is reduced. */
+export function cardPrice(i18n: I18n, product: Product): Html | string {
+  const lowest = findLowestPrice(product)
+  const cheapest = product.variants.filter(({ price }) => price.amount === lowest.price.amount)
+  const former = cheapest.map(findFormerPrice).find((price) => price !== null)
+  return withFormerPrice(i18n, formatListPrice(i18n, lowest), former ?? null)
+}

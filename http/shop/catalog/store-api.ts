@@ -5,8 +5,6 @@ import { anybody } from '../../core/routes/endpoint.ts'
 import { checkQuery } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { suggest } from '../search/actions.ts'
-import { suggestionsQuery, suggestionsSchema } from '../search/schemas.ts'
 import { activeProduct } from './actions.ts'
 import { productResponse, facetSchema, productListResponse } from './response-schemas.ts'
 import { productsQuery } from './schemas.ts'
@@ -20,7 +18,7 @@ import {
 
 const categoriesResponse = responseObject('Categories', { items: facetSchema })
 
-/** The public endpoints for products, categories and search suggestions. */
+/** The public endpoints for products and categories. */
 export const catalogRoutes = [
   anybody.get('/api/products', {
     summary: 'List, search and filter active products',
@@ -48,15 +46,6 @@ export const catalogRoutes = [
       return { text, etag: formatProductEtag(node, product) }
     },
     handler: ({ shop, context }) => toProductResponse(shop, context, activeProduct(shop, context)),
-  }),
-  anybody.get('/api/suggestions', {
-    summary: 'Suggest products and categories for a partial query',
-    cost: costs.search,
-    search: 'nearest',
-    cacheControl: 'no-cache',
-    query: suggestionsQuery,
-    responses: { 200: suggestionsSchema },
-    handler: ({ shop, query }) => suggest(shop.node, query.q),
   }),
   anybody.get('/api/categories', {
     summary: 'List the categories of active products, with their counts',

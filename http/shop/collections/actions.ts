@@ -14,3 +14,8 @@ export function toScopedQuery(collection: Collection, query: z.output<typeof pro
     ...(hasOrder ? {} : { sort: collection.sort }),
   }
 }
+
+/** Returns the storefront path of a collection. */
+export function collectionPath({ handle }: Pick<Collection, 'handle'>): string {
+  return `/collections/${encodeURIComponent(handle)}`
+}

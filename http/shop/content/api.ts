@@ -8,7 +8,6 @@ import { responseObject } from '../../core/routes/response-schemas.ts'
 import { singletonEndpoints, settingEndpoints } from '../../core/routes/setting-endpoints.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import { contentPageHref } from '../../core/ui/format.ts'
 import {
   brandBody,
   brandSetting,
@@ -17,6 +16,7 @@ import {
   checkBrand,
 } from '../../core/ui/theme/brand.ts'
 import { writeBrand } from './permissions.ts'
+import { contentPageHref } from './storefront.ts'
 
 /** The endpoints that read and replace the branding. */
 export const brandRoutes = singletonEndpoints('/api/admin/shop', {

@@ -3,9 +3,9 @@
 import { legalPageKinds } from '../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../core/context.ts'
 import { blockElements, parseMarkup } from '../../core/ui/description/parse.ts'
-import { contentPageHref } from '../../core/ui/format.ts'
 import { paragraph, section, type Block, type Frame } from '../../core/ui/mail/content.ts'
 import { withdrawPath } from './legal.ts'
+import { contentPageHref } from './storefront.ts'
 
 /** Converts a page's HTML to text that keeps its paragraphs, list numbers and link targets. */
 function toLines(markup: string, shopUrl: string): string {

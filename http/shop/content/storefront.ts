@@ -1,11 +1,11 @@
 import { html } from 'hono/html'
+import type { ContentPage } from '../../../node/shop/content/content-page.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { visitors, type Visit } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { plainText } from '../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../core/ui/description/sanitize.ts'
-import { contentPageHref } from '../../core/ui/format.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../core/ui/layouts/parts.ts'
 
@@ -27,4 +27,9 @@ export function contentLinks({ node }: AppContext): StorefrontParts {
   return {
     footerLinks: node.content.pages.map((page) => ({ label: page.title, href: contentPageHref(page) })),
   }
+}
+
+/** Returns the storefront path of a content page. */
+export function contentPageHref({ name }: Pick<ContentPage, 'name'>): string {
+  return `/pages/${encodeURIComponent(name)}`
 }

@@ -2,8 +2,7 @@ import { z } from '@hono/zod-openapi'
 import { administrator } from '../../core/routes/endpoint.ts'
 import { requireBody, requireType, readUpload } from '../../core/routes/input.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
-import { imageUploadSizeBytesMax, imageTypes } from './types.ts'
-import { getUploader } from './uploads.ts'
+import { imageUploadSizeBytesMax, imageTypes, getUploader } from './uploads.ts'
 
 const uploadedImageSchema = responseObject('Picture', {
   src: z

@@ -4,7 +4,14 @@ import { SoukError } from '../../../node/util/errors.ts'
 import { defineService } from '../../core/context.ts'
 import { productFormSizeBytesMax } from '../../core/limits.ts'
 import { resizeImage } from './resize.ts'
-import { imageUploadSizeBytesMax, imageFormSizeBytesMax } from './types.ts'
+
+/** The media types accepted for upload. SVG is excluded because it can contain scripts. */
+export const imageTypes = ['image/jpeg', 'image/png', 'image/webp', 'image/avif', 'image/gif'] as const
+
+/** The size limit of one uploaded image. The largest phone photos take about 20 MB. */
+export const imageUploadSizeBytesMax = 20 * 1024 * 1024
+/** The size limit of a form with several images, which browsers send only without JavaScript. It is held in memory. */
+const imageFormSizeBytesMax = 64 * 1024 * 1024
 
 /** The limit of concurrent image uploads. Each is held in memory. */
 const uploadsMax = 8

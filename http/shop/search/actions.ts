@@ -1,6 +1,8 @@
+import { z } from '@hono/zod-openapi'
 import type { NodeApi } from '../../../node/api.ts'
 import type { Product } from '../../../node/shop/catalog/product.ts'
 import type { ProductPage } from '../../../node/shop/search/product-query.ts'
+import { queryTextLengthMax } from '../../core/limits.ts'
 import { serializeMoney } from '../../core/routes/money.ts'
 import { findCheapestVariant, findLowestPrice } from '../catalog/prices.ts'
 import { serializePricePerUnit } from '../catalog/unit-price.ts'
@@ -41,3 +43,8 @@ export function suggest({ catalog, search, stock }: NodeApi, typed: string) {
   })
   return { products, categories: search.facets(query).category.slice(0, categoriesMax), total, nearest }
 }
+
+/** The query for search suggestions. */
+export const suggestionsQuery = z.object({
+  q: z.string().max(queryTextLengthMax).describe('The text typed so far'),
+})

@@ -1,12 +1,13 @@
 import { defineFeature } from '../../core/feature.ts'
+import { tagged } from '../../core/routes/endpoint.ts'
 import { appendTo } from '../../core/ui/assets/sources.ts'
-import { synonymRoutes } from './admin-api.ts'
 import { synonymPages } from './admin.ts'
+import { synonymRoutes, suggestionsRoute } from './api.ts'
 import { suggestionsPage } from './storefront.ts'
 
 /** Suggestions and synonyms. */
 export const searchFeature = defineFeature({
-  routes: [suggestionsPage, ...synonymRoutes, ...synonymPages],
+  routes: [...tagged('catalog', [suggestionsRoute]), suggestionsPage, ...synonymRoutes, ...synonymPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/synonyms', label: 'Synonyms' }],
   assets: [
     appendTo('shop.css', new URL('./search.css', import.meta.url)),

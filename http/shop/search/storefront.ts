@@ -4,23 +4,17 @@ import type { AppContext } from '../../core/context.ts'
 import { readQuery } from '../../core/routes/input.ts'
 import { type Visit, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
-import { productPath, toQueryString } from '../../core/ui/format.ts'
+import { toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import { productImage } from '../../core/ui/image.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
-import type { ProductPrice } from '../catalog/prices.ts'
+import { productPath } from '../catalog/paths.ts'
+import { formatListPrice } from '../catalog/prices.ts'
 import { listNotes } from '../catalog/storefront/price-notes.ts'
-import { suggest, type Suggestions } from './actions.ts'
-import { suggestionsQuery } from './schemas.ts'
+import { suggest, type Suggestions, suggestionsQuery } from './actions.ts'
 
 /** How long the browser caches search suggestions, so that deleting a typed letter needs no new request. */
 const maxAgeSeconds = 60
-
-/** Formats a list price, as "from X" if the variants differ in price. */
-export function formatListPrice(i18n: I18n, { price, hasOtherPrices }: ProductPrice): string {
-  const money = i18n.money(price.amount, price.currency)
-  return hasOtherPrices ? i18n.t('catalog.over', { price: money }) : money
-}
 
 /** Returns a notice that the search results are partial or for a corrected query, and otherwise an empty string. */
 export function describeCorrection(i18n: I18n, q: string, nearest: Suggestions['nearest']): string {

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { imageUploadSizeBytesMax } from '../../../http/shop/images/types.ts'
+import { imageUploadSizeBytesMax } from '../../../http/shop/images/uploads.ts'
 import { claimBasePort, type BasePort } from '../../fixtures/ports.ts'
 import { WebClient, shopHost, type WebRequest } from '../../fixtures/web-client.ts'
 import { needs } from '../../harness/requirements.ts'

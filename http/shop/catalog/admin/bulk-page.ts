@@ -19,9 +19,9 @@ import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { formatDecimal, getAmountFormat, readAmount, readPercent } from '../../../core/ui/forms/numbers.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { previewRowsMax, differenceTable } from '../../imports/admin/differences.ts'
+import { previewRowsMax, differenceTable } from '../../imports/admin/report.ts'
 import { type BulkResponse, applyBulkChange, bulkBody } from '../bulk.ts'
-import { productHref } from './history.ts'
+import { productHref } from '../paths.ts'
 import { listTaxClassChoices, parseTaxClassChoice } from './tax-classes.ts'
 
 const actions = [

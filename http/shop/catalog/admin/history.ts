@@ -15,16 +15,12 @@ import { listTable, pageHead } from '../../../core/ui/admin-lists.ts'
 import { hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { productHref } from '../paths.ts'
 import { historyQuery } from '../schemas.ts'
 import { changeHtml } from './changes.ts'
 
 /** The number of history entries below the product form. */
 const recentEntriesMax = 10
-
-/** Returns the path of a product's admin page. */
-export function productHref(handle: string): string {
-  return `/admin/products/${encodeURIComponent(handle)}`
-}
 
 function authorHtml(shop: AppContext, { by, at }: CatalogHistoryEntry): Html {
   return html`${by}<small>${relativeTime(shop, at)}</small>`

@@ -17,10 +17,10 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { toProductQuery } from '../actions.ts'
+import { productHref } from '../paths.ts'
 import { adminProductsQuery } from '../schemas.ts'
 import { activeFilters, facetPanel, parseFilterParams, toFilter, type Filter } from '../storefront/filters.ts'
 import { bulkActions } from './bulk-page.ts'
-import { productHref } from './history.ts'
 
 const pageLength = 50
 

@@ -9,9 +9,9 @@ import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { escapeHtml } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { findImageUrl, fullImageUrl } from '../../../core/ui/image.ts'
+import { variantPath } from '../paths.ts'
+import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder } from '../storefront/gallery.ts'
-import { variantPath } from '../storefront/options.ts'
-import { findFormerPrice } from '../storefront/price.ts'
 import { mapOptions, toFeedId, toGtin } from '../storefront/structured-data.ts'
 
 /** Google's limits, in characters. */

@@ -2,7 +2,6 @@
 
 import type { Product } from '../../../../node/shop/catalog/product.ts'
 import type { Variant } from '../../../../node/shop/catalog/variant.ts'
-import { productPath, toQueryString } from '../../../core/ui/format.ts'
 
 /** The selected values, in the order of the product's options; undefined where none is selected. */
 type SelectedValues = readonly (string | undefined)[]
@@ -109,9 +108,4 @@ export function selectVariant(
 export function formatSelection(product: Product, fields: Fields): string {
   const values = product.options.map((_, index) => fields[optionFieldName(index)])
   return values.filter((value) => value !== undefined).join(' / ')
-}
-
-/** Returns the path of the product's page with this variant selected. */
-export function variantPath({ handle, variants }: Product, { id }: Variant): string {
-  return productPath(handle) + (variants.length === 1 ? '' : toQueryString({ variant: id }))
 }

@@ -11,21 +11,16 @@ import type { Visit } from '../../../core/routes/page.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { productPath, toQueryString } from '../../../core/ui/format.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { activeProduct } from '../actions.ts'
+import { productPath, variantPath } from '../paths.ts'
+import { variantPrice } from '../prices.ts'
 import { gallery, listPhotos, zoomDialog, galleryScript, galleryStyles } from './gallery.ts'
-import {
-  selectVariant,
-  formatSelection,
-  variantPath,
-  type OptionValue,
-  type VariantSelection,
-} from './options.ts'
+import { selectVariant, formatSelection, type OptionValue, type VariantSelection } from './options.ts'
 import { productNotes } from './price-notes.ts'
-import { variantPrice } from './price.ts'
 import { toStructuredData } from './structured-data.ts'
 
 type Fields = { [name: string]: string }

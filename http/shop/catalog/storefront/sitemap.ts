@@ -4,13 +4,10 @@ import type { AppContext } from '../../../core/context.ts'
 import { type Page, publicFile } from '../../../core/routes/page.ts'
 import { markCompressible } from '../../../core/server/compression.ts'
 import { type Cost, costs } from '../../../core/server/rate-limits/costs.ts'
-import {
-  contentPageHref,
-  collectionPath,
-  escapeHtml,
-  productPath,
-  toQueryString,
-} from '../../../core/ui/format.ts'
+import { escapeHtml, toQueryString } from '../../../core/ui/format.ts'
+import { collectionPath } from '../../collections/actions.ts'
+import { contentPageHref } from '../../content/storefront.ts'
+import { productPath } from '../paths.ts'
 
 /** The URLs per sitemap file. The protocol allows 50,000, but a smaller file renders in a few milliseconds. */
 const urlsPerPage = 10_000

@@ -11,12 +11,13 @@ import type { Collection } from '../../../../node/shop/collections/collection.ts
 import type { Money } from '../../../../node/util/money.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
-import { collectionPath, productPath, toQueryString } from '../../../core/ui/format.ts'
+import { toQueryString } from '../../../core/ui/format.ts'
 import { formatPrice } from '../../../core/ui/i18n/price.ts'
 import { fullImageUrl } from '../../../core/ui/image.ts'
+import { collectionPath } from '../../collections/actions.ts'
+import { productPath, variantPath } from '../paths.ts'
+import { findFormerPrice } from '../prices.ts'
 import { createPhotoFinder, listPhotos } from './gallery.ts'
-import { variantPath } from './options.ts'
-import { findFormerPrice } from './price.ts'
 
 /** How many variants are described besides the chosen one. The others have only their URL, whose page describes them. */
 const describedVariantsMax = 100

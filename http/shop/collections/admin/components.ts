@@ -4,9 +4,9 @@ import { html } from 'hono/html'
 import type { Collection } from '../../../../node/shop/collections/collection.ts'
 import { breadcrumb, tabs } from '../../../core/ui/admin-components.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { collectionPath } from '../../../core/ui/format.ts'
 import { settingsView, confirmButton } from '../../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
+import { collectionPath } from '../actions.ts'
 
 /** The styles of these pages. */
 export const adminCollectionStyles = defineAsset(

@@ -7,8 +7,7 @@ import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { imageTypes } from '../../images/types.ts'
-import { getUploader } from '../../images/uploads.ts'
+import { imageTypes, getUploader } from '../../images/uploads.ts'
 
 function fileField(form: FormState): Html {
   const { imageSrc = '' } = form.typed

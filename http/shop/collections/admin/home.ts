@@ -9,12 +9,12 @@ import {
 import { getRevision } from '../../../../node/util/revisions.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
-import { collectionPath } from '../../../core/ui/format.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section, type Choice, asPair, pair } from '../../../core/ui/forms/fields.ts'
 import { Invalid } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import { imageFormLimits } from '../../images/uploads.ts'
+import { collectionPath } from '../actions.ts'
 import { addPath, adminCollectionStyles } from './components.ts'
 import { coverInput } from './cover.ts'
 

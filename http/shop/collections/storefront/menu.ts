@@ -1,9 +1,9 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
-import { collectionPath } from '../../../core/ui/format.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import type { StorefrontParts } from '../../../core/ui/layouts/parts.ts'
+import { collectionPath } from '../actions.ts'
 
 /** The styles of the menu, the home page and the pages of collections. */
 export const collectionStyles = defineAsset('collections.css', new URL('./collections.css', import.meta.url))

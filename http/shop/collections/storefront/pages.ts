@@ -12,11 +12,11 @@ import { seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { plainText } from '../../../core/ui/description/plain-text.ts'
 import { safeDescription } from '../../../core/ui/description/sanitize.ts'
-import { collectionPath } from '../../../core/ui/format.ts'
 import { fullImageUrl, productImage } from '../../../core/ui/image.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { productList } from '../../catalog/storefront/pages.ts'
 import { toCollectionData } from '../../catalog/storefront/structured-data.ts'
+import { collectionPath } from '../actions.ts'
 import { collectionStyles } from './menu.ts'
 
 type Tile = { readonly collection: Collection; readonly src: string | undefined }

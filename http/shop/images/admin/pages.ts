@@ -8,10 +8,8 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { contentType, requireBody, requireType, readUpload } from '../../../core/routes/input.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import { readFormWithFiles } from '../../../core/ui/forms/submission.ts'
-import { imageUploadSizeBytesMax, imageTypes } from '../types.ts'
-import { getUploader } from '../uploads.ts'
-import type { Image } from './fields.ts'
-import { imageRow } from './section.ts'
+import { imageUploadSizeBytesMax, imageTypes, getUploader } from '../uploads.ts'
+import { type Image, imageRow } from './section.ts'
 
 /** A submitted product form. If `remark` is set, the form is shown again with that message instead of being saved. */
 type ProductForm = {

@@ -20,8 +20,7 @@ import { receiveImport } from '../import.ts'
 import { getImportJobs } from '../jobs.ts'
 import { importFormSizeBytesMax } from '../limits.ts'
 import type { ImportResponse, ImportJob } from '../schemas.ts'
-import { differenceTable, previewRowsMax } from './differences.ts'
-import { lossesHtml } from './losses.ts'
+import { lossesHtml, differenceTable, previewRowsMax } from './report.ts'
 
 /** The script of the import page. */
 export const importScript = defineAsset('import.js', new URL('./import.js', import.meta.url))

@@ -3,8 +3,8 @@
 import { html } from 'hono/html'
 import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { contentPageHref } from '../../../core/ui/format.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { contentPageHref } from '../../content/storefront.ts'
 
 /**
  * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article 8(2)). A

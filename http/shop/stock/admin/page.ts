@@ -16,7 +16,7 @@ import { alert, hidden, nextPageLink } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import { attempt, describeConflict } from '../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { productHref } from '../../catalog/admin/history.ts'
+import { productHref } from '../../catalog/paths.ts'
 import { listStock, stockQuery, readConflicts } from '../actions.ts'
 import { readRows, rowHtml, rowsMax, toChange, toRow, withConflict, type StockRow } from './rows.ts'
 

@@ -19,7 +19,7 @@ import { hidden } from '../../../core/ui/components.ts'
 import { type FormValues, fieldError } from '../../../core/ui/forms/fields.ts'
 import { readDecimal } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { productHref } from '../../catalog/admin/history.ts'
+import { productHref } from '../../catalog/paths.ts'
 
 /** The rows of one page. */
 export const rowsMax = 100

@@ -3,7 +3,7 @@
 import sharp from 'sharp'
 import { expect, test, vi } from 'vitest'
 import { resizeImage } from '../../../../http/shop/images/resize.ts'
-import { imageUploadSizeBytesMax } from '../../../../http/shop/images/types.ts'
+import { imageUploadSizeBytesMax } from '../../../../http/shop/images/uploads.ts'
 import { createDownloader } from '../../../../node/process/downloader.ts'
 import { startServer } from '../../../fixtures/local-server.ts'
 import { asAdmin, fetchFrom, startShop, type Json, type TestNode } from '../../../fixtures/shop.ts'

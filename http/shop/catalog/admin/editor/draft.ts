@@ -4,7 +4,7 @@ import type { ProductFields } from '../../../../../node/shop/catalog/product.ts'
 import { variantTitle, type Variant } from '../../../../../node/shop/catalog/variant.ts'
 import type { VariantId } from '../../../../../node/util/ids.ts'
 import { formatAmount, type AmountFormat } from '../../../../core/ui/forms/numbers.ts'
-import type { Image } from '../../../images/admin/fields.ts'
+import type { Image } from '../../../images/admin/section.ts'
 import { formatMeasurement } from './measurement.ts'
 
 /** The most options of a product. */

@@ -1,16 +1,24 @@
-/** Reads a submitted product form for the routes that save and preview it. */
+/** Reads a submitted product form and saves it. */
 
 import { setImmediate } from 'node:timers/promises'
-import type { Product, ProductFields, ProductPatch } from '../../../../../node/shop/catalog/product.ts'
-import { SoukError } from '../../../../../node/util/errors.ts'
+import type {
+  Product,
+  ProductFields,
+  ProductPatch,
+  ProductChange,
+} from '../../../../../node/shop/catalog/product.ts'
+import { isImageCopy } from '../../../../../node/shop/remote-images/status.ts'
+import { isSoukError } from '../../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../../node/util/field-errors.ts'
 import { parseHandle, type Handle } from '../../../../../node/util/ids.ts'
 import type { AppContext } from '../../../../core/context.ts'
 import type { AdminVisit } from '../../../../core/routes/admin-page.ts'
+import { computeCommandId } from '../../../../core/routes/input.ts'
 import { requireVersion } from '../../../../core/routes/versions.ts'
 import type { Errors, FormValues } from '../../../../core/ui/forms/fields.ts'
 import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import { readProductForm } from '../../../images/admin/pages.ts'
+import { commitProductChange, requireProduct } from '../../actions.ts'
 import { toDraft, type Draft } from './draft.ts'
 import { toPatch } from './patch.ts'
 import { applySteps, type StepResult } from './steps.ts'
@@ -26,13 +34,6 @@ export type Source = {
   readonly version: number | null
   /** The product that a new one is a duplicate of. */
   readonly copyOf: Handle | null
-}
-
-/** Returns the product with this handle. @throws `not-found` */
-export function requireProduct(shop: AppContext, handle: Handle): Product {
-  const product = shop.node.catalog.product(handle)
-  if (product === null) throw new SoukError('not-found', 'there is no such product')
-  return product
 }
 
 /** Parses the catalog version that a form was loaded from. @throws `invalid-request` */
@@ -93,4 +94,45 @@ export function validateEditing(
 ): { readonly fields: ProductPatch } | { readonly errors: Errors } {
   if (Object.keys(errors).length > 0) return { errors }
   return toPatch(draft, base === null ? null : stored, getAmountFormat(shop))
+}
+
+/** Image copies change a product only every few seconds, so one retry is nearly always enough. */
+const retriesMax = 3
+/** The most history entries that are searched for the version of a form. */
+const entriesMax = 200
+
+/** Returns the product's last version that differs from `version` only by copied images. That may be `version` itself. */
+async function skipImageCopies(shop: AppContext, handle: Handle, version: number): Promise<number> {
+  const { items } = await shop.node.catalog.history({ handle, limit: entriesMax })
+  // Without the entry of `version`, the history may lack later edits too.
+  if (!items.some((entry) => entry.version === version)) return version
+  const newer = items.filter((entry) => entry.version > version)
+  return newer[newer.findLastIndex((entry) => !isImageCopy(entry)) + 1]?.version ?? version
+}
+
+/**
+ * Commits a form's change. The command id derives from the form and its idempotency key, so a resubmission applies once.
+ * Images that were copied while the form was open are no conflict, because the catalog replaces their URLs in every change.
+ */
+export async function save(
+  { shop, staff }: AdminVisit,
+  form: FormValues,
+  change: ProductChange,
+): Promise<void> {
+  const { op, handle } = change
+  for (let { ifMatch } = change, retries = 0; ; retries += 1) {
+    const id = computeCommandId('office', [op, handle, form, ...(retries === 0 ? [] : [ifMatch])])
+    // Validation, the commit and the page that follows a failure each get their own turn of the event loop.
+    await setImmediate()
+    try {
+      await commitProductChange(shop, { ...change, ifMatch }, staff.name, id).finally(setImmediate)
+      return
+    } catch (error) {
+      const isConflict = isSoukError(error) && error.code === 'precondition-failed'
+      if (!isConflict || typeof ifMatch !== 'number' || retries === retriesMax) throw error
+      const version = await skipImageCopies(shop, handle, ifMatch)
+      if (version === ifMatch) throw error
+      ifMatch = version
+    }
+  }
 }

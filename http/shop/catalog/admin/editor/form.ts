@@ -11,7 +11,7 @@ import { type Errors, type FormValues, type Field, richTextHint } from '../../..
 import { getAmountFormat } from '../../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../../core/ui/layouts/layout.ts'
 import { imageSection } from '../../../images/admin/section.ts'
-import { productHref } from '../history.ts'
+import { productHref } from '../../paths.ts'
 import type { Draft, ProductTexts } from './draft.ts'
 import type { Source } from './editing.ts'
 import { draftField } from './inputs.ts'

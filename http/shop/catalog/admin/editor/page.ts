@@ -25,22 +25,23 @@ import { describeConflict } from '../../../../core/ui/forms/submission.ts'
 import type { Html, View } from '../../../../core/ui/layouts/layout.ts'
 import { imageFormLimits } from '../../../images/uploads.ts'
 import { productStock } from '../../../stock/admin/summaries.ts'
+import { requireProduct } from '../../actions.ts'
+import { productHref } from '../../paths.ts'
 import { pathHandle } from '../../schemas.ts'
 import { describeChanges } from '../changes.ts'
-import { productHistory, productHref, findProductVersion } from '../history.ts'
+import { productHistory, findProductVersion } from '../history.ts'
 import {
   parseVersion,
   readEditing,
-  requireProduct,
   toNewSource,
   toSource,
   validateEditing,
   type Editing,
+  save,
 } from './editing.ts'
 import { newPath, productForm, type FormContent } from './form.ts'
 import { showErrors } from './paging.ts'
 import { applyPatch } from './patch.ts'
-import { save } from './saving.ts'
 
 /** The script of the product form. */
 export const productFormScript = defineAsset(

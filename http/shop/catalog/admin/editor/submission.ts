@@ -10,7 +10,7 @@ import { tryParseJson } from '../../../../../node/util/json.ts'
 import { check } from '../../../../core/routes/input.ts'
 import type { FormValues } from '../../../../core/ui/forms/fields.ts'
 import { moveToPositions, readText } from '../../../../core/ui/forms/form-input.ts'
-import { readImages, type Image } from '../../../images/admin/fields.ts'
+import { readImages, type Image } from '../../../images/admin/section.ts'
 import {
   blankVariant,
   optionsMax,

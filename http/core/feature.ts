@@ -1,7 +1,7 @@
 /** A feature is a folder of `http/shop/`. It declares its parts here, and nowhere else. */
 
 import { existsSync } from 'node:fs'
-import { z } from 'zod'
+import type { z } from 'zod'
 import { assert } from '../../node/util/errors.ts'
 import type { AppContext } from './context.ts'
 import { type EventFormat, combineEventFormats } from './events.ts'
@@ -34,9 +34,12 @@ export type Feature = {
   readonly stop?: (shop: AppContext) => Promise<void>
 }
 
+/** Routes, and lists of them. */
+type RouteLists = readonly (Page | TaggedEndpoint | Feature['routes'])[]
+
 /** Defines a feature. Add it to the list in `http/shop/features.ts`. */
-export function defineFeature(feature: Feature): Feature {
-  return feature
+export function defineFeature(feature: Omit<Feature, 'routes'> & { readonly routes: RouteLists }): Feature {
+  return { ...feature, routes: feature.routes.flat() }
 }
 
 function assertUnique(what: string, names: readonly string[]): void {

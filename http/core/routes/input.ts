@@ -14,11 +14,10 @@ import {
 import { isCleanText, parseCommandId, type CommandId } from '../../../node/util/ids.ts'
 import { jsonSizeBytesMax } from '../limits.ts'
 import { getRouteFacts } from './facts.ts'
+import { keyField, keyLengthMax } from './request-schemas.ts'
 
 /** The nesting limit of request JSON. No valid body is deeper. */
 const jsonDepthMax = 16
-/** The length limit of an idempotency key, in characters. */
-const idempotencyKeyLengthMax = 200
 
 /** A field name from the client is truncated to this length in error messages. */
 const nameLengthMax = 100
@@ -177,19 +176,10 @@ export function streamUpload(context: Context): AsyncGenerator<Uint8Array> {
   return bodyChunks(context, getRouteFacts(context).uploadSizeBytesMax ?? jsonSizeBytesMax)
 }
 
-function readBytes(context: Context, sizeBytesMax = jsonSizeBytesMax): Promise<Buffer> {
-  const isChunked = readHeader(context, 'transfer-encoding') !== undefined
-  return isChunked ? readChunked(context, sizeBytesMax) : readWhole(context, sizeBytesMax)
-}
-
-async function readChunked(context: Context, sizeBytesMax: number): Promise<Buffer> {
-  const chunks: Uint8Array[] = []
-  for await (const chunk of bodyChunks(context, sizeBytesMax)) chunks.push(chunk)
-  return Buffer.concat(chunks)
-}
-
-/** Reads a request body of known length in one call, which avoids the cost of creating a web stream. */
-async function readWhole(context: Context, sizeBytesMax: number): Promise<Buffer> {
+async function readBytes(context: Context, sizeBytesMax = jsonSizeBytesMax): Promise<Buffer> {
+  if (readHeader(context, 'transfer-encoding') !== undefined)
+    return Buffer.concat(await Array.fromAsync(bodyChunks(context, sizeBytesMax)))
+  // A body of known length is read in one call, which avoids the cost of creating a web stream.
   checkContentLength(context, sizeBytesMax)
   try {
     const bytes = Buffer.from(await context.req.raw.arrayBuffer())
@@ -295,17 +285,12 @@ export function computeCommandId(kind: string, content: readonly unknown[]): Com
   return parseCommandId(`${kind}:${createHash('sha256').update(JSON.stringify(content)).digest('hex')}`)
 }
 
-const keyPattern = new RegExp(`^[\\x21-\\x7e]{1,${idempotencyKeyLengthMax}}$`)
-
 /** Returns the Idempotency-Key header, or undefined without one. @throws `invalid-request` if it is malformed. */
 export function idempotencyKey(context: Context): string | undefined {
   const key = readHeader(context, 'idempotency-key')
-  if (key === undefined || keyPattern.test(key)) return key
-  throw invalidField(
-    'Idempotency-Key',
-    'not a valid idempotency key',
-    `Idempotency-Key: 1 to ${idempotencyKeyLengthMax} printable characters`,
-  )
+  if (key === undefined || keyField.safeParse(key).success) return key
+  const detail = `Idempotency-Key: 1 to ${keyLengthMax} printable characters`
+  throw invalidField('Idempotency-Key', 'not a valid idempotency key', detail)
 }
 
 /** Parses the path parameter `name`. @throws `not-found` if it is malformed. */

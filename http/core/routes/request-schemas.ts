@@ -7,10 +7,12 @@ import { listLimitDefault, listLimitMax } from '../limits.ts'
 /** The length limit of a pagination cursor, which holds a sort key and a handle. */
 const cursorLengthMax = 2_000
 
-/** An idempotency key in a form. */
-export const keyField = z.string().regex(/^[\x21-\x7e]{1,200}$/)
+/** The length limit of an idempotency key, in characters. */
+export const keyLengthMax = 200
+/** An idempotency key. */
+export const keyField = z.string().regex(new RegExp(`^[\\x21-\\x7e]{1,${keyLengthMax}}$`))
 /** The optional Idempotency-Key header. */
-export const keyHeader = z.object({ 'Idempotency-Key': z.string().min(1).max(200).optional() })
+export const keyHeader = z.object({ 'Idempotency-Key': z.string().min(1).max(keyLengthMax).optional() })
 /** The request headers of a catalog change. */
 export const changeHeaders = z
   .object({

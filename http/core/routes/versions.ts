@@ -4,6 +4,7 @@ import type { Context } from 'hono'
 import { z } from 'zod'
 import { SoukError, isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../context.ts'
+import { writeProblems } from './endpoint.ts'
 import { readHeader } from './input.ts'
 
 /** The `headers` of an endpoint that evaluates If-Match. */
@@ -14,7 +15,7 @@ export const ifMatchHeader = z.object({
 /** The `headers` and `problems` of an endpoint that replaces a resource if If-Match holds. */
 export const replaceSpec = {
   headers: ifMatchHeader,
-  problems: ['precondition-failed', 'conflict', 'no-primary', 'outcome-unknown'],
+  problems: ['precondition-failed', ...writeProblems],
 } as const
 
 /** A revision that no resource has. */

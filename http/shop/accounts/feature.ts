@@ -8,7 +8,7 @@ import { accountPages } from './storefront/pages.ts'
 
 /** Guests, accounts and their sessions. */
 export const accountsFeature = defineFeature({
-  routes: [...tagged('users', accountRoutes), ...accountExportRoutes, ...accountPages],
+  routes: [tagged('users', accountRoutes), accountExportRoutes, accountPages],
   events: accountEvents,
   mails: accountMails,
 })

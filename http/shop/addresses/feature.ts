@@ -5,6 +5,6 @@ import { addressPages, addressScript } from './storefront.ts'
 
 /** Postal addresses, and the address book of an account. */
 export const addressesFeature = defineFeature({
-  routes: [...tagged('users', addressRoutes), ...addressPages],
+  routes: [tagged('users', addressRoutes), addressPages],
   assets: [addressScript],
 })

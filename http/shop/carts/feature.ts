@@ -7,7 +7,7 @@ import { cartPages } from './storefront/pages.ts'
 
 /** The shopping cart. */
 export const cartsFeature = defineFeature({
-  routes: [...tagged('cart', cartRoutes), ...cartPages],
+  routes: [tagged('cart', cartRoutes), cartPages],
   assets: [
     appendTo('shop.css', new URL('./storefront/cart.css', import.meta.url)),
     appendTo('shop.js', new URL('./storefront/cart.js', import.meta.url)),

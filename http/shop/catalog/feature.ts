@@ -18,17 +18,17 @@ import { searchEngineFiles } from './storefront/sitemap.ts'
 /** Products: their pages, their editor and history, and the files for search engines. */
 export const catalogFeature = defineFeature({
   routes: [
-    ...tagged('catalog', catalogRoutes),
-    ...productRoutes,
-    ...catalogPages,
-    ...searchEngineFiles,
+    tagged('catalog', catalogRoutes),
+    productRoutes,
+    catalogPages,
+    searchEngineFiles,
     productFeed,
-    ...productListPages,
-    ...previewPages,
-    ...productPages,
-    ...bulkPages,
-    ...historyPages,
-    ...feedPages,
+    productListPages,
+    previewPages,
+    productPages,
+    bulkPages,
+    historyPages,
+    feedPages,
   ],
   menu: [
     {

@@ -1,6 +1,7 @@
 import { html } from 'hono/html'
 import { z } from 'zod'
 import type { NodeApi } from '../../../node/api.ts'
+import { ignoreNotFound } from '../../../node/util/errors.ts'
 import { parseNodeName, type NodeName } from '../../../node/util/ids.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check, pathId } from '../../core/routes/input.ts'
@@ -8,7 +9,7 @@ import { readForm, seeOther } from '../../core/routes/page.ts'
 import { hidden, narrowView } from '../../core/ui/components.ts'
 import type { Content } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
-import { ignoreNotFound, attempt } from '../../core/ui/forms/submission.ts'
+import { attempt } from '../../core/ui/forms/submission.ts'
 import type { View } from '../../core/ui/layouts/layout.ts'
 
 type Action = {

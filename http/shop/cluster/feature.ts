@@ -8,12 +8,7 @@ import { clusterPages } from './console/pages.ts'
 
 /** What operators use: the console, membership, backups, probes, metrics and the API reference. */
 export const clusterFeature = defineFeature({
-  routes: [
-    ...tagged('cluster', clusterRoutes),
-    ...tagged('system', systemRoutes),
-    ...clusterPages,
-    ...memberPages,
-  ],
+  routes: [tagged('cluster', clusterRoutes), tagged('system', systemRoutes), clusterPages, memberPages],
   menu: [
     { section: 'system', position: 50, href: '/cluster', label: 'Cluster', otherPaths: ['/admin/cluster'] },
     { section: 'system', position: 60, href: '/docs', label: 'API', otherPaths: ['/problems'] },

@@ -14,14 +14,14 @@ import { collectionPages } from './storefront/pages.ts'
 /** Collections and the home page. */
 export const collectionsFeature = defineFeature({
   routes: [
-    ...tagged('catalog', collectionRoutes),
-    ...adminCollectionRoutes,
-    ...homePages,
-    ...collectionPages,
-    ...collectionListPages,
-    ...collectionFormPages,
-    ...collectionProductPages,
-    ...homePagePages,
+    tagged('catalog', collectionRoutes),
+    adminCollectionRoutes,
+    homePages,
+    collectionPages,
+    collectionListPages,
+    collectionFormPages,
+    collectionProductPages,
+    homePagePages,
   ],
   menu: [
     {

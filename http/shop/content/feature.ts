@@ -10,14 +10,14 @@ import { storefrontContentPages, contentLinks } from './storefront.ts'
 /** The merchant's branding, content pages and legal texts. */
 export const contentFeature = defineFeature({
   routes: [
-    ...brandRoutes,
-    ...contentPageRoutes,
-    ...legalRoutes,
-    ...tagged('orders', legalTextRoutes),
-    ...storefrontContentPages,
-    ...brandPages,
-    ...adminContentPages,
-    ...legalPages,
+    brandRoutes,
+    contentPageRoutes,
+    legalRoutes,
+    tagged('orders', legalTextRoutes),
+    storefrontContentPages,
+    brandPages,
+    adminContentPages,
+    legalPages,
   ],
   menu: [
     { section: 'settings', position: 10, href: '/admin/shop', label: 'Storefront' },

@@ -4,6 +4,6 @@ import { searchPages } from './search.ts'
 
 /** The admin's first page, and its search. */
 export const dashboardFeature = defineFeature({
-  routes: [...dashboardPages, ...searchPages],
+  routes: [dashboardPages, searchPages],
   menu: [{ section: 'shop', position: 10, href: '/admin', label: 'Dashboard' }],
 })

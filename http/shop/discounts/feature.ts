@@ -5,7 +5,7 @@ import { discountRoutes, discountEvents } from './api.ts'
 
 /** Discount codes. */
 export const discountsFeature = defineFeature({
-  routes: [...discountRoutes, ...discountPages],
+  routes: [discountRoutes, discountPages],
   menu: [{ section: 'shop', position: 80, href: '/admin/discounts', label: 'Discounts' }],
   events: discountEvents,
   assets: [appendTo('admin.css', new URL('./admin/discounts.css', import.meta.url))],

@@ -4,6 +4,6 @@ import { erasureRoutes } from './api.ts'
 
 /** The erasure of a person's data. */
 export const erasureFeature = defineFeature({
-  routes: [...erasureRoutes, ...erasurePages],
+  routes: [erasureRoutes, erasurePages],
   menu: [{ section: 'system', position: 20, href: '/admin/erasures', label: 'Data erasure' }],
 })

@@ -6,6 +6,6 @@ import { eventRoutes } from './store-api.ts'
 
 /** The event feed for integrations, and a shopper's event stream. */
 export const eventsFeature = defineFeature({
-  routes: [...tagged('events', eventRoutes, feedRoutes)],
+  routes: [tagged('events', eventRoutes, feedRoutes)],
   events: shopEvents,
 })

@@ -6,6 +6,6 @@ import { imageFiles } from './storefront.ts'
 
 /** Uploads, resizes and serves images. */
 export const imagesFeature = defineFeature({
-  routes: [...imageUploadRoutes, ...imageUploadPages, ...imageFiles],
+  routes: [imageUploadRoutes, imageUploadPages, imageFiles],
   assets: [appendTo('admin.css', new URL('./admin/images.css', import.meta.url))],
 })

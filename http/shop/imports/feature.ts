@@ -5,7 +5,7 @@ import { getImportJobs } from './jobs.ts'
 
 /** The import and export of products. */
 export const importsFeature = defineFeature({
-  routes: [...importRoutes, ...importPages],
+  routes: [importRoutes, importPages],
   menu: [
     { section: 'shop', position: 90, href: '/admin/import', label: 'Import', otherPaths: ['/admin/export'] },
   ],

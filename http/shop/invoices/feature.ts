@@ -11,11 +11,11 @@ import { invoicePages } from './storefront.ts'
 /** Invoices and credit notes. */
 export const invoicesFeature = defineFeature({
   routes: [
-    ...tagged('orders', invoiceRoutes),
-    ...adminInvoiceRoutes,
-    ...invoiceListPages,
-    ...invoicePages,
-    ...adminInvoicePages,
+    tagged('orders', invoiceRoutes),
+    adminInvoiceRoutes,
+    invoiceListPages,
+    invoicePages,
+    adminInvoicePages,
   ],
   menu: [{ section: 'shop', position: 30, href: '/admin/invoices', label: 'Invoices' }],
   assets: [invoiceStyles],

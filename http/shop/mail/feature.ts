@@ -5,7 +5,7 @@ import { mailRoutes } from './api.ts'
 
 /** The settings, previews and delivery state of e-mails. */
 export const mailFeature = defineFeature({
-  routes: [...mailRoutes, ...mailPages],
+  routes: [mailRoutes, mailPages],
   menu: [{ section: 'system', position: 10, href: '/admin/mail', label: 'Email' }],
   assets: [mailStyles],
 })

@@ -7,13 +7,7 @@ import { payPages, paymentStyles } from './storefront.ts'
 
 /** Payment methods, and paying online. */
 export const paymentsFeature = defineFeature({
-  routes: [
-    ...tagged('orders', paymentRoutes),
-    ...stripeRoutes,
-    ...paymentMethodRoutes,
-    ...payPages,
-    ...paymentPages,
-  ],
+  routes: [tagged('orders', paymentRoutes), stripeRoutes, paymentMethodRoutes, payPages, paymentPages],
   menu: [{ section: 'settings', position: 50, href: '/admin/payments', label: 'Payments' }],
   assets: [paymentStyles],
 })

@@ -11,13 +11,7 @@ import { quoteRoutes } from './store-api.ts'
 
 /** A cart's totals, and the settings for checkout, shipping and tax. */
 export const quotesFeature = defineFeature({
-  routes: [
-    ...tagged('cart', quoteRoutes),
-    ...checkoutSettingsRoutes,
-    ...generalPages,
-    ...shippingPages,
-    ...taxPages,
-  ],
+  routes: [tagged('cart', quoteRoutes), checkoutSettingsRoutes, generalPages, shippingPages, taxPages],
   menu: [
     { section: 'settings', position: 40, href: '/admin/checkout', label: 'Checkout' },
     { section: 'settings', position: 60, href: '/admin/shipping', label: 'Shipping' },

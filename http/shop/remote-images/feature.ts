@@ -4,6 +4,6 @@ import { remoteImageRoutes } from './api.ts'
 
 /** Copies product images from other hosts. */
 export const remoteImagesFeature = defineFeature({
-  routes: [...remoteImageRoutes, ...remoteImagePages],
+  routes: [remoteImageRoutes, remoteImagePages],
   menu: [{ section: 'shop', position: 100, href: '/admin/images', label: 'Images' }],
 })

@@ -7,7 +7,7 @@ import { suggestionsPage } from './storefront.ts'
 
 /** Suggestions and synonyms. */
 export const searchFeature = defineFeature({
-  routes: [...tagged('catalog', [suggestionsRoute]), suggestionsPage, ...synonymRoutes, ...synonymPages],
+  routes: [tagged('catalog', [suggestionsRoute]), suggestionsPage, synonymRoutes, synonymPages],
   menu: [{ section: 'settings', position: 90, href: '/admin/synonyms', label: 'Synonyms' }],
   assets: [
     appendTo('shop.css', new URL('./search.css', import.meta.url)),

@@ -5,7 +5,7 @@ import { setupRoutes } from './api.ts'
 
 /** The checklist of a new shop, and the removal of the sample. */
 export const setupFeature = defineFeature({
-  routes: [...setupRoutes, ...checklistPages],
+  routes: [setupRoutes, checklistPages],
   menu: [{ section: 'settings', position: 110, href: '/admin/setup', label: 'Checklist' }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -6,7 +6,7 @@ import { loginPages } from './login.ts'
 
 /** API keys, and the login to the admin. */
 export const staffFeature = defineFeature({
-  routes: [...keyRoutes, ...keyPages, ...loginPages],
+  routes: [keyRoutes, keyPages, loginPages],
   menu: [{ section: 'system', position: 30, href: '/admin/keys', label: 'API keys' }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -5,7 +5,7 @@ import { webhookRoutes } from './api.ts'
 
 /** Webhooks, and their deliveries. */
 export const webhooksFeature = defineFeature({
-  routes: [...webhookRoutes, ...webhookPages],
+  routes: [webhookRoutes, webhookPages],
   menu: [{ section: 'system', position: 40, href: '/admin/webhooks', label: 'Webhooks' }],
   assets: [appendTo('admin.css', new URL('./admin.css', import.meta.url))],
 })

@@ -9,12 +9,7 @@ import { withdrawalPages, withdrawalStyles, withdrawalButton } from './storefron
 
 /** The withdrawal function of EU consumer law. */
 export const withdrawalsFeature = defineFeature({
-  routes: [
-    ...tagged('orders', withdrawalRoutes),
-    ...adminWithdrawalRoutes,
-    ...withdrawalPages,
-    ...adminWithdrawalPages,
-  ],
+  routes: [tagged('orders', withdrawalRoutes), adminWithdrawalRoutes, withdrawalPages, adminWithdrawalPages],
   menu: [{ section: 'shop', position: 40, href: '/admin/withdrawals', label: 'Withdrawals' }],
   assets: [withdrawalStyles],
   storefront: withdrawalButton,

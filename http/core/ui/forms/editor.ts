@@ -1,7 +1,7 @@
 /** The life cycle of an admin form that edits a setting or a record (Post/Redirect/Get). */
 
 import { html } from 'hono/html'
-import { SoukError } from '../../../../node/util/errors.ts'
+import { SoukError, ignoreNotFound } from '../../../../node/util/errors.ts'
 import type { Permission } from '../../auth/roles.ts'
 import { type AdminVisit, adminPage } from '../../routes/admin-page.ts'
 import type { RouteFacts } from '../../routes/facts.ts'
@@ -28,7 +28,6 @@ import {
   correctFields,
   assignErrors,
   describeConflict,
-  ignoreNotFound,
   listUploads,
 } from './submission.ts'
 

@@ -3,10 +3,9 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../../routes/admin-page.ts'
-import { notice, breadcrumb } from '../admin-components.ts'
+import { notice, breadcrumb, tabs } from '../admin-components.ts'
 import { hidden } from '../components.ts'
 import type { View, Html } from '../layouts/layout.ts'
-import { settingsHead } from '../layouts/settings-head.ts'
 import type { Content, FormValues } from './fields.ts'
 
 /** The content of a form, and the parts in which its page differs from the usual one. */
@@ -102,4 +101,14 @@ export function formPageView(shop: AppContext, frame: Frame, page: FormPage): Vi
     (listHref ? [breadcrumb(listHref, page.listLabel ?? 'Back'), heading] : settingsHead(shop, action))
   const body = html`${head} ${message} ${page.intro} ${form}`
   return { ...(page.isWide === true ? { title, body } : settingsView(title, body)), scripts, styles }
+}
+
+/** Renders the heading and the tabs of a settings page. */
+export function settingsHead({ menu }: AppContext, current: string): Html {
+  const links = menu
+    .filter(({ section }) => section === 'settings')
+    .map(({ href, label }) => ({ href, text: label, isCurrent: href === current }))
+  const title = links.find(({ isCurrent }) => isCurrent)?.text
+  return html`<h1>Settings<span class="visually-hidden">: ${title}</span></h1>
+    <div class="settings-tabs">${tabs('Settings', links)}</div>`
 }

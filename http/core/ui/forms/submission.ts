@@ -87,8 +87,3 @@ export async function attempt<Result>(
     return { ...(await show(alert(describeError(error)), error)), status: problemKinds[error.code].status }
   }
 }
-
-/** Rethrows any error but `not-found`, which a deletion gets when it is sent again after a lost response. */
-export function ignoreNotFound(error: unknown): void {
-  if (!isSoukError(error) || error.code !== 'not-found') throw error
-}

@@ -1,8 +1,8 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
+import { settingsHead } from '../../../core/ui/forms/form-page.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
-import { settingsHead } from '../../../core/ui/layouts/settings-head.ts'
 import { getBaseUrl } from '../storefront/sitemap.ts'
 import { feedPath } from './feed.ts'
 

@@ -125,3 +125,6 @@ export class StaleDataError extends StorageError {}
 export function assert(condition: unknown, why: string): asserts condition {
   if (!condition) throw new InvariantError(`invariant broken: ${why}`)
 }
+
+/** The message of `precondition-failed` for a revision that is no longer current. */
+export const staleRevisionMessage = 'somebody else has changed this since you read it'

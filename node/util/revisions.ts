@@ -1,5 +1,5 @@
 import { hash } from 'node:crypto'
-import { SoukError } from './errors.ts'
+import { SoukError, staleRevisionMessage } from './errors.ts'
 
 const revisions = new WeakMap<object, number>()
 
@@ -14,5 +14,5 @@ export function requireRevision(current: object | null, next: object | null, exp
   if (expected === null) return
   const accepted = next === null ? [expected] : [expected, getRevision(next)]
   if (current === null || !accepted.includes(getRevision(current)))
-    throw new SoukError('precondition-failed', 'the revision is no longer current')
+    throw new SoukError('precondition-failed', staleRevisionMessage)
 }

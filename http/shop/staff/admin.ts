@@ -92,7 +92,9 @@ function keyHtml(shop: AppContext, key: ApiKey, form: Html, message: Content): H
     <section class="box">${form}</section>`
 }
 
-const roleChoices = roles.toReversed().map((role) => [role, role, roleDescriptions[role]] as const)
+const roleChoices = roles
+  .toReversed()
+  .map((role) => [role, html`<strong>${role}</strong>`, roleDescriptions[role]] as const)
 
 const editor = new Editor({
   route: { path: `${path}/:name`, addPath: path, listPath: path, donePath: path },

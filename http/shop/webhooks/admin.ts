@@ -166,6 +166,7 @@ function nameInput(input: InputTypes): Input<string> {
     .text('Name', {
       lengthMax: 40,
       placeholder: 'accounting',
+      attributes: html`pattern="[a-z0-9][a-z0-9\\-]*"`,
       hint: 'Lowercase letters, numbers and hyphens.',
     })
     .refine<string>((name) => (webhookNamePattern.test(name) ? name : error))

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { errorCodes, type ErrorCode, type ErrorData } from '../../util/errors.ts'
+import { errorCodes, type ErrorCode, type ErrorData, staleRevisionMessage } from '../../util/errors.ts'
 import { text } from '../../util/id-schemas.ts'
 
 /** Validates the result of a command. Results are stored by command id, so that a retry gets the same one. */
@@ -55,7 +55,7 @@ export function failed(code: ErrorCode, message: string, data: ErrorData = {}): 
 
 /** Returns the outcome of a command whose expected revision is not the current `revision`. */
 export function staleRevision(revision: number): ApplyOutcome<never> {
-  return failed('precondition-failed', 'the revision is no longer current', { revision })
+  return failed('precondition-failed', staleRevisionMessage, { revision })
 }
 
 /** Returns the outcome of a command that threw. The message is fixed, because exception texts vary between runtimes. */

@@ -71,6 +71,8 @@ type Definition<Stored extends Loaded | null, Of extends Inputs, Result> = {
   readonly next?: (result: Result, submit: Submit<Stored>) => string | Promise<string | View>
   /** Deletes the record. `not-found` counts as success, so that a form can be sent twice. */
   readonly remove?: (visit: AdminVisit, revision: number) => Promise<unknown>
+  /** Renders the list, to say why a record that is gone could not be deleted. */
+  readonly list?: (visit: AdminVisit, message: Content) => View
   /** Further confirmations, by the value of `?done=`. */
   readonly notices?: FormValues
   /** Arranges the rendered inputs. If `isRejected`, they hold a submission that was not saved. */
@@ -121,13 +123,13 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   readonly save = async (visit: AdminVisit): Promise<View | Response> => {
     const edit = await this.#load(visit)
     const inputs = this.#form.inputs(createInputs(visit.shop), edit)
-    const { typed, errors: fileErrors } = await readInputs(visit.context, inputs)
+    const { typed, errors: fileErrors, status = 400 } = await readInputs(visit.context, inputs)
     if (typed['remove'] === 'true' && this.#form.remove !== undefined) return await this.remove(visit, typed)
     if (this.#isGone(edit)) return await this.#renderConflict(edit, typed)
     const values = parseInputs(inputs, typed)
     if (values instanceof Invalid || hasErrors(fileErrors)) {
       const errors = { ...(values instanceof Invalid ? values.errors : {}), ...fileErrors }
-      return { ...(await this.render(edit, { typed, errors, message: alert(correctFields) })), status: 400 }
+      return { ...(await this.render(edit, { typed, errors, message: alert(correctFields) })), status }
     }
     const submit = { ...edit, typed, revision: parseFormRevision(typed) }
     const outcome = await attempt(
@@ -154,7 +156,10 @@ export class Editor<Stored extends Loaded | null, Of extends InputsFor<ValueIn<S
   act(visit: AdminVisit, action: () => PageResult): Promise<View | Response> {
     return attempt(action, async (message, error) => {
       const edit = await this.#load(visit)
-      if (this.#isGone(edit)) throw error
+      if (this.#isGone(edit)) {
+        if (this.#form.list === undefined) throw error
+        return this.#form.list(visit, message)
+      }
       const conflict = alert(`${this.#describeConflict(edit)} Review their changes first.`)
       return await this.render(edit, { message: error.code === 'precondition-failed' ? conflict : message })
     })

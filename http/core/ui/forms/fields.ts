@@ -11,7 +11,11 @@ export type FormValues = { readonly [name: string]: string }
 /** Error messages, by field name. */
 export type Errors = { readonly [name: string]: string }
 /** The value and label of an option or a radio button, and a hint for the latter. */
-export type Choice<Value = string> = readonly [value: Value, label: string, hint?: string | undefined]
+export type Choice<Value = string, Label = string> = readonly [
+  value: Value,
+  label: Label,
+  hint?: string | undefined,
+]
 
 /** The state that all fields of one form share. */
 export type FormState = {
@@ -42,7 +46,7 @@ export type Field = {
   /** Lets a script turn the textarea into an editor for HTML. */
   readonly isRich?: boolean
   /** Renders a select. */
-  readonly choices?: readonly Choice[]
+  readonly choices?: readonly Choice<string, Content>[]
   /** Renders a select with options that are rendered already. */
   readonly options?: Html
   /** The id of the error's element. The default is `NAME-error`. */
@@ -60,7 +64,7 @@ function attribute(name: string, value: string | number | undefined): Html | '' 
 }
 
 /** Renders the options of a select. */
-export function selectOptions(choices: readonly Choice[], chosen: string): Html[] {
+export function selectOptions(choices: readonly Choice<string, Content>[], chosen: string): Html[] {
   return choices.map(
     ([value, text]) => html`<option value="${value}" ${value === chosen ? 'selected' : ''}>${text}</option>`,
   )
@@ -124,7 +128,7 @@ export function field({ typed, errors = {}, optional }: FormState, spec: Field):
 export function checkable(
   type: 'checkbox' | 'radio',
   name: string,
-  choice: Choice,
+  choice: Choice<string, Content>,
   isChecked: boolean,
 ): Html {
   const [value, label, hint] = choice
@@ -150,7 +154,12 @@ export function fieldGroup({ errors }: FormState, name: string, legend: string, 
 }
 
 /** Renders a group of radio buttons. */
-export function radios(form: FormState, name: string, legend: string, choices: readonly Choice[]): Html {
+export function radios(
+  form: FormState,
+  name: string,
+  legend: string,
+  choices: readonly Choice<string, Content>[],
+): Html {
   const buttons = choices.map((choice) => checkable('radio', name, choice, choice[0] === form.typed[name]))
   return fieldGroup(form, name, legend, buttons)
 }

@@ -147,7 +147,7 @@ export class InputTypes {
   /** One of `choices`, as a select. */
   select<const Value extends string>(
     label: string,
-    choices: readonly Choice<Value>[],
+    choices: readonly Choice<Value, Content>[],
     options: InputOptions = {},
   ) {
     const { missing = 'Choose an option.' } = options
@@ -158,7 +158,7 @@ export class InputTypes {
   /** One of `choices`, as radio buttons. */
   radios<const Value extends string>(
     label: string,
-    choices: readonly Choice<Value>[],
+    choices: readonly Choice<Value, Content>[],
     options: InputOptions = {},
   ) {
     const { definition } = this.select(label, choices, options)

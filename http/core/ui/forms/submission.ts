@@ -36,20 +36,23 @@ export async function readFormWithFiles(context: Context) {
   return { typed: Object.fromEntries(texts), files }
 }
 
-/** Reads a form, and passes each attached file to its input. The errors are those of rejected files. */
+/** Reads a form, and passes each attached file to its input. The errors and the status are those of rejected files. */
 export async function readInputs(context: Context, inputs: Inputs) {
   const { typed, files } = await readFormWithFiles(context)
   const errors: { [name: string]: string } = {}
+  let status: number | undefined
   for (const { input, name } of listUploads(inputs)) {
     const file = files.find((one) => one.name === name)?.file
     if (file === undefined) continue
     try {
       Object.assign(typed, await input.definition.upload?.(file))
     } catch (error) {
+      if (!isSoukError(error)) throw error
       errors[name] = describeError(error)
+      status ??= problemKinds[error.code].status
     }
   }
-  return { typed, errors }
+  return { typed, errors, status }
 }
 
 /** The message above a form whose errors are all at its fields. */

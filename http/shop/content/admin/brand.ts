@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { html } from 'hono/html'
+import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidRequest } from '../../../../node/util/field-errors.ts'
 import { hasPermission } from '../../../core/auth/roles.ts'
 import type { AppContext } from '../../../core/context.ts'
@@ -95,7 +96,7 @@ function logoInput(
     format: () => ({}),
     upload: async (file) => {
       if (file.size > logoSizeBytesMax)
-        throw invalidRequest(`the file is larger than ${logoSizeBytesMax / 1024} kB`)
+        throw new SoukError('too-large', `the file is larger than ${logoSizeBytesMax / 1024} kB`)
       if (!Object.hasOwn(logoExtensions, file.type))
         throw invalidRequest('choose an SVG, PNG, WebP or JPEG file')
       return {

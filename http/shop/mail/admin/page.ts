@@ -18,6 +18,7 @@ import { formatEmail } from '../../../core/ui/email.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
 import { section, disclosure, asPair, type Content } from '../../../core/ui/forms/fields.ts'
 import { buttonForm, type FormPage } from '../../../core/ui/forms/form-page.ts'
+import { Input } from '../../../core/ui/forms/input.ts'
 import { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { deliveriesHtml, readerStateHtml } from '../../events/deliveries.ts'
@@ -131,8 +132,14 @@ function mailHtml(visit: AdminVisit, { status, page }: Overview, form: Html, mes
 }
 
 function mailInputs(input: InputTypes) {
-  const limit = (label: string, hint: string) =>
-    input.integer(label, 1, mailLimitMax, { hint, marker: '' }).default(undefined)
+  const limit = (label: string, hint: string) => {
+    const { definition } = input.integer(label, 1, mailLimitMax, { hint })
+    // As in the API, a request may omit a limit, but may not send an empty one.
+    return new Input<number | undefined>({
+      ...definition,
+      parse: (typed, name) => (name in typed ? definition.parse(typed, name) : undefined),
+    })
+  }
   return {
     senderAddress: input.email('Sender address', {
       missing: 'Enter the address that emails are sent from.',

@@ -6,7 +6,6 @@ import type { CheckoutSettings } from '../../../../node/shop/quotes/checkout-set
 import { SoukError } from '../../../../node/util/errors.ts'
 import { requireRevision } from '../../../../node/util/revisions.ts'
 import type { AdminVisit } from '../../../core/routes/admin-page.ts'
-import { describeConflict } from '../../../core/ui/forms/submission.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { prepareSettings } from '../../addresses/tax-places.ts'
 
@@ -26,7 +25,7 @@ export function storeRate<List extends RateList>(list: List) {
   const listOthers = (settings: CheckoutSettings, visit: AdminVisit) => {
     const old = findRate(settings, visit)
     if (old === undefined && visit.context.req.param('id') !== undefined)
-      throw new SoukError('precondition-failed', describeConflict('this rate', true))
+      throw new SoukError('precondition-failed', 'this rate was already changed or deleted')
     return getRates(settings).filter((rate) => rate !== old)
   }
   return {

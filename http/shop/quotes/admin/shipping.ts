@@ -1,18 +1,29 @@
-/** The list of shipping rates, and the routes of their pages. */
+/** The list of shipping rates, and the form of a rate. */
 
 import { html } from 'hono/html'
-import { otherCountries, type ShippingRate } from '../../../../node/shop/quotes/checkout-settings.ts'
+import { weightGramsMax } from '../../../../node/shop/catalog/variant.ts'
+import {
+  otherCountries,
+  type ShippingRate,
+  shippingMethodLengthMax,
+} from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { adminPage } from '../../../core/routes/admin-page.ts'
+import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { capitalize } from '../../../core/ui/admin-components.ts'
 import { table } from '../../../core/ui/components.ts'
+import { editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
+import { asPair, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
 import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
+import type { InputTypes, InputOptions } from '../../../core/ui/forms/inputs.ts'
 import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { countryReminder, fingerprint } from './editing.ts'
+import { countriesInput, countryPickerScript } from './country-picker.ts'
+import { countryReminder, fingerprint, storeRate } from './editing.ts'
 import { describeCountries } from './places.ts'
-import { shippingPath as path, shippingFormPages } from './shipping-form.ts'
 import { findShippingWarnings, findTaxWarnings, formatWeight, warningsHtml } from './warnings.ts'
+
+const path = '/admin/shipping'
+const deliveryDaysMax = 365
 
 function describeConditions(shop: AppContext, rate: ShippingRate): string {
   const { weightGramsOver: over, weightGramsMax: max, subtotalMin: min, subtotalBelow: below } = rate
@@ -58,7 +69,7 @@ function zoneHtml(shop: AppContext, rates: readonly ShippingRate[], home: string
   </section>`
 }
 
-function listView(shop: AppContext, message: Html | ''): View {
+function listView({ shop }: AdminVisit, message: Content): View {
   const settings = shop.node.quotes.settings().value
   const zones = Map.groupBy(settings.shippingRates, ({ countries }) => countries.toSorted().join())
   const hasTaxWarnings = zones.size > 0 && findTaxWarnings(shop, settings).length > 0
@@ -77,8 +88,71 @@ function listView(shop: AppContext, message: Html | ''): View {
   return settingsView('Shipping rates', body)
 }
 
+function rateInputs(input: InputTypes, { shop }: AdminVisit) {
+  const { country, pricesIncludeTax } = shop.node.quotes.settings().value
+  const weight = (label: string, name: string) =>
+    input.decimal(label, { digits: 3, min: 0, max: weightGramsMax }, { name, marker: '' }).optional()
+  const days = (label: string, options: InputOptions) =>
+    input.integer(label, 0, deliveryDaysMax, { ...options, marker: '' }).optional()
+  const range = {
+    min: days('From (days)', { name: 'daysMin' }),
+    max: days('To (days)', { name: 'daysMax', errorPath: /deliveryDays$/ }),
+  }
+  return {
+    name: input.text('Name', {
+      lengthMax: shippingMethodLengthMax,
+      missing: 'Enter a name.',
+      hint: 'Shoppers see it at checkout, such as Standard or Express.',
+    }),
+    price: input.money('Price', {
+      missing: 'Enter a price, or 0 for free shipping.',
+      hint: pricesIncludeTax ? 'Including tax.' : 'Excluding tax.',
+    }),
+    freeFrom: input.money('Free from', { hint: 'The order value, after any discount.' }).optional(),
+    countries: countriesInput(country),
+    deliveryDays: input
+      .group(range, asPair)
+      .refine(({ min, max }) => ({ min: min ?? max ?? 0, max: max ?? min ?? 0 }))
+      .optional(),
+    // "Over 0 kg" would leave out the products that have no weight.
+    weightGramsOver: weight('Weight over (kg)', 'weightOver').refine((grams) => grams || null),
+    weightGramsMax: weight('Weight up to (kg)', 'weightMax'),
+    subtotalMin: input.money('Order value from', { marker: '' }).optional(),
+    subtotalBelow: input.money('Order value below', { marker: '' }).optional(),
+  }
+}
+
+/** The admin pages that add, edit and delete a shipping rate. With `?like=`, a new one has that rate's countries. */
+const shippingFormPages = editPages({
+  route: { ...toRecordPaths(path, 'id'), read: 'settings:read', write: 'settings:write' },
+  noun: 'rate',
+  list: listView,
+  ...storeRate('shippingRates'),
+  initial: ({ shop, context }) => {
+    const { country, shippingRates } = shop.node.quotes.settings().value
+    const like = shippingRates.find((rate) => fingerprint(rate) === context.req.query('like'))
+    const countries = like?.countries ?? (country === null || shippingRates.length > 0 ? [] : [country])
+    return { value: { countries } }
+  },
+  inputs: rateInputs,
+  layout: (fields, { shop, stored }) => ({
+    title: `${stored ? 'Edit' : 'Add'} shipping rate`,
+    listLabel: 'Shipping',
+    deleteWarning:
+      shop.node.quotes.settings().value.shippingRates.length === 1
+        ? 'This is your last rate. Without one, shipping is free and goes to every country.'
+        : 'Existing orders keep their shipping price.',
+    intro: countryReminder(shop.node.quotes.settings().value),
+    fields: html`${section('Method and price', [fields.name, pair(fields.price, fields.freeFrom)])}
+    ${section('Countries', fields.countries)}
+    ${section('Delivery time', fields.deliveryDays, 'Optional. Shoppers see it at checkout.')}
+    ${section('Conditions', pair(fields.weightGramsOver, fields.weightGramsMax, fields.subtotalMin, fields.subtotalBelow), 'Optional. For tiers, add several rates with the same name, such as up to 2 kg and over 2 kg. A product without a weight counts as 0 kg.')}`,
+    scripts: [countryPickerScript],
+  }),
+})
+
 /** The admin pages that list, add, edit and delete shipping rates. */
 export const shippingPages = [
-  adminPage('settings:read').get(path, (visit) => listView(visit.shop, doneNotice(visit, 'Rate'))),
+  adminPage('settings:read').get(path, (visit) => listView(visit, doneNotice(visit, 'Rate'))),
   ...shippingFormPages,
 ]

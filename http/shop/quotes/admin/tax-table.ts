@@ -17,7 +17,6 @@ import { productSizeBytesMax } from '../../../core/limits.ts'
 import { editPages } from '../../../core/ui/forms/editor.ts'
 import { formatDecimal, readPercent } from '../../../core/ui/forms/numbers.ts'
 import { countryReminder, replacePart } from './editing.ts'
-import { taxPath } from './tax-form.ts'
 
 const columns = {
   country: 'Country',
@@ -104,8 +103,8 @@ const pickRates = ({ taxRates }: CheckoutSettings) => ({ taxRates })
 /** The admin page that edits all tax rates at once. */
 export const taxTablePages = editPages({
   route: {
-    path: `${taxPath}/table`,
-    listPath: taxPath,
+    path: '/admin/tax/table',
+    listPath: '/admin/tax',
     read: 'settings:read',
     write: 'settings:write',
     limits: { bodySizeBytesMax: productSizeBytesMax },

@@ -1,22 +1,27 @@
-/** The lists of tax rates, by country and within one, and the routes of their pages. */
+/** The lists of tax rates, by country and within one, and the form of a rate. */
 
 import { html } from 'hono/html'
 import type { TaxRate } from '../../../../node/shop/quotes/checkout-settings.ts'
 import { isCountry } from '../../../../node/util/countries.ts'
+import { SoukError } from '../../../../node/util/errors.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb, capitalize } from '../../../core/ui/admin-components.ts'
 import { searchInput, listTable, pageHead, addLink } from '../../../core/ui/admin-lists.ts'
 import { nextPageLink, select } from '../../../core/ui/components.ts'
+import { type Edit, editPages, toRecordPaths } from '../../../core/ui/forms/editor.ts'
+import { type Choice, pair, section, type Content } from '../../../core/ui/forms/fields.ts'
 import { doneNotice, settingsView, settingsHead } from '../../../core/ui/forms/form-page.ts'
+import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
-import { countryReminder, fingerprint } from './editing.ts'
-import { englishName, listCountryChoices, regionName } from './places.ts'
-import { requireCountry, taxPath as path, taxFormPages } from './tax-form.ts'
+import { getAddressRules } from '../../addresses/rules.ts'
+import { countryReminder, fingerprint, storeRate } from './editing.ts'
+import { englishName, listCountryChoices, regionName, listRegionChoices, regionLabel } from './places.ts'
 import { taxTablePages } from './tax-table.ts'
 import { findTaxWarnings, warningsHtml } from './warnings.ts'
 
+const path = '/admin/tax'
 const pageSize = 100
 const shippingLabels = { goods: 'Like the goods', taxed: 'At this rate', untaxed: 'Not taxed' } as const
 
@@ -35,7 +40,7 @@ function countryRow({ i18n }: AppContext, country: string, rates: readonly TaxRa
   ]
 }
 
-function overview(shop: AppContext, message: Html | ''): View {
+function overview(shop: AppContext, message: Content): View {
   const settings = shop.node.quotes.settings().value
   const byCountry = Map.groupBy(settings.taxRates, ({ country }) => country)
   const rows = listCountryChoices(byCountry.keys()).map(([code]) =>
@@ -66,7 +71,7 @@ function describePlace({ country, region, postalPrefix }: TaxRate): string {
   return capitalize(parts.flat().join(', '))
 }
 
-function countryView(visit: AdminVisit, message: Html | ''): View {
+function countryView(visit: AdminVisit, message: Content): View {
   const { shop, context } = visit
   const country = requireCountry(visit)
   const { q = '', cursor = '' } = context.req.query()
@@ -104,6 +109,59 @@ function countryView(visit: AdminVisit, message: Html | ''): View {
     ${nextPageLink(listPath, { q }, found.length > start + pageSize ? String(start + pageSize) : null)}`
   return settingsView(title, body)
 }
+
+/** Returns the country in the path. @throws `not-found` */
+function requireCountry({ context }: AdminVisit): string {
+  const country = context.req.param('country') ?? ''
+  if (!isCountry(country)) throw new SoukError('not-found', 'there is no such country')
+  return country
+}
+
+function rateInputs(input: InputTypes, visit: Edit<{ value: TaxRate } | null>) {
+  const country = requireCountry(visit)
+  if ((visit.stored?.value.country ?? country) !== country)
+    throw new SoukError('not-found', 'there is no such rate')
+  const choices: Choice[] = [['', 'Whole country'], ...listRegionChoices(country)]
+  const postalPrefix = input.text('Postal code starts with', { lengthMax: 12 }).optional()
+  const taxClass = input.text('Tax class', {
+    lengthMax: 60,
+    placeholder: 'Standard',
+    suggestions: visit.shop.node.quotes.taxClasses(),
+    hint: 'Empty for the standard rate. Enter a name, such as Reduced, and then choose it on your products.',
+  })
+  return {
+    country: input.fixed(country),
+    // The only possible error of the country is an overlap.
+    rate: input.percent('Rate', { errorPath: /^taxRates\.\d+\.country/ }),
+    taxClass: taxClass.optional(),
+    region: choices.length > 1 ? input.text(regionLabel(country), { choices }).optional() : input.fixed(null),
+    postalPrefix: getAddressRules(country).postalCode === null ? input.fixed(null) : postalPrefix,
+    shipping: input.radios('Shipping to this place is', [
+      ['goods', 'Taxed like the goods', 'Split among the rates of the order’s products. Usual in the EU.'],
+      ['taxed', 'Taxed at this rate'],
+      ['untaxed', 'Not taxed'],
+    ]),
+  }
+}
+
+/** The admin pages that add, edit and delete a tax rate. */
+const taxFormPages = editPages({
+  route: { ...toRecordPaths(`${path}/:country`, 'id'), read: 'settings:read', write: 'settings:write' },
+  noun: 'rate',
+  list: countryView,
+  ...storeRate('taxRates'),
+  initial: () => ({ value: { shipping: 'goods' } }),
+  inputs: rateInputs,
+  layout: ({ rate, taxClass, region, postalPrefix, shipping }, edit) => ({
+    title: `${edit.stored ? 'Edit' : 'Add'} tax rate`,
+    listLabel: `Tax in ${englishName(requireCountry(edit))}`,
+    deleteWarning: 'Existing orders keep their tax.',
+    intro: countryReminder(edit.shop.node.quotes.settings().value),
+    fields: html`${section(englishName(requireCountry(edit)), pair(rate, taxClass))}
+    ${(region || postalPrefix) && section('Place', pair(region, postalPrefix), 'Only the most specific rate applies. Rates are not added, so enter the combined rate.')}
+    ${section('Shipping', shipping, 'Only a rate of the standard class decides this.')}`,
+  }),
+})
 
 /** The admin pages that list, add, edit and delete tax rates. */
 export const taxPages = [

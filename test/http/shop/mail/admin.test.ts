@@ -75,6 +75,8 @@ test('a wrong address is marked and saves nothing, and a stale form overwrites n
   const wrong = await clerk.post('/admin/mail', { ...addresses, merchantAddress: 'owner@', test: 'on' })
   expect([wrong.status, wrong.text.includes('id="merchantAddress-error"')]).toEqual([400, true])
   expect(readFormFields(wrong.text, 'settings-form')).toMatchObject({ merchantAddress: 'owner@' })
+  const empty = await clerk.post('/admin/mail', { ...addresses, unverifiedPerHourMax: '' })
+  expect(empty.text).toContain('id="unverifiedPerHourMax-error"')
   const json = { ...addresses, revision: 0 }
   expect(
     (await fetchFrom(app, '/api/admin/mail/settings', { method: 'PUT', headers: asAdmin, json })).status,

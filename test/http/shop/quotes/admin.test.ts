@@ -155,6 +155,7 @@ describe('a shipping rate', () => {
       412, 412,
     ])
     expect(settings().shippingRates).toMatchObject([{ name: 'Two' }])
+    expect((await clerk.post(`${one}/delete`, {})).text).toMatch(/already changed or deleted.*>Two</s)
   })
 })
 

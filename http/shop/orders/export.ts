@@ -13,8 +13,7 @@ import { formatPages } from '../../core/routes/responses.ts'
 import { toLocalTimestamp } from '../../core/ui/i18n/days.ts'
 import { formatPrice } from '../../core/ui/i18n/price.ts'
 import { formatHeader, formatRows, type Cell, type Columns } from '../imports/csv/report.ts'
-import { toOrderQuery } from './order-query.ts'
-import type { orderExportQuery } from './schemas.ts'
+import { toOrderQuery, type orderExportQuery } from './schemas.ts'
 import { serializeOrder } from './serializers.ts'
 
 /** One CSV row of the order export. `line` is undefined for an order without lines. */

@@ -9,16 +9,25 @@ import {
   holdSchema,
   refusalReasonSchema,
   unpaidLimitSchema,
+  type OrderPageQuery,
 } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
-import { idSchema } from '../../../node/util/id-schemas.ts'
+import { idSchema, omitUndefined } from '../../../node/util/id-schemas.ts'
 import { parseUserId, parseOrderId, type OrderId } from '../../../node/util/ids.ts'
+import type { AppContext } from '../../core/context.ts'
 import { queryTextLengthMax } from '../../core/limits.ts'
 import { pathId } from '../../core/routes/input.ts'
 import { moneyResponse, optionalMoneyResponse } from '../../core/routes/money.ts'
-import { exportQuery, pageQuery, flagSchema, requestObject } from '../../core/routes/request-schemas.ts'
+import {
+  exportQuery,
+  pageQuery,
+  flagSchema,
+  requestObject,
+  changeHeaders,
+} from '../../core/routes/request-schemas.ts'
 import { timeField, createListSchema, responseObject } from '../../core/routes/response-schemas.ts'
+import { resolvePeriod } from '../../core/ui/i18n/days.ts'
 import { addressShape } from '../addresses/schemas.ts'
 import { variantFields } from '../catalog/response-schemas.ts'
 import { choiceFields, taxesResponse, totalsFields } from '../quotes/schemas.ts'
@@ -58,6 +67,24 @@ export const orderFilterQuery = z.object({
 })
 /** The query of the admin's order list. */
 export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, local: flagSchema.optional() })
+
+type OrderListParams = z.output<typeof orderFilterQuery> &
+  Pick<OrderPageQuery, 'limit'> & { cursor?: string | undefined }
+
+/** Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone. */
+export function toOrderQuery(
+  { i18n, node }: AppContext,
+  { sort, review, ...query }: OrderListParams,
+): OrderPageQuery {
+  return {
+    ...omitUndefined(query),
+    ...resolvePeriod(query, i18n.timeZone),
+    ...(sort === 'oldest' ? { oldest: true } : {}),
+    ...(review === undefined ? {} : { review: true }),
+    hasProvider: node.payments.hasProvider,
+  }
+}
+
 const contactBody = requestObject('Contact', { ...contactSchema.shape, ...addressShape })
 
 /** The body that places an order. */
@@ -197,6 +224,15 @@ const staleField = z.literal(true).optional().describe('No quorum confirmed this
 export const orderReadResponse = orderResponse.extend({ stale: staleField }).openapi('OrderFound')
 /** The response schema of a page of orders. */
 export const orderListResponse = createListSchema(orderResponse, { stale: staleField })
+
+/** What the endpoints that change an order have in common. */
+export const orderChangeSpec = {
+  headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
+    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
+  }),
+  responses: { 200: orderResponse },
+  problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
+} as const
 
 /** Returns the order id in the path. @throws `not-found` if it is malformed. */
 export function pathOrder(context: Context): OrderId {

@@ -8,7 +8,7 @@ import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { type Read, staleHeaders, pickFields } from '../../core/routes/response-schemas.ts'
 import type { HeaderList } from '../../core/routes/responses.ts'
 import { unmatchedRevision } from '../../core/routes/versions.ts'
-import { findWayToPay } from '../payments/payments.ts'
+import { findWayToPay } from '../payments/provider.ts'
 import { serializeTotals } from '../quotes/serializers.ts'
 import { trackingUrl } from './carriers.ts'
 import { orderResponse, creditResponse } from './schemas.ts'
@@ -94,6 +94,12 @@ export function withHowToPay(shop: AppContext, order: OrderRecord, body: object)
 /** Returns the ETag header of an order, which is its revision. */
 export function orderHeaders(shop: AppContext, order: OrderRecord): HeaderList {
   return { ETag: `"${formatRevision(shop, order)}"` }
+}
+
+/** Responds with an order after a change. */
+export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 200): Response {
+  const serialized = serializeOrder(order, shop.node.catalog.currency())
+  return shop.responses.json(serialized, status, orderHeaders(shop, order))
 }
 
 function markStale(shop: AppContext, body: object, found: Read, headers: HeaderList = {}): Response {

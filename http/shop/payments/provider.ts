@@ -1,5 +1,10 @@
+import type { NodeApi } from '../../../node/api.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
-import type { OrderLinks } from '../orders/order-links.ts'
+import type { WayToPay } from '../../../node/shop/orders/payment-methods.ts'
+import { hourMs } from '../../../node/util/durations.ts'
+import { defineService, type AppContext } from '../../core/context.ts'
+import type { Branding } from '../../core/ui/theme/branding.ts'
+import { type OrderLinks, getOrderLinks } from '../orders/order-links.ts'
 
 /** Takes online payments on a page of its own, and sends the shopper back to `OrderLinks.returnUrls`. */
 export interface PaymentProvider {
@@ -17,11 +22,61 @@ export interface PaymentProvider {
 }
 
 /** Returns the provider for `--payment-url`: a page that gets a signed reference, and reports payments through the API. */
-export function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider {
+function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider {
   const link = (order: OrderRecord): string => {
     const url = new URL(pageUrl)
     url.searchParams.set('reference', links.sign('payment', order))
     return url.href
   }
   return { name: new URL(pageUrl).host, link, start: async (order) => link(order) }
+}
+
+/** Returns the provider for `--stripe-key-file`: Stripe Checkout. */
+function createStripeProvider(
+  { stripe, clusterTime }: Pick<NodeApi, 'stripe' | 'clusterTime'>,
+  links: OrderLinks,
+  branding: Branding,
+): PaymentProvider {
+  return {
+    name: 'Stripe',
+    refresh: ({ id }) => stripe.refresh(id),
+    start: async (order) => {
+      const { id, number, contact } = order
+      const { i18n } = branding
+      // Rounded, so that a retry at another node has the same URLs, and so the same idempotency key.
+      const urls = links.returnUrls(order, Math.floor(clusterTime.calendarMs() / hourMs) * hourMs)
+      const title = i18n.t('order.titleNumber', { number: number ?? '' })
+      const page = { ...urls, title, email: contact?.email || null, locale: i18n.locale }
+      return (await stripe.startCheckout(id, page)) ?? urls.paidUrl
+    },
+  }
+}
+
+/** A way to pay. `url` is where to pay online, and null for the other methods. */
+export type HowToPay = WayToPay & { readonly url: string | null }
+
+/** Returns the payment provider, or null if the shop takes no online payments. */
+export const getPaymentProvider = defineService((shop) => {
+  const { node, branding, paymentUrl } = shop
+  if (node.stripe.hasKey) return createStripeProvider(node, getOrderLinks(shop), branding)
+  return paymentUrl === null ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
+})
+
+/** Returns the ways to pay for an order, its own method first. */
+export function listWaysToPay(shop: AppContext, order: OrderRecord): HowToPay[] {
+  const link = (): string =>
+    getPaymentProvider(shop)?.link?.(order) ??
+    `${shop.shopUrl}/orders/${order.id}/pay?token=${getOrderLinks(shop).sign('payment', order)}`
+  const ways = shop.node.payments.listWays(order)
+  return ways.map((way) => ({ ...way, url: way.method === 'online' ? link() : null }))
+}
+
+/** Returns how to pay for an order, or null if nothing is due or the shop has no way to take the payment. */
+export function findWayToPay(shop: AppContext, order: OrderRecord): HowToPay | null {
+  return listWaysToPay(shop, order)[0] ?? null
+}
+
+/** Returns the URL at which to pay for an order, or null unless it awaits an online payment. */
+export function findPaymentUrl(shop: AppContext, order: OrderRecord): string | null {
+  return findWayToPay(shop, order)?.url ?? null
 }

@@ -15,8 +15,13 @@ import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
 import { amountRow } from '../quotes/totals.ts'
-import { type HowToPay, findPaymentUrl, listWaysToPay, getPaymentProvider } from './payments.ts'
-import type { PaymentProvider } from './provider.ts'
+import {
+  type HowToPay,
+  findPaymentUrl,
+  listWaysToPay,
+  getPaymentProvider,
+  type PaymentProvider,
+} from './provider.ts'
 
 /** The styles of a page with `paymentNotice`. */
 export const paymentStyles = defineAsset('payment.css', new URL('./storefront.css', import.meta.url))

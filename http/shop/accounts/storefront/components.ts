@@ -16,7 +16,7 @@ import { type Input, Invalid } from '../../../core/ui/forms/input.ts'
 import type { InputTypes } from '../../../core/ui/forms/inputs.ts'
 import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { itemCountCookie } from '../../carts/storefront/item-count.ts'
+import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { accountBody } from '../schemas.ts'
 
 const passwordLengthMin = 8

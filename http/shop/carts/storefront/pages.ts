@@ -37,10 +37,16 @@ import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
 import { changeCart, deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
 import { isAvailable } from '../serializers.ts'
-import { addedNotice, addFailedNotice } from './added-notice.ts'
-import { estimateHtml } from './estimate.ts'
-import { itemCountCookie } from './item-count.ts'
-import { findItem, itemRemark, itemTitle, itemUnitPrice } from './items.ts'
+import {
+  addedNotice,
+  addFailedNotice,
+  findItem,
+  itemRemark,
+  itemTitle,
+  itemUnitPrice,
+  estimateHtml,
+  itemCountCookie,
+} from './components.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
 const quantity = z.string().transform((text) => (/^\s*\d{1,3}\s*$/.test(text) ? Number(text) : null))

@@ -18,7 +18,7 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
-import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
+import { describeError, relativeTime, notice } from '../../../core/ui/admin-components.ts'
 import { selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
 import { table, hidden } from '../../../core/ui/components.ts'
 import type { Content, Errors, FormValues } from '../../../core/ui/forms/fields.ts'
@@ -251,4 +251,10 @@ export function stepForm(shop: AppContext, order: OrderRecord, status: string, .
   return html`<form class="${status}" method="post" action="${orderHref(order.id)}">
     ${hidden({ key: randomUUID(), revision: formatRevision(shop, order), status })} ${content}
   </form>`
+}
+
+/** Renders a warning if the orders were read without a quorum and may be stale. */
+export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
+  const text = 'The cluster has no reachable primary right now, so this information may be out of date.'
+  return stale ? notice(text) : ''
 }

@@ -11,7 +11,7 @@ import { nonEmptyQuery, adminPage, type AdminVisit } from '../../../core/routes/
 import { checkQuery } from '../../../core/routes/input.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { staleHeaders } from '../../../core/routes/response-schemas.ts'
-import { notice, relativeTime, tabs } from '../../../core/ui/admin-components.ts'
+import { relativeTime, tabs } from '../../../core/ui/admin-components.ts'
 import {
   searchInput,
   searchForm,
@@ -25,8 +25,7 @@ import { formatEmail } from '../../../core/ui/email.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { exportOrders } from '../export.ts'
-import { toOrderQuery } from '../order-query.ts'
-import { adminOrdersQuery, orderExportQuery } from '../schemas.ts'
+import { toOrderQuery, adminOrdersQuery, orderExportQuery } from '../schemas.ts'
 import {
   statusBadge,
   formatCustomer,
@@ -35,6 +34,7 @@ import {
   paymentLabels,
   shipmentHtml,
   ordersTable,
+  staleNotice,
 } from './components.ts'
 import { noImplicitSubmit } from './selection.ts'
 import { shipmentCheckbox } from './ship.ts'
@@ -189,12 +189,6 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
   ${listHtml(shop, found, filter)} ${nextPageLink('/admin/orders', filter, found.next)}`
   const cookie = shop.auth.createAdminCookie(context, filterCookie, new URLSearchParams(filter).toString())
   return { title: 'Orders', body, headers: { ...staleHeaders(found), 'Set-Cookie': cookie } }
-}
-
-/** Renders a warning if the orders were read without a quorum and may be stale. */
-export function staleNotice({ stale }: { readonly stale: boolean }): Html | '' {
-  const text = 'The cluster has no reachable primary right now, so this information may be out of date.'
-  return stale ? notice(text) : ''
 }
 
 /** The admin order list and its export. */

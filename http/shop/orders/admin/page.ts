@@ -50,10 +50,10 @@ import {
   restockCheckbox,
   type Failure,
   stepForm,
+  staleNotice,
 } from './components.ts'
 import { historyHtml } from './history.ts'
 import { holdCards } from './holds.ts'
-import { staleNotice } from './list.ts'
 import { paymentCard, readMoney } from './payment.ts'
 import { refundLink } from './refund.ts'
 import { carrierField, parseShipment } from './ship.ts'

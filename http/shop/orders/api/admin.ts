@@ -5,24 +5,22 @@ import {
   orderStatusSchema,
   orderStepSchema,
   referenceLengthMax,
-  type OrderRecord,
   type OrderStep,
 } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
-import { changeHeaders, requestObject } from '../../../core/routes/request-schemas.ts'
+import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { staleHeader, responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { cartResponse } from '../../carts/schemas.ts'
 import { serializeCart } from '../../carts/serializers.ts'
 import { exportOrders } from '../export.ts'
-import { toOrderQuery } from '../order-query.ts'
 import {
+  toOrderQuery,
   pathOrder,
   adminOrdersQuery,
   shipmentFields,
@@ -30,29 +28,15 @@ import {
   orderReadResponse,
   orderListResponse,
   orderExportQuery,
+  orderChangeSpec,
 } from '../schemas.ts'
 import {
   serializeOrder,
   toOrderResponse,
-  orderHeaders,
   toOrderPageResponse,
   parseRevision,
+  respondWithOrder,
 } from '../serializers.ts'
-
-/** What the endpoints that change an order have in common. */
-export const orderChangeSpec = {
-  headers: changeHeaders.omit({ 'Idempotency-Key': true }).extend({
-    'If-Match': z.string().optional().describe('The `ETag` of the order that you read'),
-  }),
-  responses: { 200: orderResponse },
-  problems: ['not-found', 'conflict', 'precondition-failed', 'no-primary', 'outcome-unknown'],
-} as const
-
-/** Responds with an order after a change. */
-export function respondWithOrder(shop: AppContext, order: OrderRecord, status = 200): Response {
-  const serialized = serializeOrder(order, shop.node.catalog.currency())
-  return shop.responses.json(serialized, status, orderHeaders(shop, order))
-}
 
 /** The body that changes an order's status. The order state machine rejects invalid transitions with `conflict`. */
 const orderStatusBody = z

@@ -15,9 +15,8 @@ import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
-import { pathOrder, orderBody, creditResponse, orderResponse } from '../schemas.ts'
-import { orderHeaders, parseRevision } from '../serializers.ts'
-import { orderChangeSpec, respondWithOrder } from './admin.ts'
+import { pathOrder, orderBody, creditResponse, orderResponse, orderChangeSpec } from '../schemas.ts'
+import { orderHeaders, parseRevision, respondWithOrder } from '../serializers.ts'
 
 // An order may cost more than the highest price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))

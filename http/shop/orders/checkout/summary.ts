@@ -3,14 +3,15 @@
 import { html, raw } from 'hono/html'
 import type { CartItemView } from '../../../../node/shop/carts/cart.ts'
 import { discountCodeLengthMax } from '../../../../node/shop/discounts/discount.ts'
+import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import type { ShippingOption } from '../../../../node/shop/quotes/quote.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { countryName } from '../../addresses/countries.ts'
-import { freeShippingHint } from '../../carts/storefront/estimate.ts'
-import { itemRemark, itemTitle, itemUnitPrice } from '../../carts/storefront/items.ts'
+import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../../carts/storefront/components.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
+import { describeMethod } from '../../payments/actions.ts'
 import { findShippingRefusal } from '../../quotes/actions.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { deliveryText } from '../storefront/explanations.ts'
@@ -49,6 +50,43 @@ export function shippingFields(checkout: Checkout, pricing: Pricing): Html {
     ${freeShippingHint(i18n, quoted, cart.currency)}
   </fieldset>`
   return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
+}
+
+function listMethods({ shop, cart }: Checkout): PaymentMethod[] {
+  return shop.node.payments.listMethods(shop.node.quotes.requiresShipping(cart))
+}
+
+/** Returns whether the provider is the cart's only payment method, so that the checkout has nothing to ask or explain. */
+export function isOnlineOnly(checkout: Checkout): boolean {
+  return listMethods(checkout).join() === 'online'
+}
+
+/** Renders the choice of a payment method, unless the order is free. `checkout.js` replaces it by its id. */
+export function paymentFields(checkout: Checkout, { quoted }: Pricing): Html {
+  const { shop, typed } = checkout
+  const methods = listMethods(checkout)
+  if (methods.length === 0 || isOnlineOnly(checkout) || quoted.quote.total === 0)
+    return html`<div id="payment"></div>`
+  const chosen = methods.find((method) => method === typed['paymentMethod']) ?? methods[0]
+  const choice = (method: PaymentMethod): Html => {
+    const { name, description } = describeMethod(shop, method)
+    return html`<label class="choice">
+      <input
+        type="radio"
+        id="payment-${method}"
+        name="paymentMethod"
+        value="${method}"
+        ${raw(method === chosen ? 'checked' : '')}
+      />
+      <span>${name} <small>${description}</small></span>
+    </label>`
+  }
+  return html`<div id="payment">
+    <fieldset>
+      <legend>${shop.i18n.t('pay.method')}</legend>
+      ${methods.map(choice)}
+    </fieldset>
+  </div>`
 }
 
 /** Renders the field for a discount code and the applied code, unless the shop has no codes. */

@@ -2,21 +2,30 @@
 
 import { html, raw } from 'hono/html'
 import { noteLengthMax } from '../../../../crdt/order-details.ts'
+import { legalPageKinds } from '../../../../node/shop/content/legal.ts'
 import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
 import type { Shortage } from '../../../../node/shop/stock/stock.ts'
 import { isGuest } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
 import { field, type Errors, type FormState } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { addressFields, addressLines } from '../../addresses/address.ts'
 import { isAvailable } from '../../carts/serializers.ts'
-import { itemTitle } from '../../carts/storefront/items.ts'
+import { itemTitle } from '../../carts/storefront/components.ts'
+import { contentPageHref } from '../../content/storefront.ts'
 import { shortageText } from '../storefront/explanations.ts'
-import { legalLinks, orderButtonLabel } from './order-button.ts'
-import { isOnlineOnly, paymentFields } from './payment.ts'
 import { listOfferedCountries, newAddress, type Checkout, type Pricing } from './state.ts'
-import { discountFields, shippingFields, summaryLines, summaryTotals, updateStatus } from './summary.ts'
+import {
+  isOnlineOnly,
+  paymentFields,
+  discountFields,
+  shippingFields,
+  summaryLines,
+  summaryTotals,
+  updateStatus,
+} from './summary.ts'
 
 /** The script of the checkout form. */
 export const checkoutScript = defineAsset('checkout.js', new URL('./checkout.js', import.meta.url))
@@ -115,6 +124,27 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
     </ul>
     ${action}
   </div>`
+}
+
+/**
+ * Returns the button's label. In the EEA, it must name the obligation to pay (Directive 2011/83/EU, article 8(2)). A
+ * merchant's own label applies everywhere, because it may be the only one in the shop's language.
+ */
+function orderButtonLabel({ i18n, node, branding }: AppContext): string {
+  const { texts } = branding.brand
+  const hasOnlyOwnLabel = 'checkout.order' in texts && !('checkout.orderEea' in texts)
+  return i18n.t(node.content.sellsInEea() && !hasOnlyOwnLabel ? 'checkout.orderEea' : 'checkout.order')
+}
+
+/** Renders the links to the legal texts. They open in a new tab, so that the form keeps its input. */
+function legalLinks({ i18n, node }: AppContext): Html | '' {
+  const pages = new Set(legalPageKinds.flatMap((kind) => node.content.findLegalPage(kind) ?? []))
+  if (pages.size === 0) return ''
+  const links = [...pages].map(
+    (page, index) =>
+      html`${index === 0 ? '' : ', '}<a href="${contentPageHref(page)}" target="_blank">${page.title}</a>`,
+  )
+  return html`<p class="legal-links">${i18n.write('checkout.legal', { links: html`${links}` })}</p>`
 }
 
 /** Enter presses a form's first button, which must not be one that applies a code or changes the cart. */

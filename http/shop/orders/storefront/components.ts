@@ -2,17 +2,22 @@
 
 import { html } from 'hono/html'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
-import { countReturned, getQuote, isExpired, sumCredits } from '../../../../node/shop/orders/ledger.ts'
+import {
+  countReturned,
+  getQuote,
+  isExpired,
+  sumCredits,
+  getLedger,
+} from '../../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../../addresses/address.ts'
-import { itemTitle } from '../../carts/storefront/items.ts'
-import { totalsHtml } from '../../quotes/totals.ts'
+import { itemTitle } from '../../carts/storefront/components.ts'
+import { totalsHtml, amountRow } from '../../quotes/totals.ts'
 import { trackingUrl } from '../carriers.ts'
-import { amountSuffix, balanceHtml } from './balance.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
 function nameEntry({ status, by }: HistoryEntry) {
@@ -69,6 +74,28 @@ export function shippingMethodHtml(i18n: I18n, order: OrderRecord): Html | '' {
 /** Renders a warning if the order was read without a quorum and may be stale. */
 export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }): Html | '' {
   return stale ? html`<p class="notice" role="status">${i18n.t('order.stale')}</p>` : ''
+}
+
+/** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
+function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
+  const { paid, refunded, credited, balance } = getLedger(order)
+  if (paid === 0 && sumCredits(order) === 0) return ''
+  const money = (amount: number): string => i18n.money(amount, order.currency)
+  const due = html`<p class="total">
+    ${i18n.t(balance > 0 ? 'pay.due' : 'pay.refundDue')} <strong>${money(Math.abs(balance))}</strong>
+  </p>`
+  return html`<dl class="totals">
+      ${credited === 0 ? '' : amountRow(i18n.t('pay.credited'), `−${money(credited)}`)}
+      ${paid === 0 ? '' : amountRow(i18n.t('pay.paid'), money(paid))}
+      ${refunded === 0 ? '' : amountRow(i18n.t('pay.refunded'), money(refunded))}
+    </dl>
+    ${balance === 0 ? '' : due}`
+}
+
+/** Returns the amount of a payment, refund or credit as a suffix of its label, so that a part does not read as the whole. */
+function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }: HistoryEntry): string {
+  const shown = amount ?? credit?.total
+  return shown === undefined ? '' : `: ${i18n.money(shown, currency)}`
 }
 
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */

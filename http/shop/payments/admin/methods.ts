@@ -10,7 +10,7 @@ import { editPages } from '../../../core/ui/forms/editor.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
 import { InputTypes, type InputOptions } from '../../../core/ui/forms/inputs.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { getPaymentProvider } from '../payments.ts'
+import { getPaymentProvider } from '../provider.ts'
 import { stripeSection } from './stripe.ts'
 
 /** Renders the status of the payment provider, which the operator sets with flags. */

@@ -1,0 +1,125 @@
+import type { Context } from 'hono'
+import { generateCookie } from 'hono/cookie'
+import { html } from 'hono/html'
+import type { CartItemView, CartView } from '../../../../node/shop/carts/cart.ts'
+import { hasRates } from '../../../../node/shop/quotes/checkout-settings.ts'
+import type { AppContext } from '../../../core/context.ts'
+import { sessionLifetimeMs } from '../../../core/limits.ts'
+import { getIncoming } from '../../../core/routes/input.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import { productImage } from '../../../core/ui/image.ts'
+import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { countryName } from '../../addresses/countries.ts'
+import { unitPriceNote } from '../../catalog/storefront/price-notes.ts'
+import type { CartQuote } from '../../quotes/serializers.ts'
+import { totalsHtml } from '../../quotes/totals.ts'
+import type { VariantSelector } from '../actions.ts'
+import { isAvailable } from '../serializers.ts'
+
+/** Returns the cart item that a form has named. */
+export function findItem({ items }: CartView, selector: VariantSelector): CartItemView | undefined {
+  if ('variant' in selector) return items.find(({ variant }) => variant === selector.variant)
+  const named = items.filter(({ sku }) => sku === selector.sku)
+  return named.find(({ forSale }) => forSale) ?? named[0]
+}
+
+/** Returns an item's title, or a placeholder if its variant was deleted so long ago that the title is lost. */
+export function itemTitle(i18n: I18n, item: { readonly title: string } | undefined): string {
+  return item?.title || i18n.t('cart.unknownItem')
+}
+
+/** Renders an item's unit price, if it has one. */
+export function itemUnitPrice({ i18n, node }: AppContext, item: CartItemView, currency: string): Html | '' {
+  return unitPriceNote(i18n, { amount: item.unitPrice, currency }, node.quotes.measurement(item.variant))
+}
+
+/** Renders the remark on an item that is unavailable, or whose price has changed. */
+export function itemRemark(shop: AppContext, item: CartItemView, currency: string): Html | '' {
+  const { i18n } = shop
+  const remark = (text: string): Html => html`<small class="remark">${text}</small>`
+  if (!isAvailable(shop, item)) return remark(i18n.t(item.forSale ? 'cart.soldOut' : 'cart.gone'))
+  if (item.previousPrice === undefined) return ''
+  return remark(i18n.t('cart.priceWas', { price: i18n.money(item.previousPrice, currency) }))
+}
+
+/** Renders how much is missing for free shipping, if that can be reached. */
+export function freeShippingHint(
+  i18n: I18n,
+  { missingForFreeShipping }: CartQuote,
+  currency: string,
+): Html | '' {
+  if (missingForFreeShipping === null) return ''
+  const amount = html`<strong>${i18n.money(missingForFreeShipping, currency)}</strong>`
+  return html`<p class="free-shipping">${i18n.write('cart.freeShipping', { amount })}</p>`
+}
+
+/** Renders a cart's total. In a shop with rates it is an estimate for the shop's own location, and says so. */
+export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
+  const settings = node.quotes.settings().value
+  const estimate = node.quotes.estimate(cart)
+  if (!hasRates(settings)) return totalsHtml(i18n, estimate.quote, cart.currency, undefined, 'total')
+  const note =
+    estimate.quote.shippingMethod === null
+      ? i18n.t('cart.estimateLater')
+      : i18n.t('cart.estimateFor', { country: countryName(i18n, settings.country ?? '') })
+  return html`${freeShippingHint(i18n, estimate, cart.currency)}
+    <div>
+      ${totalsHtml(i18n, estimate.quote, cart.currency, i18n.t('cart.estimate'), 'total')}
+      <small>${note}</small>
+    </div>`
+}
+
+/**
+ * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages need no RPC to
+ * the home server and are identical for all shoppers.
+ */
+export function itemCountCookie(
+  shop: AppContext,
+  context: Context,
+  { items }: Pick<CartView, 'items'>,
+): string {
+  const count = items.reduce((sum, { quantity }) => sum + quantity, 0)
+  return generateCookie('souk_items', String(count), {
+    path: '/',
+    sameSite: 'Lax',
+    secure: shop.clientIps.isSecure(getIncoming(context)),
+    maxAge: sessionLifetimeMs / 1_000,
+  })
+}
+
+async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
+  const text = await html`<div class="added">
+    ${content}
+    <button class="close" type="button" aria-label="${i18n.t('cart.close')}">×</button>
+  </div>`
+  return responses.html(text.toString())
+}
+
+/** Responds with the fragment that confirms an addition to the cart. */
+export async function addedNotice(
+  shop: AppContext,
+  cart: CartView,
+  selector: VariantSelector,
+  quantity: number,
+): Promise<Response> {
+  const { i18n } = shop
+  const item = findItem(cart, selector)
+  const title = itemTitle(i18n, item)
+  const totalKey = hasRates(shop.node.quotes.settings().value) ? 'cart.subtotalNow' : 'cart.totalNow'
+  const content = html`${productImage(item?.image, '', 'thumbnail')}
+    <p>
+      <strong>${i18n.t('cart.added')}</strong><br />
+      ${quantity} × ${title}<br />
+      <small>${i18n.t(totalKey, { total: i18n.money(cart.total, cart.currency) })}</small>
+    </p>
+    <div class="next">
+      <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
+      <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
+    </div>`
+  return await noticeFragment(shop, content)
+}
+
+/** Responds with the fragment that explains why an addition failed. */
+export async function addFailedNotice(shop: AppContext, text: string): Promise<Response> {
+  return await noticeFragment(shop, html`<p class="error">${text}</p>`)
+}

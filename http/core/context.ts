@@ -1,5 +1,6 @@
 import type { BlockList } from 'node:net'
 import type { OpenAPIHono } from '@hono/zod-openapi'
+import type { Context } from 'hono'
 import type { NodeApi } from '../../node/api.ts'
 import type { ProcessLog } from '../../node/util/log-level.ts'
 import { ApiKeys } from './auth/api-keys.ts'
@@ -76,6 +77,9 @@ export type AppContext = Services & {
   /** Returns the app's OpenAPI document. It is built on first use, because most nodes never serve it. */
   readonly openApiDocument: () => object
 }
+
+/** What the handlers of pages and endpoints have in common. Actions that both call take it. */
+export type AppRequest = { readonly shop: AppContext; readonly context: Context }
 
 /** Adds `i18n` to a context. It is a getter, because it changes with the settings. */
 export function withI18n(shop: Omit<AppContext, 'i18n'>): AppContext {

@@ -32,11 +32,6 @@ export function capitalize(text: string): string {
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`
 }
 
-/** Renders a message that is not an error. */
-export function notice(text: string): Html {
-  return html`<p class="notice" role="status">${text}</p>`
-}
-
 /** Renders the link to the parent page. */
 export function breadcrumb(href: string, label: string): Html {
   return html`<nav class="breadcrumbs" aria-label="breadcrumb"><a href="${href}">${label}</a></nav>`

@@ -8,6 +8,11 @@ type Content = Html | string | number
 export type Cells = readonly Content[]
 type Values = { readonly [name: string]: string | undefined }
 
+/** Renders a message that is not an error. */
+export function notice(text: string): Html {
+  return html`<p class="notice" role="status">${text}</p>`
+}
+
 /** Renders an error notice, or nothing for null. */
 export function alert(message: Html | string | null): Html | '' {
   return message === null ? '' : html`<div class="notice" role="alert">${message}</div>`
@@ -49,8 +54,11 @@ export function table(name: string, heads: Cells, rows: readonly Cells[], foot: 
   </div>`
 }
 
+/** A term of a description list, and its description. */
+export type Fact = readonly [name: Content, value: Content]
+
 /** Renders the terms and descriptions of a `<dl>`. */
-export function definitions(facts: readonly (readonly [string, Content])[]): Html[] {
+export function definitions(facts: readonly Fact[]): Html[] {
   return facts.map(
     ([name, value]) =>
       html`<dt>${name}</dt>
@@ -58,10 +66,15 @@ export function definitions(facts: readonly (readonly [string, Content])[]): Htm
   )
 }
 
+/** Renders a `<dl>` with the CSS class `name` and a row for each fact that is not false, or nothing if there are none. */
+export function factList(name: string, facts: readonly (Fact | false)[]): Html {
+  const rows = definitions(facts.filter((fact) => fact !== false)).map((fact) => html`<div>${fact}</div>`)
+  return rows.length === 0 ? html`` : html`<dl class="${name}">${rows}</dl>`
+}
+
 /** Renders names and values as a description list. */
 export function descriptionList(values: { readonly [name: string]: Content }): Html {
-  const facts = definitions(Object.entries(values)).map((fact) => html`<div>${fact}</div>`)
-  return html`<dl class="facts">${facts}</dl>`
+  return factList('facts', Object.entries(values))
 }
 
 /** Renders the link to the next page of a list, or nothing on the last page. */

@@ -16,27 +16,22 @@ export const loginBody = requestObject('LogOn', {
   password: z.string().min(1).max(200),
 })
 
+const newPassword = accountBody.shape.password
 const knownPassword = loginBody.shape.password
 /** The body of a password change. */
-export const passwordBody = requestObject('NewPassword', {
-  current: knownPassword,
-  password: accountBody.shape.password,
-})
+export const passwordBody = requestObject('NewPassword', { current: knownPassword, password: newPassword })
 /** The body that requests a password reset. */
 export const resetRequestBody = requestObject('ForgottenPassword', { email: emailField })
 /** The body that completes a password reset. */
 export const resetBody = requestObject('ResetPassword', {
   token: z.string().min(1).max(2_000),
-  password: accountBody.shape.password,
+  password: newPassword,
 })
 /** The body that confirms the deletion of an account. */
 export const deleteAccountBody = requestObject('DeleteAccount', { password: knownPassword })
 
 /** The body that changes the email address. */
-export const emailBody = requestObject('NewEmail', {
-  email: accountBody.shape.email,
-  password: deleteAccountBody.shape.password,
-})
+export const emailBody = requestObject('NewEmail', { email: emailField, password: knownPassword })
 
 /** The `data` of the `account.*` events. */
 export const accountEvents: EventFormat = {

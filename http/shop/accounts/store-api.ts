@@ -3,7 +3,7 @@ import type { Context } from 'hono'
 import type { AuthenticatedUser } from '../../../node/shop/accounts/account.ts'
 import { rethrowAfterSideEffect } from '../../../node/util/errors.ts'
 import type { Shopper } from '../../core/auth/auth.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { toVisibleAddress } from '../../core/routes/audience.ts'
 import { anybody, shopper, JsonResult, type ShopperRequest } from '../../core/routes/endpoint.ts'
 import { homeHeader } from '../../core/routes/home-header.ts'
@@ -32,12 +32,10 @@ import {
   emailBody,
 } from './schemas.ts'
 
+type Session = Omit<AuthenticatedUser, 'sessionsSince'>
+
 /** Serializes a session. Pass null as `token` for a client that authenticated by cookie, so that scripts cannot read it. */
-function serializeSession(
-  shop: AppContext,
-  token: string | null,
-  session: Omit<AuthenticatedUser, 'sessionsSince'>,
-): object {
+function serializeSession(shop: AppContext, token: string | null, session: Session): object {
   const { epoch } = session.assignment
   const home = toVisibleAddress(shop, session.assignment.home)
   const serverSet = session.assignment.serverSet.map((member) => toVisibleAddress(shop, member))
@@ -66,13 +64,11 @@ const logoutQuery = z.strictObject({
 })
 
 /** Issues a session token and returns it both in the body and as a cookie. */
-function startSession(shop: AppContext, context: Context, authenticated: AuthenticatedUser): JsonResult {
+function startSession({ shop, context }: AppRequest, authenticated: AuthenticatedUser): JsonResult {
   const { user, sessionsSince } = authenticated
   const issued = shop.tokens.issue(user.id, sessionsSince)
-  const headers = {
-    'Set-Cookie': shop.auth.createSessionCookie(context, issued),
-    ...homeHeader(shop, user.id),
-  }
+  const cookie = shop.auth.createSessionCookie(context, issued)
+  const headers = { 'Set-Cookie': cookie, ...homeHeader(shop, user.id) }
   return new JsonResult(serializeSession(shop, issued.token, authenticated), headers)
 }
 
@@ -86,7 +82,7 @@ async function renewSession(request: ShopperRequest, fresh: Shopper, change: str
   return new JsonResult(serializeSession(shop, session.byCookie ? null : fresh.token, described), headers)
 }
 
-function loggedOutResponse(shop: AppContext, context: Context): Response {
+function loggedOutResponse({ shop, context }: AppRequest): Response {
   return shop.responses.empty(204, { 'Set-Cookie': shop.auth.createSessionCookie(context, null) })
 }
 
@@ -99,7 +95,7 @@ export const accountRoutes = [
     cost: costs.remote,
     responses: { 201: sessionResponse },
     problems: ['no-home', 'overloaded', 'too-many-requests'],
-    handler: async ({ shop, context }) => startSession(shop, context, await createGuest(shop, context)),
+    handler: async (request) => startSession(request, await createGuest(request)),
   }),
   anybody.post('/api/accounts', {
     summary: 'Register. Merges the guest’s cart and revokes the guest’s token',
@@ -107,8 +103,8 @@ export const accountRoutes = [
     body: accountBody,
     responses: { 201: sessionResponse },
     problems: ['email-taken', 'too-many-requests', 'no-primary', 'outcome-unknown'],
-    handler: async ({ shop, context, body }) =>
-      startSession(shop, context, await register(shop, context, body, idempotencyKey(context))),
+    handler: async (request) =>
+      startSession(request, await register(request, request.body, idempotencyKey(request.context))),
   }),
   anybody.post('/api/session', {
     summary: 'Log in. Merges the guest’s cart and revokes the guest’s token',
@@ -116,7 +112,7 @@ export const accountRoutes = [
     body: loginBody,
     responses: { 200: sessionResponse },
     problems: ['unauthorized', 'too-many-requests', 'no-primary', 'no-home', 'outcome-unknown'],
-    handler: async ({ shop, context, body }) => startSession(shop, context, await logIn(shop, context, body)),
+    handler: async (request) => startSession(request, await logIn(request, request.body)),
   }),
   anybody.post('/api/password-resets', {
     summary: 'Request a password reset. The event `account.password-forgotten` has the link to email',
@@ -125,7 +121,7 @@ export const accountRoutes = [
     body: resetRequestBody,
     responses: { 204: 'Accepted. The response does not reveal whether the account exists' },
     problems: accountProblems,
-    handler: ({ shop, context, body }) => requestPasswordReset(shop, context, body, idempotencyKey(context)),
+    handler: (request) => requestPasswordReset(request, request.body.email, idempotencyKey(request.context)),
   }),
   anybody.post('/api/password-resets/finish', {
     summary: 'Reset the password with the link’s `token`. Revokes all sessions and returns a new one',
@@ -133,8 +129,7 @@ export const accountRoutes = [
     body: resetBody,
     responses: { 200: sessionResponse },
     problems: ['forbidden', 'unauthorized', ...accountProblems],
-    handler: async ({ shop, context, body }) =>
-      startSession(shop, context, await resetPassword(shop, context, body)),
+    handler: async (request) => startSession(request, await resetPassword(request, request.body)),
   }),
   shopper.get('/api/session', {
     summary: 'Get the session: user, home server and server set',
@@ -155,7 +150,7 @@ export const accountRoutes = [
     handler: async ({ shop, context, query, session: { claims } }) => {
       if (query.everywhere === true) await logOutEverywhere(shop, claims)
       else await shop.node.users.revoke(claims.id, claims.expiresAtMs)
-      return loggedOutResponse(shop, context)
+      return loggedOutResponse({ shop, context })
     },
   }),
   shopper.put('/api/account/password', {
@@ -164,11 +159,8 @@ export const accountRoutes = [
     body: passwordBody,
     responses: { 200: currentSessionResponse },
     problems: accountProblems,
-    handler: async (request) => {
-      const { shop, context, user, body } = request
-      const fresh = await changePassword(shop, context, user, body)
-      return await renewSession(request, fresh, 'the password was changed')
-    },
+    handler: async (request) =>
+      renewSession(request, await changePassword(request, request.body), 'the password was changed'),
   }),
   shopper.put('/api/account/email', {
     summary: 'Change the email address. Revokes all sessions and reset links, and returns a new session',
@@ -176,11 +168,8 @@ export const accountRoutes = [
     body: emailBody,
     responses: { 200: currentSessionResponse },
     problems: ['email-taken', ...accountProblems],
-    handler: async (request) => {
-      const { shop, context, user, body } = request
-      const fresh = await changeEmail(shop, context, user, body)
-      return await renewSession(request, fresh, 'the email was changed')
-    },
+    handler: async (request) =>
+      renewSession(request, await changeEmail(request, request.body), 'the email was changed'),
   }),
   shopper.delete('/api/account', {
     summary: 'Delete the account. Its orders remain, and lose their personal data once they are closed',
@@ -188,9 +177,9 @@ export const accountRoutes = [
     body: deleteAccountBody,
     responses: { 204: 'Erased' },
     problems: accountProblems,
-    handler: async ({ shop, context, body, user }) => {
-      await deleteAccount(shop, context, user, body)
-      return loggedOutResponse(shop, context)
+    handler: async (request) => {
+      await deleteAccount(request, request.body.password)
+      return loggedOutResponse(request)
     },
   }),
 ]

@@ -25,7 +25,7 @@ function isPartial({ address, city, region, postalCode }: Address): boolean {
 }
 
 /** Returns whether leaving a field out of the address could avoid one of the shop's tax rates. */
-function decidesTax({ node }: Pick<AppContext, 'node'>, { country, region }: Address, name: string): boolean {
+export function decidesTax({ node }: AppContext, { country, region }: Address, name: string): boolean {
   const rates = node.quotes.settings().value.taxRates.filter((rate) => rate.country === country)
   if (name === 'region') return rates.some((rate) => rate.region !== null)
   const mayApply = (rate: TaxRate): boolean => region === undefined || (rate.region ?? region) === region
@@ -52,7 +52,7 @@ function describeInvalid(name: string, country: string): string {
  * country there are no rules. An address in free text, or with neither street nor city, needs only the fields that decide its tax.
  */
 export function readAddress<Given extends Contact>(
-  shop: Pick<AppContext, 'node'>,
+  shop: AppContext,
   given: Given,
   { prefix = '', isForQuote = false }: ReadOptions = {},
 ): { address: Given; errors: FieldError[] } {
@@ -73,8 +73,6 @@ export function readAddress<Given extends Contact>(
 
 /** Returns the `invalid-request` error for the errors of `readAddress`. */
 export function invalidAddress(errors: readonly FieldError[]): SoukError {
-  return invalidRequest(
-    `body: ${errors.map(({ path, message }) => `${path}: ${message}`).join('; ')}`,
-    errors,
-  )
+  const details = errors.map(({ path, message }) => `${path}: ${message}`)
+  return invalidRequest(`body: ${details.join('; ')}`, errors)
 }

@@ -1,15 +1,17 @@
 import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
 import { quantityMax, type CartChange } from '../../../node/shop/carts/cart.ts'
+import { orderRecordSchema } from '../../../node/shop/orders/order.ts'
+import { isSoukError, SoukError } from '../../../node/util/errors.ts'
 import { parseSku } from '../../../node/util/ids.ts'
 import { shopper, JsonResult, type ShopperRequest } from '../../core/routes/endpoint.ts'
 import { idempotencyKey } from '../../core/routes/input.ts'
 import { keyHeader, requestObject } from '../../core/routes/request-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { skuField, variantField } from '../catalog/schemas.ts'
-import { changeCart, toSelector, quantityChange } from './actions.ts'
+import { toSelector, quantityChange } from './actions.ts'
 import { cartResponse } from './schemas.ts'
-import { serializeCart } from './serializers.ts'
+import { serializeCart, serializePriceChanges } from './serializers.ts'
 
 const addItemBody = requestObject('AddItem', {
   variant: variantField.optional(),
@@ -24,15 +26,21 @@ function pathSelector(context: Context): { item: string } {
   return { item: parseSku(context.req.param('variant')) }
 }
 
-async function respondToChange(
-  { shop, context, user }: ShopperRequest,
-  change: CartChange,
-): Promise<JsonResult> {
-  const { cart, acks, wanted } = await changeCart(shop, user, change, idempotencyKey(context))
-  return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
+/** Applies a change to the cart. @throws `not-for-sale`, with the old and new price in `changes` */
+async function respondToChange({ shop, context, user }: ShopperRequest, change: CartChange) {
+  try {
+    const { cart, acks, wanted } = await shop.node.carts.change(user, change, idempotencyKey(context))
+    return new JsonResult(serializeCart(shop, cart), { 'Souk-Cart-Acks': `${acks}/${wanted}` })
+  } catch (error) {
+    if (!isSoukError(error) || error.code !== 'not-for-sale') throw error
+    const { data } = orderRecordSchema.shape.changes.safeParse(error.data['changes'])
+    const changes = serializePriceChanges(shop, data)
+    throw new SoukError(error.code, error.message, { ...error.data, changes }, { cause: error })
+  }
 }
 
 const changeEndpoint = {
+  cost: costs.cartChange,
   headers: keyHeader,
   responses: { 200: cartResponse },
   problems: ['no-home', 'outcome-unknown', 'key-reused', 'conflict', 'overloaded', 'disk-full'],
@@ -54,7 +62,6 @@ export const cartRoutes = [
   shopper.post('/api/cart/items', {
     ...addEndpoint,
     summary: 'Add an item to the cart',
-    cost: costs.cartChange,
     body: addItemBody,
     handler: (request) =>
       respondToChange(request, { kind: 'add', ...toSelector(request.body), quantity: request.body.quantity }),
@@ -62,7 +69,6 @@ export const cartRoutes = [
   shopper.put('/api/cart/items/{variant}', {
     ...addEndpoint,
     summary: 'Set the quantity of an item, named by its variant’s id or SKU; 0 removes it',
-    cost: costs.cartChange,
     body: setItemBody,
     handler: (request) =>
       respondToChange(request, quantityChange(pathSelector(request.context), request.body.quantity)),
@@ -70,13 +76,11 @@ export const cartRoutes = [
   shopper.delete('/api/cart/items/{variant}', {
     ...changeEndpoint,
     summary: 'Remove an item, named by its variant’s id or SKU. Idempotent',
-    cost: costs.cartChange,
     handler: (request) => respondToChange(request, { kind: 'remove', ...pathSelector(request.context) }),
   }),
   shopper.delete('/api/cart', {
     ...changeEndpoint,
     summary: 'Empty the cart',
-    cost: costs.cartChange,
     handler: (request) => respondToChange(request, { kind: 'clear' }),
   }),
 ]

@@ -16,33 +16,21 @@ export function isAvailable({ node }: AppContext, { variant, forSale }: CartItem
 /** Serializes a cart for the API, with its estimated totals. */
 export function serializeCart(shop: AppContext, cart: CartView): z.input<typeof cartResponse> {
   const currency = shop.node.catalog.currency()
-  const items = cart.items.map((item) => {
-    const { variant, sku, handle, title, image, quantity, forSale, previousPrice } = item
-    const unitPrice = serializeMoney(item.unitPrice, currency)
-    const lineTotal = serializeMoney(item.lineTotal, currency)
-    const available = isAvailable(shop, item)
-    const pricePerUnit = serializePricePerUnit(
-      item.unitPrice,
-      shop.node.quotes.measurement(variant),
-      currency,
-    )
-    const line = {
-      variant,
-      sku,
-      handle,
-      title,
-      image,
-      quantity,
-      unitPrice,
-      pricePerUnit,
-      lineTotal,
-      forSale,
-      available,
-    }
-    return previousPrice === undefined
-      ? line
-      : { ...line, previousPrice: serializeMoney(previousPrice, currency) }
-  })
+  const items = cart.items.map((item) => ({
+    variant: item.variant,
+    sku: item.sku,
+    handle: item.handle,
+    title: item.title,
+    image: item.image,
+    quantity: item.quantity,
+    unitPrice: serializeMoney(item.unitPrice, currency),
+    pricePerUnit: serializePricePerUnit(item.unitPrice, shop.node.quotes.measurement(item.variant), currency),
+    lineTotal: serializeMoney(item.lineTotal, currency),
+    forSale: item.forSale,
+    available: isAvailable(shop, item),
+    previousPrice:
+      item.previousPrice === undefined ? undefined : serializeMoney(item.previousPrice, currency),
+  }))
   const { user, complete, ordering, merged, catalogVersion } = cart
   const home = toVisibleAddress(shop, cart.home)
   const estimate = serializeCartQuote(shop.node.quotes.estimate(cart), currency)

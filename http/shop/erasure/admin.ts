@@ -4,8 +4,7 @@ import { formatCount } from '../../../node/util/format-count.ts'
 import { adminPage, type AdminVisit } from '../../core/routes/admin-page.ts'
 import { check } from '../../core/routes/input.ts'
 import { readForm } from '../../core/routes/page.ts'
-import { notice } from '../../core/ui/admin-components.ts'
-import { descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
+import { notice, descriptionList, hidden, narrowView } from '../../core/ui/components.ts'
 import { field } from '../../core/ui/forms/fields.ts'
 import { buttonForm } from '../../core/ui/forms/form-page.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
@@ -22,14 +21,12 @@ const emailControl = {
 } as const
 
 function searchView(message: Html | '' = ''): View {
-  return narrowView(
-    'Erase customer data',
-    html`${message}
-      <p>
-        Find a customer’s account and orders by email address. You can review them before anything is erased.
-      </p>
-      ${buttonForm(`${path}/preview`, 'Find', '', field({ typed: {}, optional: '' }, emailControl))}`,
-  )
+  const body = html`${message}
+    <p>
+      Find a customer’s account and orders by email address. You can review them before anything is erased.
+    </p>
+    ${buttonForm(`${path}/preview`, 'Find', '', field({ typed: {}, optional: '' }, emailControl))}`
+  return narrowView('Erase customer data', body)
 }
 
 function retentionHtml({ invoices, invoicesRetainedUntil: until }: ErasureReport): Html | '' {
@@ -81,31 +78,25 @@ async function readEmail({ context }: AdminVisit): Promise<string> {
 async function preview(visit: AdminVisit): Promise<View> {
   const email = await readEmail(visit)
   const report = await visit.shop.node.erasures.preview(email)
-  if (
-    report.account === null &&
-    report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals === 0
-  )
+  const count = report.closedOrders + report.openOrders + report.formerAccounts.length + report.withdrawals
+  if (report.account === null && count === 0)
     return searchView(notice(`No account or orders found for ${email}.`))
-  return narrowView(
-    `Erase ${email}?`,
-    html`${reportHtml(report)}
-      <p>
-        This deletes the account, its addresses and its cart. Orders are kept without contact details, notes
-        or tracking numbers, and withdrawals without their statements. This can’t be undone.
-      </p>
-      ${buttonForm(path, 'Yes, erase', '', hidden({ email }))}
-      <p><a href="${path}">Back</a></p>`,
-  )
+  const body = html`${reportHtml(report)}
+    <p>
+      This deletes the account, its addresses and its cart. Orders are kept without contact details, notes or
+      tracking numbers, and withdrawals without their statements. This can’t be undone.
+    </p>
+    ${buttonForm(path, 'Yes, erase', '', hidden({ email }))}
+    <p><a href="${path}">Back</a></p>`
+  return narrowView(`Erase ${email}?`, body)
 }
 
 async function erase(visit: AdminVisit): Promise<View> {
   const report = await erasePerson(visit.shop, visit.staff, await readEmail(visit))
-  return narrowView(
-    'Customer data erased',
-    html`${reportHtml(report)}
-      <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
-      <p><a href="${path}">Erase another customer</a></p>`,
-  )
+  const body = html`${reportHtml(report)}
+    <p>Exports, backups and the systems that receive your webhooks may still have the data.</p>
+    <p><a href="${path}">Erase another customer</a></p>`
+  return narrowView('Customer data erased', body)
 }
 
 /** The admin pages that erase a person's data: search by email, preview, confirm. Operators only. */

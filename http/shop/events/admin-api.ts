@@ -123,12 +123,7 @@ export const feedRoutes = [
       const page = await read(shop, { ...wanted, after })
       const serialize = (event: ShopEvent) =>
         shop.events.serialize(event, shop.node.catalog.currency(), links)
-      if (!isStream)
-        return {
-          items: page.events.map(serialize),
-          next: String(page.next),
-          more: !page.isEnd,
-        }
+      if (!isStream) return { items: page.events.map(serialize), next: String(page.next), more: !page.isEnd }
       const client = { kind: 'administrator', subject: 'feed', isAuthorized: () => true } as const
       return openStream(shop, context, client, [], (stream) =>
         streamFeed(shop, stream, wanted, page, serialize),

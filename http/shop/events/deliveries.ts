@@ -4,8 +4,7 @@ import { html } from 'hono/html'
 import type { Delivery, ReaderState } from '../../../node/shop/events/delivery/delivery.ts'
 import type { AppContext } from '../../core/context.ts'
 import { relativeTime } from '../../core/ui/admin-components.ts'
-import { emptyState } from '../../core/ui/admin-lists.ts'
-import { table } from '../../core/ui/components.ts'
+import { listTable } from '../../core/ui/admin-lists.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
 
 const healthyBadge = html`<span class="badge active">healthy</span>`
@@ -49,6 +48,5 @@ export function deliveriesHtml<Attempt extends Delivery>(
     responseCell(delivery),
     delivery.event === null ? '' : action(delivery.event, delivery),
   ])
-  if (rows.length === 0) return emptyState('No recent deliveries.')
-  return table('list deliveries', ['Time', 'Event', 'Response', ''], rows)
+  return listTable('list deliveries', ['Time', 'Event', 'Response', ''], rows, 'No recent deliveries.')
 }

@@ -20,11 +20,7 @@ export async function requireInvoice({ node }: AppContext, number = ''): Promise
  * Returns a document as the shopper of `order` sees it. The caller checks that the order is the shopper's.
  * @throws `not-found`, also for a document of another order, because numbers can be guessed
  */
-export async function requireOwnInvoice(
-  shop: AppContext,
-  order: OrderId,
-  number: string | undefined,
-): Promise<Invoice> {
+export async function requireOwnInvoice(shop: AppContext, order: OrderId, number = ''): Promise<Invoice> {
   const invoice = await requireInvoice(shop, number)
   if (invoice.order !== order) throw noSuchInvoice()
   return omitRetainedBuyer(invoice)

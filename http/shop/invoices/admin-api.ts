@@ -30,7 +30,7 @@ export const adminInvoiceRoutes = [
     query: invoiceExportQuery,
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     problems: ['no-primary'],
-    handler: ({ shop, context, query }) => exportInvoices(shop, context, query),
+    handler: (request) => exportInvoices(request, request.query),
   }),
   administrator('orders:read').get('/api/admin/invoices/{number}', {
     summary: 'Get an invoice or credit note',

@@ -1,9 +1,11 @@
 /** The printable invoice and credit note. It is rendered from the stored document alone, never from current settings. */
 
 import { html } from 'hono/html'
-import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
+import type { Invoice, InvoiceHead } from '../../../node/shop/invoices/invoice.ts'
 import type { AppContext } from '../../core/context.ts'
 import { defineAsset, coreAssets } from '../../core/ui/assets/sources.ts'
+import { factList, type Fact } from '../../core/ui/components.ts'
+import type { Content } from '../../core/ui/forms/fields.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../addresses/address.ts'
@@ -19,24 +21,15 @@ type Sheet = Invoice & {
   /** A seller who charges no tax must not state any. */
   readonly isTaxed: boolean
 }
-type Fact = readonly [name: Html | string, value: string]
 
 /** A VAT identification number starts with a country, unlike a national tax number or an EIN. */
 const vatIdPattern = /^(?:[A-Z]{2}|ATU|CHE)[ -]?[0-9A-Z]?\d/
 
-/** What a page with documents loads. */
-export const invoiceAssets = {
-  styles: [invoiceStyles],
-  scripts: [coreAssets.printScript],
-} satisfies Partial<View>
-
-function factsHtml(name: string, facts: readonly (Fact | null)[]): Html {
-  const row = ([label, value]: Fact): Html =>
-    html`<div>
-      <dt>${label}</dt>
-      <dd>${value}</dd>
-    </div>`
-  return html`<dl class="${name}">${facts.filter((fact) => fact !== null).map(row)}</dl>`
+/** Returns a page with documents. Browsers print its title, which must not have the shop's current name. */
+export function printView(title: string, actions: Content, documents: Content): View {
+  const body = html`<div class="invoice-actions">${actions}</div>
+    ${documents}`
+  return { title, seoTitle: title, body, styles: [invoiceStyles], scripts: [coreAssets.printScript] }
 }
 
 function sellerHtml({ i18n, seller: { name, address, taxId } }: Sheet): Html {
@@ -56,12 +49,12 @@ function partiesHtml(sheet: Sheet): Html {
       ${addressHtml(i18n, buyer, sheet.sellerCountry)}`
   return html`<div class="parties">
     <div>${to}</div>
-    ${factsHtml('dates', [
+    ${factList('dates', [
       [i18n.t(isInvoice ? 'sheet.invoiceNumber' : 'sheet.creditNumber'), sheet.number],
       [i18n.t(isInvoice ? 'sheet.invoiceDate' : 'sheet.creditDate'), i18n.day(sheet.issuedAt)],
       [i18n.t('sheet.orderNumber'), sheet.orderNumber],
       [i18n.t('sheet.orderDate'), i18n.day(sheet.orderedAt)],
-      shippedAt === null ? null : [i18n.t('sheet.shippedDate'), i18n.day(shippedAt)],
+      shippedAt !== null && [i18n.t('sheet.shippedDate'), i18n.day(shippedAt)],
     ])}
   </div>`
 }
@@ -97,8 +90,8 @@ function linesHtml({ i18n, money, lines, isTaxed }: Sheet): Html | '' {
   </table>`
 }
 
-function shippingFact({ i18n, money, shipping, isTaxed }: Sheet): Fact | null {
-  if (shipping === null) return null
+function shippingFact({ i18n, money, shipping, isTaxed }: Sheet): Fact | false {
+  if (shipping === null) return false
   const rates = shipping.rates.map((rate) => i18n.percent(rate)).join(', ')
   const tax = isTaxed && shipping.amount > 0 ? html`<small>${i18n.t('sheet.tax')} ${rates}</small>` : ''
   return [html`${i18n.t('sheet.shippingCost', { name: shipping.name })}${tax}`, money(shipping.amount)]
@@ -108,18 +101,16 @@ function sumsHtml(sheet: Sheet): Html {
   const { i18n, money, fee, adjustment } = sheet
   const { subtotal, discount } = sumLines(sheet)
   const added = sheet.pricesIncludeTax ? [] : sheet.taxes.filter(({ tax }) => tax !== 0)
-  const steps: (Fact | null)[] = [
-    discount === 0 ? null : [i18n.t('sheet.discount', { code: sheet.discountCode ?? '' }), money(-discount)],
+  const steps: (Fact | false)[] = [
+    discount !== 0 && [i18n.t('sheet.discount', { code: sheet.discountCode ?? '' }), money(-discount)],
     shippingFact(sheet),
-    fee === undefined ? null : [i18n.t('sheet.fee'), money(-fee)],
-    adjustment === 0
-      ? null
-      : [i18n.t(adjustment > 0 ? 'sheet.reduction' : 'sheet.credited'), money(adjustment)],
+    fee !== undefined && [i18n.t('sheet.fee'), money(-fee)],
+    adjustment !== 0 && [i18n.t(adjustment > 0 ? 'sheet.reduction' : 'sheet.credited'), money(adjustment)],
     ...added.map(({ rate, tax }): Fact => [`${i18n.t('sheet.tax')} ${i18n.percent(rate)}`, money(tax)]),
   ]
-  const hasSubtotal = sheet.lines.length > 0 && steps.some((step) => step !== null)
-  return factsHtml('sums', [
-    hasSubtotal ? [i18n.t('sheet.subtotal'), money(subtotal)] : null,
+  const hasSubtotal = sheet.lines.length > 0 && steps.some(Boolean)
+  return factList('sums', [
+    hasSubtotal && [i18n.t('sheet.subtotal'), money(subtotal)],
     ...steps,
     [i18n.t(sheet.kind === 'invoice' ? 'sheet.total' : 'sheet.creditTotal'), money(sheet.total)],
   ])
@@ -170,13 +161,17 @@ function paymentHtml({ i18n, payment, amountDue, orderNumber }: Sheet): Html | '
   return html`<p class="instructions">${`${text}\n${payment.instructions}`.trim()}</p>`
 }
 
-/** Returns the heading of a document in its own language, such as `Invoice INV-000001`. */
-export function formatInvoiceTitle({ branding }: AppContext, invoice: Invoice): string {
-  const name = invoice.kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote'
-  return `${branding.getI18n(invoice).t(name)} ${invoice.number}`
+/** Returns the heading of a document, such as `Invoice INV-000001`. */
+export function formatInvoiceTitle(i18n: I18n, { kind, number }: InvoiceHead): string {
+  return `${i18n.t(kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote')} ${number}`
 }
 
-/** Renders a document. The page must load `invoiceAssets`. */
+/** Formats a document's total. That of a credit note is negative. */
+export function formatInvoiceTotal(i18n: I18n, { kind, total }: InvoiceHead, currency: string): string {
+  return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
+}
+
+/** Renders a document for `printView`. */
 export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
   const { corrects, currency, seller } = invoice
   const i18n = shop.branding.getI18n(invoice)
@@ -185,7 +180,7 @@ export function invoiceHtml(shop: AppContext, invoice: Invoice): Html {
   const sheet = { ...invoice, i18n, money, isTaxed: invoice.taxes.some(({ rate }) => rate !== '0') }
   return html`<article class="invoice" lang="${i18n.locale}">
     ${sellerHtml(sheet)} ${partiesHtml(sheet)}
-    <h1>${formatInvoiceTitle(shop, invoice)}</h1>
+    <h1>${formatInvoiceTitle(i18n, invoice)}</h1>
     ${corrects === null ? '' : html`<p>${i18n.t('sheet.corrects', { number: corrects, day: i18n.day(invoice.invoicedAt) })}</p>`}
     ${linesHtml(sheet)}
     <div class="closing">${sumsHtml(sheet)} ${taxesHtml(sheet)}</div>

@@ -1,8 +1,7 @@
 import type { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { Invoice } from '../../../node/shop/invoices/invoice.ts'
 import type { TaxLine } from '../../../node/shop/quotes/totals.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppRequest } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toDay } from '../../core/ui/i18n/days.ts'
@@ -49,19 +48,16 @@ function toRows(invoice: Invoice, digits: number): Row[] {
   })
   const used = invoice.taxes.filter(({ net, tax }) => net !== 0 || tax !== 0)
   // An invoice for nothing keeps a row, or its number would seem to be missing.
-  return (used.length > 0 ? used : invoice.taxes.slice(0, 1)).map((taxLine) => ({
-    ...invoice,
-    ...taxLine,
-    money,
-  }))
+  const shown = used.length > 0 ? used : invoice.taxes.slice(0, 1)
+  return shown.map((taxLine) => ({ ...invoice, ...taxLine, money }))
 }
 
 /** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */
 export async function exportInvoices(
-  shop: AppContext,
-  context: Context,
-  { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,
-): Promise<Response> {
+  { shop, context }: AppRequest,
+  options: z.output<typeof invoiceExportQuery>,
+) {
+  const { format, decimalMark, ...query } = options
   const { invoices, catalog } = shop.node
   const filter = toInvoiceQuery({ ...query, limit: listLimitMax }, shop.i18n.timeZone)
   const first = await invoices.list(filter)

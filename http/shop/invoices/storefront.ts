@@ -7,11 +7,13 @@ import { ignoreExpected, SoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
+import { notice } from '../../core/ui/components.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer } from '../orders/storefront/access.ts'
+import { lineList } from '../orders/storefront/components.ts'
 import { requireOwnInvoice } from './actions.ts'
-import { formatInvoiceTitle, invoiceAssets, invoiceHtml } from './document.ts'
+import { formatInvoiceTitle, invoiceHtml, formatInvoiceTotal, printView } from './document.ts'
 
 /** Returns an order's documents, or null if no voter responds, so that the order is still shown. */
 export async function loadInvoiceHeads(
@@ -37,33 +39,25 @@ export function invoiceListHtml(
   heads: readonly InvoiceHead[] | null,
   { open, wrap = (list) => list }: Controls,
 ): Html | '' {
-  if (heads === null) return html`<p class="notice" role="status">${i18n.t('order.invoicesUnavailable')}</p>`
+  if (heads === null) return notice(i18n.t('order.invoicesUnavailable'))
   if (heads.length === 0) return ''
-  const item = ({ number, kind, issuedAt, total }: InvoiceHead): Html =>
-    html`<li>
-      <span
-        >${open(number, `${i18n.t(kind === 'invoice' ? 'sheet.invoice' : 'sheet.creditNote')} ${number}`)}<br /><small
-          >${i18n.day(issuedAt)}</small
-        ></span
-      >
-      <span class="sum">${kind === 'invoice' ? '' : '−'}${i18n.money(total, order.currency)}</span>
-    </li>`
-  const list = html`<ul class="lines">
-    ${heads.map(item)}
-  </ul>`
+  const lines = heads.map((head) => ({
+    title: open(head.number, formatInvoiceTitle(i18n, head)),
+    detail: i18n.day(head.issuedAt),
+    sum: formatInvoiceTotal(i18n, head, order.currency),
+  }))
   return html`<h2>${i18n.t('order.invoices')}</h2>
-    ${wrap(list)}`
+    ${wrap(lineList(lines))}`
 }
 
 /** Returns the page of a document. `back` is the control that returns to the order. */
 export function invoiceView(shop: AppContext, invoice: Invoice, back: Html): View {
-  const title = formatInvoiceTitle(shop, invoice)
-  const body = html`<div class="invoice-actions">
-      ${back} <button class="print" hidden>${shop.i18n.t('order.print')}</button>
-    </div>
-    ${invoiceHtml(shop, invoice)}`
-  // Browsers print the page's title, which must not have the shop's current name.
-  return { title, seoTitle: title, body, ...invoiceAssets }
+  const actions = html`${back} <button class="print" hidden>${shop.i18n.t('order.print')}</button>`
+  return printView(
+    formatInvoiceTitle(shop.branding.getI18n(invoice), invoice),
+    actions,
+    invoiceHtml(shop, invoice),
+  )
 }
 
 /** The page of a document, for the order's shopper and the holder of the link in their email. */
@@ -79,9 +73,7 @@ export const invoicePages = [
     }
     const invoice = await requireOwnInvoice(shop, id, context.req.param('number'))
     const back = shop.i18n.t('order.titleNumber', { number: invoice.orderNumber })
-    return withoutReferrer(
-      access,
-      invoiceView(shop, invoice, html`<a href="${orderPath(access)}">← ${back}</a>`),
-    )
+    const view = invoiceView(shop, invoice, html`<a href="${orderPath(access)}">← ${back}</a>`)
+    return withoutReferrer(access, view)
   }),
 ]

@@ -36,11 +36,8 @@ export async function requireMail(shop: AppContext, context: Context, staff: Sta
     throw new SoukError('forbidden', 'only the role operator may read an email about an account')
   // A link would outlast the key. Staff who may change orders can have it sent to any address anyway.
   if (hasPermission(staff, 'orders:write')) return preview
-  const { mail } = preview
-  return {
-    ...preview,
-    mail: { ...mail, text: redactOrderLinks(mail.text), html: redactOrderLinks(mail.html) },
-  }
+  const { text, html } = preview.mail
+  return { ...preview, mail: { ...preview.mail, text: redactOrderLinks(text), html: redactOrderLinks(html) } }
 }
 
 /** Returns an e-mail's HTML with its inline attachments as data URLs, so that a browser can show it. */

@@ -123,9 +123,7 @@ export const mailRoutes = [
     responses: { 200: createListSchema(summaryResponse) },
     problems: ['no-primary'],
     handler: async ({ shop, query: { cursor } }) => {
-      const { items, next } = await shop.node.mail.previews.list(
-        cursor === undefined ? undefined : Number(cursor),
-      )
+      const { items, next } = await shop.node.mail.previews.list(cursor ? Number(cursor) : undefined)
       return { items: items.map(serializeSummary), next: next?.toString() ?? null }
     },
   }),
@@ -135,12 +133,7 @@ export const mailRoutes = [
     problems: ['not-found', 'no-primary'],
     handler: async ({ shop, context, staff }) => {
       const preview = await requireMail(shop, context, staff)
-      const { mail } = preview
-      return {
-        ...serializeSummary(preview),
-        text: mail.text,
-        html: inlineAttachments(mail),
-      }
+      return { ...serializeSummary(preview), text: preview.mail.text, html: inlineAttachments(preview.mail) }
     },
   }),
   administrator('orders:write').post('/api/admin/mail/messages/{event}/{audience}/resend', {

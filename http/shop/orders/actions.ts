@@ -1,27 +1,22 @@
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import type { OrderRecord, PlaceOrderResult, OrderReadResult } from '../../../node/shop/orders/order.ts'
 import { shortageSchema, type Shortage } from '../../../node/shop/stock/stock.ts'
 import { SoukError, isSoukError, type ErrorData } from '../../../node/util/errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import type { UserId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { serializeMoney, encode } from '../../core/routes/money.ts'
 import { computeClientId } from '../../core/server/client-ip.ts'
 import { serializeCart, serializePriceChanges } from '../carts/serializers.ts'
 import { requireOfferedMethod } from '../payments/actions.ts'
 import { explainNotShippable } from '../quotes/actions.ts'
 import { discountRefusalResponse } from '../quotes/schemas.ts'
-import { requireRecipient } from './order-contact.ts'
+import { requireRecipient, type Attempt } from './order-contact.ts'
 import { getOrderLimiter } from './order-limiter.ts'
 import { orderBody } from './schemas.ts'
 import { serializeOrderForShopper } from './serializers.ts'
 
 type OrderBody = z.output<typeof orderBody>
-
-function outOfStock(shortages: readonly Shortage[]): SoukError {
-  return new SoukError('out-of-stock', refusalMessages['out-of-stock'], { shortages })
-}
 
 /** Returns the shortages of an `out-of-stock` error, and none for any other error. */
 export function readShortages({ data }: SoukError): Shortage[] {
@@ -47,12 +42,7 @@ type Refusal = keyof typeof refusalMessages
 export const refusalProblems = Object.keys(refusalMessages) as Refusal[]
 
 /** Returns the error that explains why the order was refused. */
-async function toRefusalError(
-  shop: AppContext,
-  user: UserId,
-  body: OrderBody,
-  { order, cart }: PlaceOrderResult,
-): Promise<SoukError> {
+async function toRefusalError({ shop, user }: Attempt, body: OrderBody, { order, cart }: PlaceOrderResult) {
   const { reason = 'conflict', total, newTotal = total, discountRefusal = { reason: 'unknown' } } = order
   const currency = shop.node.catalog.currency()
   const changes = serializePriceChanges(shop, order.changes)
@@ -79,28 +69,24 @@ async function toRefusalError(
  * Places an order for the user's cart, once per idempotency `key`. The returned order may still be pending.
  * @throws the reason of a refusal (such as `price-changed`), `invalid-request` for a payment method that is not offered or lacks an address, or `too-many-requests`
  */
-export async function placeOrder(
-  shop: AppContext,
-  context: Context,
-  user: UserId,
-  key: string,
-  body: OrderBody,
-): Promise<OrderRecord> {
+export async function placeOrder(attempt: Attempt & AppRequest, body: OrderBody): Promise<OrderRecord> {
+  const { shop, context, user, key } = attempt
   const address = shop.clientIps.of(context)
-  const defaultPaymentMethod = await requireOfferedMethod(shop, user, key, body.paymentMethod)
+  const defaultPaymentMethod = await requireOfferedMethod(attempt, body.paymentMethod)
   const defaults = omitUndefined({ defaultPaymentMethod })
   if ((body.paymentMethod ?? defaults.defaultPaymentMethod) === 'on-delivery')
-    await requireRecipient(shop, { user, key }, body.contact)
+    await requireRecipient(attempt, body.contact)
   const request = { key, ...body, ...defaults, client: computeClientId(shop.signer, address) }
   const result = await getOrderLimiter(shop)
     .limit({ address, user }, request, () => shop.node.orders.place(user, request))
     .catch((error: unknown) => {
-      throw isSoukError(error) && error.code === 'out-of-stock' ? outOfStock(readShortages(error)) : error
+      if (!isSoukError(error) || error.code !== 'out-of-stock') throw error
+      throw new SoukError(error.code, refusalMessages[error.code], { shortages: readShortages(error) })
     })
   const { status, number } = result.order
   // A canceled order that has a number was placed successfully first, so it is not a refusal.
   const isRefused = status === 'refused' || (status === 'cancelled' && number === null)
-  if (isRefused) throw await toRefusalError(shop, user, body, result)
+  if (isRefused) throw await toRefusalError(attempt, body, result)
   return result.order
 }
 

@@ -1,12 +1,11 @@
 import type { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import { countReturned, getLedger, getQuote, listCredits } from '../../../node/shop/orders/ledger.ts'
 import type { OrderPage, OrderRecord, OrderStep } from '../../../node/shop/orders/order.ts'
 import { sum } from '../../../node/shop/quotes/rounding.ts'
 import { allocateTaxes, type TaxLine } from '../../../node/shop/quotes/totals.ts'
 import type { Currency } from '../../../node/util/currencies.ts'
 import { SoukError } from '../../../node/util/errors.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppRequest } from '../../core/context.ts'
 import { listLimitMax } from '../../core/limits.ts'
 import { staleHeaders } from '../../core/routes/response-schemas.ts'
 import { formatPages } from '../../core/routes/responses.ts'
@@ -31,13 +30,8 @@ type Accounts = ReturnType<typeof computeAccounts>
 function computeAccounts(order: OrderRecord) {
   const quote = getQuote(order)
   const creditedTax = sumTax(listCredits(order).flatMap(({ taxes }) => taxes))
-  return {
-    ...getLedger(order),
-    quote,
-    taxes: allocateTaxes(quote),
-    creditedTax,
-    returned: countReturned(order),
-  }
+  const taxes = allocateTaxes(quote)
+  return { ...getLedger(order), quote, taxes, creditedTax, returned: countReturned(order) }
 }
 
 function sumTax(taxes: readonly TaxLine[]): number {
@@ -131,10 +125,10 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row
  * as stale. The first page is read before streaming starts, so its failure still gets an error response.
  */
 export async function exportOrders(
-  shop: AppContext,
-  context: Context,
-  { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
-): Promise<Response> {
+  { shop, context }: AppRequest,
+  options: z.output<typeof orderExportQuery>,
+) {
+  const { format, decimalMark, ...query } = options
   const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()

@@ -8,45 +8,33 @@ import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { invalidAddress, readAddress, type ReadOptions } from '../addresses/api-input.ts'
 
-type Attempt = { readonly user: UserId; readonly key: string }
+/** An attempt to order. Its retries have the same idempotency `key`. */
+export type Attempt = { readonly shop: AppContext; readonly user: UserId; readonly key: string }
 
 /** Returns the order that an idempotency key has created, or null. @throws `no-primary` */
-export async function findOrderByKey(
-  { node: { orders } }: AppContext,
-  user: UserId,
-  key: string,
-): Promise<OrderRecord | null> {
+export async function findOrderByKey({ shop, user, key }: Attempt): Promise<OrderRecord | null> {
+  const { orders } = shop.node
   const found = await orders.get(orders.computeId(user, key), user).catch(ignoreNotFound)
   return found?.order ?? null
 }
 
 /** Reads a contact like `readAddress`. In a shop with rates, an address needs a country, or it would be priced as domestic. */
-export function readContact(
-  shop: AppContext,
-  contact: Contact,
-  options: Omit<ReadOptions, 'prefix'> = {},
-): ReturnType<typeof readAddress<Contact>> {
+export function readContact(shop: AppContext, contact: Contact, options: Omit<ReadOptions, 'prefix'> = {}) {
   const { country, address, postalCode, city, region } = contact
   const lacksCountry = country === undefined && [address, postalCode, city, region].some(Boolean)
   const read = readAddress(shop, contact, { ...options, prefix: 'contact.' })
   if (!lacksCountry || !hasRates(shop.node.quotes.settings().value)) return read
-  return {
-    ...read,
-    errors: [{ path: 'contact.country', message: 'required, because shipping and tax depend on it' }],
-  }
+  const error = { path: 'contact.country', message: 'required, because shipping and tax depend on it' }
+  return { ...read, errors: [error] }
 }
 
 /**
  * Returns an order's contact as it is stored. A retry may have an invalid one, because new rates can require more fields.
  * @throws `invalid-request` if the contact of a new order is not valid, `no-primary`
  */
-export async function requireContact(
-  shop: AppContext,
-  { user, key }: Attempt,
-  contact: Contact,
-): Promise<Contact> {
-  const { address, errors } = readContact(shop, contact)
-  if (errors.length > 0 && (await findOrderByKey(shop, user, key)) === null) throw invalidAddress(errors)
+export async function requireContact(attempt: Attempt, contact: Contact): Promise<Contact> {
+  const { address, errors } = readContact(attempt.shop, contact)
+  if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
   return address
 }
 
@@ -54,13 +42,9 @@ export async function requireContact(
  * Checks that a new order that is paid on delivery says where to collect the money.
  * @throws `invalid-request`, `no-primary`
  */
-export async function requireRecipient(
-  shop: AppContext,
-  { user, key }: Attempt,
-  contact: Contact | undefined,
-): Promise<void> {
+export async function requireRecipient(attempt: Attempt, contact: Contact | undefined): Promise<void> {
   const errors = (['name', 'address'] as const)
     .filter((name) => !/[\p{L}\p{N}]/u.test(contact?.[name] ?? ''))
     .map((name) => ({ path: `contact.${name}`, message: 'required for payment on delivery' }))
-  if (errors.length > 0 && (await findOrderByKey(shop, user, key)) === null) throw invalidAddress(errors)
+  if (errors.length > 0 && (await findOrderByKey(attempt)) === null) throw invalidAddress(errors)
 }

@@ -10,6 +10,7 @@ import {
   refusalReasonSchema,
   unpaidLimitSchema,
   type OrderPageQuery,
+  referenceLengthMax,
 } from '../../../node/shop/orders/order.ts'
 import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { lowQuantityMax } from '../../../node/shop/stock/stock.ts'
@@ -68,8 +69,7 @@ export const orderFilterQuery = z.object({
 /** The query of the admin's order list. */
 export const adminOrdersQuery = pageQuery.extend({ ...orderFilterQuery.shape, local: flagSchema.optional() })
 
-type OrderListParams = z.output<typeof orderFilterQuery> &
-  Pick<OrderPageQuery, 'limit'> & { cursor?: string | undefined }
+type OrderListParams = Omit<z.output<typeof adminOrdersQuery>, 'local'>
 
 /** Converts the parameters of an order list request to an order query. Dates are days in the shop's time zone. */
 export function toOrderQuery(
@@ -101,6 +101,9 @@ export const orderBody = requestObject('NewOrder', {
   ...choiceFields,
   paymentMethod: z.enum(paymentMethodSchema.options).optional().describe('Default: the first one offered'),
 })
+
+/** The reference of a payment, refund or other change. */
+export const referenceBody = z.string().trim().min(1).max(referenceLengthMax)
 
 const shipmentText = z.string().trim().min(1).max(100)
 /** The carrier and tracking number of a shipment. */

@@ -1,27 +1,14 @@
-import { z } from '@hono/zod-openapi'
 import type { Context } from 'hono'
-import { paymentMethodSchema, type PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
+import type { PaymentMethod } from '../../../node/shop/orders/payment-methods.ts'
 import { stripeIdSchema } from '../../../node/shop/payments/payment.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import { type FieldError, invalidField } from '../../../node/util/field-errors.ts'
-import type { UserId } from '../../../node/util/ids.ts'
 import type { AppContext } from '../../core/context.ts'
 import { pathId } from '../../core/routes/input.ts'
-import { responseObject } from '../../core/routes/response-schemas.ts'
-import { findOrderByKey } from '../orders/order-contact.ts'
-
-/** The response schema of a payment method. */
-export const methodResponse = responseObject('PaymentMethod', {
-  id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
-  name: z.string().describe('In the shop’s language'),
-  description: z.string().describe('Plain text with line breaks'),
-})
+import { findOrderByKey, type Attempt } from '../orders/order-contact.ts'
 
 /** Describes a method to a shopper who has yet to order. Bank details come with the order, when there is a reference. */
-export function describeMethod(
-  { i18n, node }: AppContext,
-  id: PaymentMethod,
-): z.output<typeof methodResponse> {
+export function describeMethod({ i18n, node }: AppContext, id: PaymentMethod) {
   const own = id === 'on-delivery' ? node.payments.settings().value.onDelivery.instructions : ''
   return { id, name: i18n.t(`pay.method.${id}`), description: own || i18n.t(`pay.about.${id}`) }
 }
@@ -31,20 +18,14 @@ export function describeMethod(
  * if the shop has disabled its method since.
  * @throws `invalid-request`, `no-primary`
  */
-export async function requireOfferedMethod(
-  shop: AppContext,
-  user: UserId,
-  key: string,
-  method: PaymentMethod | undefined,
-): Promise<PaymentMethod | undefined> {
-  const { node } = shop
+export async function requireOfferedMethod(attempt: Attempt, method: PaymentMethod | undefined) {
+  const { node } = attempt.shop
   const cart =
-    (method ?? node.payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(user) : null
+    (method ?? node.payments.listMethods()[0]) === 'on-delivery' ? await node.carts.view(attempt.user) : null
   // An empty cart gets its own error later.
-  const methods = node.payments.listMethods(
-    cart === null || cart.items.length === 0 || node.quotes.requiresShipping(cart),
-  )
-  if (method === undefined || methods.includes(method) || (await findOrderByKey(shop, user, key)) !== null)
+  const isShipped = cart === null || cart.items.length === 0 || node.quotes.requiresShipping(cart)
+  const methods = node.payments.listMethods(isShipped)
+  if (method === undefined || methods.includes(method) || (await findOrderByKey(attempt)) !== null)
     return methods[0]
   const message = node.payments.listMethods().includes(method)
     ? 'needs an item that is shipped'

@@ -1,9 +1,7 @@
-import type { NodeApi } from '../../../node/api.ts'
 import type { OrderRecord } from '../../../node/shop/orders/order.ts'
 import type { WayToPay } from '../../../node/shop/orders/payment-methods.ts'
 import { hourMs } from '../../../node/util/durations.ts'
-import { defineService, type AppContext } from '../../core/context.ts'
-import type { Branding } from '../../core/ui/theme/branding.ts'
+import { defineService, type AppContext, type Services } from '../../core/context.ts'
 import { type OrderLinks, getOrderLinks } from '../orders/order-links.ts'
 
 /** Takes online payments on a page of its own, and sends the shopper back to `OrderLinks.returnUrls`. */
@@ -32,11 +30,8 @@ function createPaymentPage(pageUrl: string, links: OrderLinks): PaymentProvider 
 }
 
 /** Returns the provider for `--stripe-key-file`: Stripe Checkout. */
-function createStripeProvider(
-  { stripe, clusterTime }: Pick<NodeApi, 'stripe' | 'clusterTime'>,
-  links: OrderLinks,
-  branding: Branding,
-): PaymentProvider {
+function createStripeProvider({ node, branding }: Services, links: OrderLinks): PaymentProvider {
+  const { stripe, clusterTime } = node
   return {
     name: 'Stripe',
     refresh: ({ id }) => stripe.refresh(id),
@@ -57,8 +52,8 @@ export type HowToPay = WayToPay & { readonly url: string | null }
 
 /** Returns the payment provider, or null if the shop takes no online payments. */
 export const getPaymentProvider = defineService((shop) => {
-  const { node, branding, paymentUrl } = shop
-  if (node.stripe.hasKey) return createStripeProvider(node, getOrderLinks(shop), branding)
+  const { node, paymentUrl } = shop
+  if (node.stripe.hasKey) return createStripeProvider(shop, getOrderLinks(shop))
   return paymentUrl === null ? null : createPaymentPage(paymentUrl, getOrderLinks(shop))
 })
 

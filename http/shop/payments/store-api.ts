@@ -1,16 +1,24 @@
 import { z } from '@hono/zod-openapi'
 import { getAmountDue } from '../../../node/shop/orders/ledger.ts'
+import { paymentMethodSchema } from '../../../node/shop/orders/payment-methods.ts'
 import { SoukError } from '../../../node/util/errors.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { anybody, writeProblems } from '../../core/routes/endpoint.ts'
 import { readBody } from '../../core/routes/input.ts'
 import { moneyResponse, serializeMoney } from '../../core/routes/money.ts'
-import { pickFields } from '../../core/routes/response-schemas.ts'
+import { pickFields, responseObject } from '../../core/routes/response-schemas.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { isCurrentLink, getOrderLinks } from '../orders/order-links.ts'
 import { orderResponse } from '../orders/schemas.ts'
 import { serializeOrder } from '../orders/serializers.ts'
-import { methodResponse, describeMethod } from './actions.ts'
+import { describeMethod } from './actions.ts'
+
+/** The response schema of a payment method. */
+const methodResponse = responseObject('PaymentMethod', {
+  id: z.enum(paymentMethodSchema.options).describe('The `paymentMethod` of an order'),
+  name: z.string().describe('In the shop’s language'),
+  description: z.string().describe('Plain text with line breaks'),
+})
 
 const visibleOrderSchema = orderResponse.pick({
   number: true,

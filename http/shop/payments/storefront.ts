@@ -8,13 +8,13 @@ import type { AppContext } from '../../core/context.ts'
 import { seeOther, visitors } from '../../core/routes/page.ts'
 import { costs } from '../../core/server/rate-limits/costs.ts'
 import { defineAsset } from '../../core/ui/assets/sources.ts'
+import { factList, notice } from '../../core/ui/components.ts'
 import { toQueryString } from '../../core/ui/format.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../core/ui/layouts/layout.ts'
 import { withProblemStatus } from '../../core/ui/problem-view.ts'
 import { pathOrder } from '../orders/schemas.ts'
 import { openOrder, orderPath, withoutReferrer, type OrderAccess } from '../orders/storefront/access.ts'
-import { amountRow } from '../quotes/totals.ts'
 import {
   type HowToPay,
   findPaymentUrl,
@@ -50,12 +50,12 @@ function deadlineHtml(i18n: I18n, order: OrderRecord): Html | '' {
 /** Renders the amount, the reference and the merchant's instructions for a manual method. */
 function instructionsHtml(i18n: I18n, { currency }: OrderRecord, way: HowToPay): Html {
   const isTransfer = way.method === 'bank-transfer'
+  const facts = factList('totals', [
+    [i18n.t('pay.due'), i18n.money(way.amount, currency)],
+    isTransfer && [i18n.t('pay.reference'), way.reference],
+  ])
   return html`<p>${i18n.t(isTransfer ? 'pay.transferText' : 'pay.onDeliveryText')}</p>
-    <dl class="totals">
-      ${amountRow(i18n.t('pay.due'), i18n.money(way.amount, currency))}
-      ${isTransfer ? amountRow(i18n.t('pay.reference'), way.reference) : ''}
-    </dl>
-    ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
+    ${facts} ${way.instructions === '' ? '' : html`<p class="instructions">${way.instructions}</p>`}`
 }
 
 /**
@@ -66,10 +66,8 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
   const { i18n } = shop
   const { payment } = order
   if (payment === 'refund-due') return html`<p class="notice">${i18n.t('pay.back')}</p>`
-  if (payment === 'paid' && isAwaited)
-    return html`<p class="notice" role="status">${i18n.t('pay.arrived')}</p>`
-  if (order.isPaymentProcessing === true)
-    return html`<p class="notice" role="status">${i18n.t('pay.processing')}</p>`
+  if (payment === 'paid' && isAwaited) return notice(i18n.t('pay.arrived'))
+  if (order.isPaymentProcessing === true) return notice(i18n.t('pay.processing'))
   const ways = listWaysToPay(shop, order)
   const [own] = ways
   const deadline = deadlineHtml(i18n, order)
@@ -91,13 +89,6 @@ export function paymentNotice(shop: AppContext, order: OrderRecord, isAwaited = 
       ? ''
       : html`<p><a href="${toHref(shop, onlineUrl)}">${i18n.t('pay.onlineInstead')}</a></p>`
   return html`<div class="notice how-to-pay">${main} ${deadline} ${alternative}</div>`
-}
-
-/** Renders the method that the shopper chose. */
-export function paymentMethodHtml(i18n: I18n, { paymentMethod }: OrderRecord): Html | '' {
-  if (paymentMethod === undefined) return ''
-  return html`<h2>${i18n.t('pay.method')}</h2>
-    <p>${i18n.t(`pay.method.${paymentMethod}`)}</p>`
 }
 
 /** Redirects to the provider with a Refresh header and a link as the fallback, or says that the provider is unavailable. */
@@ -133,11 +124,8 @@ export const payPages = [
   visitors.get('/orders/:id/pay', { cost: { ...costs.remote, counts: 'payments' } }, async (visit) => {
     const { shop, context } = visit
     const access = await openOrder(visit)
-    if (access === null)
-      return seeOther(
-        shop,
-        `/orders/${pathOrder(context)}${toQueryString({ token: context.req.query('token') })}`,
-      )
+    const token = context.req.query('token')
+    if (access === null) return seeOther(shop, `/orders/${pathOrder(context)}${toQueryString({ token })}`)
     const provider = getPaymentProvider(shop)
     const isPayable = listWaysToPay(shop, access.found.order).some(({ method }) => method === 'online')
     if (provider === null || !isPayable) return seeOther(shop, orderPath(access, '', { new: 'true' }))

@@ -1,15 +1,8 @@
 import { html } from 'hono/html'
 import type { Quote } from '../../../node/shop/quotes/quote.ts'
+import { type Fact, factList } from '../../core/ui/components.ts'
 import type { I18n } from '../../core/ui/i18n/messages.ts'
 import type { Html } from '../../core/ui/layouts/layout.ts'
-
-/** Renders one row of a `dl.totals`. */
-export function amountRow(label: string, value: string): Html {
-  return html`<div>
-    <dt>${label}</dt>
-    <dd>${value}</dd>
-  </div>`
-}
 
 type Formats = Pick<I18n, 't' | 'money' | 'percent'>
 type Amount = { readonly label: string; readonly value: string }
@@ -56,11 +49,11 @@ export function totalsHtml(
   totalId?: string,
 ): Html {
   const { before, included } = listTotals(i18n, quote, currency)
-  const rows = (amounts: Amount[]): Html[] => amounts.map(({ label, value }) => amountRow(label, value))
+  const rows = (amounts: Amount[]): Fact[] => amounts.map(({ label, value }) => [label, value])
   const total = i18n.money(quote.total, currency)
   const amount =
     totalId === undefined ? html`<strong>${total}</strong>` : html`<strong id="${totalId}">${total}</strong>`
-  return html`${before.length === 0 ? '' : html`<dl class="totals">${rows(before)}</dl>`}
+  return html`${factList('totals', rows(before))}
     <p class="total">${totalLabel} ${amount}</p>
-    ${included.length === 0 ? '' : html`<dl class="totals included">${rows(included)}</dl>`}`
+    ${factList('totals included', rows(included))}`
 }

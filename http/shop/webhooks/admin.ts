@@ -96,12 +96,7 @@ function listHtml(shop: AppContext, webhooks: readonly WebhookView[], form: Html
  * events out of sequence.
  */
 function replayForm(name: string, after: number): Html {
-  return buttonForm(
-    `${webhookHref(name)}/replay`,
-    'Replay from here',
-    'link',
-    hidden({ after: String(after) }),
-  )
+  return buttonForm(`${webhookHref(name)}/replay`, 'Replay from here', 'link', hidden({ after: `${after}` }))
 }
 
 function failedEventsHtml(shop: AppContext, name: string, { givenUp }: ReaderState): Html | '' {

@@ -15,10 +15,7 @@ const webhookResponseSchema = responseObject('Webhook', {
   events: z.array(z.string()),
   enabled: z.boolean(),
   disabled: z
-    .object({
-      at: timestamp,
-      why: z.string().nullable().describe('Null if an operator disabled it'),
-    })
+    .object({ at: timestamp, why: z.string().nullable().describe('Null if an operator disabled it') })
     .nullable(),
   state: z
     .object({

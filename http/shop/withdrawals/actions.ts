@@ -1,13 +1,12 @@
 import { hash, randomUUID } from 'node:crypto'
 import { z } from '@hono/zod-openapi'
-import type { Context } from 'hono'
 import { legalSetting } from '../../../node/shop/content/legal.ts'
 import { parseOrderNumber } from '../../../node/shop/orders/order-number.ts'
 import { type Statement, withdrawalsPerPageMax } from '../../../node/shop/withdrawals/withdrawal.ts'
 import { invalidField } from '../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../node/util/id-schemas.ts'
 import { isGuest, type OrderId } from '../../../node/util/ids.ts'
-import type { AppContext } from '../../core/context.ts'
+import type { AppContext, AppRequest } from '../../core/context.ts'
 import { formatPages } from '../../core/routes/responses.ts'
 import { toPlainText } from '../../core/ui/forms/typed-text.ts'
 import { statementBody, serializeWithdrawal, withdrawalPatchBody } from './schemas.ts'
@@ -34,8 +33,7 @@ export function findOrderNumber(typed: string): string | null {
  * @throws `too-many-requests`, and what `WithdrawalService.receive` throws
  */
 export async function submitWithdrawal(
-  shop: AppContext,
-  context: Context,
+  { shop, context }: AppRequest,
   { items, ...required }: z.output<typeof statementBody>,
   key: string = randomUUID(),
 ): Promise<Receipt> {
@@ -75,7 +73,7 @@ export async function changeWithdrawal(
 }
 
 /** Streams all withdrawals as JSON Lines, newest first. */
-export async function exportWithdrawals(shop: AppContext, context: Context): Promise<Response> {
+export async function exportWithdrawals({ shop, context }: AppRequest): Promise<Response> {
   const read = (cursor?: string) => shop.node.withdrawals.list({ limit: withdrawalsPerPageMax, cursor })
   const texts = formatPages(await read(), read, (item) => `${JSON.stringify(serializeWithdrawal(item))}\n`)
   return shop.responses.file(context, 'withdrawals', 'jsonl', texts)

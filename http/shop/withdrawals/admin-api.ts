@@ -18,11 +18,9 @@ export const adminWithdrawalRoutes = [
     query: withdrawalsQuery,
     responses: { 200: createListSchema(withdrawalResponse) },
     problems: ['no-primary'],
-    handler: async ({ shop, query: { order, ...query } }) => {
-      const { items, next } = await shop.node.withdrawals.list({
-        ...query,
-        order: order === undefined ? undefined : parseOrderId(order),
-      })
+    handler: async ({ shop, query }) => {
+      const order = query.order === undefined ? undefined : parseOrderId(query.order)
+      const { items, next } = await shop.node.withdrawals.list({ ...query, order })
       return { items: items.map(serializeWithdrawal), next }
     },
   }),
@@ -31,7 +29,7 @@ export const adminWithdrawalRoutes = [
     summary: 'Export all withdrawals as JSON Lines',
     responses: { 200: { 'application/jsonl': z.string() } },
     problems: ['no-primary'],
-    handler: ({ shop, context }) => exportWithdrawals(shop, context),
+    handler: exportWithdrawals,
   }),
   administrator('orders:read').get('/api/admin/withdrawals/{id}', {
     summary: 'Get a withdrawal',

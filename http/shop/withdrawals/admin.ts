@@ -28,6 +28,7 @@ import { formatReceipt } from './storefront.ts'
 
 const path = '/admin/withdrawals'
 const pageLength = 50
+const listQuery = withdrawalsQuery.pick({ status: true, cursor: true })
 const shownPerOrder = 5
 const exactTime = { dateStyle: 'long', timeStyle: 'long' } as const
 
@@ -46,10 +47,8 @@ export function openWithdrawalItems(count: number): Html[] {
 
 /** Renders the notices about an order's withdrawals. */
 export async function withdrawalNotices(shop: AppContext, { id }: OrderRecord): Promise<Html> {
-  const page = await bestEffort(
-    shop.node.withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true }),
-    2_000,
-  )
+  const read = shop.node.withdrawals.list({ order: id, limit: shownPerOrder }, { stale: true })
+  const page = await bestEffort(read, 2_000)
   if (page === null) return html`<p class="notice">Withdrawals are temporarily unavailable.</p>`
   return html`${page.items.map(
     (withdrawal) =>
@@ -74,10 +73,7 @@ function row(shop: AppContext, withdrawal: Withdrawal): (Html | string)[] {
 }
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
-  const { status = 'open', cursor } = checkQuery(
-    nonEmptyQuery(context),
-    withdrawalsQuery.pick({ status: true, cursor: true }),
-  )
+  const { status = 'open', cursor } = checkQuery(nonEmptyQuery(context), listQuery)
   const { items, next } = await shop.node.withdrawals.list({ status, cursor, limit: pageLength })
   const links = [
     { href: path, text: 'Open', isCurrent: status === 'open' },
@@ -137,17 +133,16 @@ function orderCard({ order, statement, isLate }: Withdrawal, form: Html): Html {
   const search = (q: string, text: string): Html =>
     html`<li><a href="/admin/orders${toQueryString({ status: '', q })}">${text}</a></li>`
   const number = findOrderNumber(statement?.order ?? '')
+  const searches =
+    statement &&
+    html`<ul>
+      ${number && search(number, `Find order ${number}`)}
+      ${search(statement.name, 'Find orders with this name')}
+    </ul>`
   const unmatched = html`<p>
       No order has both this number and this email address. Check who sent it before you act.
     </p>
-    ${
-      statement === undefined
-        ? ''
-        : html`<ul>
-            ${number === null ? '' : search(number, `Find order ${number}`)}
-            ${search(statement.name, 'Find orders with this name')}
-          </ul>`
-    }`
+    ${searches}`
   const card = html`${order === null ? unmatched : html`<p><a href="${orderHref(order.id)}">Order ${order.number}</a></p>`}
   ${isLate ? html`<p class="notice warning">This may have arrived after the withdrawal period. Check the day of delivery.</p>` : ''}
   ${form}`
@@ -204,6 +199,6 @@ async function changeSelected({ shop, context }: AdminVisit): Promise<Response> 
 export const adminWithdrawalPages = [
   adminPage('orders:read').get(path, listView),
   adminPage('orders:write').post(path, changeSelected),
-  adminPage('orders:read').get(`${path}/export`, ({ shop, context }) => exportWithdrawals(shop, context)),
+  adminPage('orders:read').get(`${path}/export`, exportWithdrawals),
   ...withdrawalPages,
 ]

@@ -4,11 +4,9 @@ import { paragraph, table, type Block, type Content, type MailRule } from '../..
 import { findOrderNumber } from './actions.ts'
 import { listReceiptFacts } from './storefront.ts'
 
-function receiptPanel(shop: AppContext, { id, receivedAt }: Withdrawal, statement: Statement): Block {
-  const rows = listReceiptFacts(shop, { id, receivedAt, statement }).map(([label, value]) => ({
-    label,
-    value,
-  }))
+function receiptPanel(shop: AppContext, withdrawal: Withdrawal, statement: Statement): Block {
+  const facts = listReceiptFacts(shop, { ...withdrawal, statement })
+  const rows = facts.map(([label, value]) => ({ label, value }))
   return { kind: 'panel', blocks: table('facts', rows) }
 }
 
@@ -52,11 +50,7 @@ function describeWithdrawal(shop: AppContext, withdrawal: Withdrawal, statement:
     blocks: [
       ...paragraph(isLate ? i18n.t('mail.merchant.withdrawalLate') : ''),
       receiptPanel(shop, withdrawal, statement),
-      {
-        kind: 'button',
-        label: i18n.t('mail.merchant.open'),
-        url: `${shopUrl}/admin/withdrawals/${id}`,
-      },
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/withdrawals/${id}` },
     ],
   }
 }

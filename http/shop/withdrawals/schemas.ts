@@ -14,6 +14,7 @@ import { pathId } from '../../core/routes/input.ts'
 import { emailField, createLimitSchema, requestObject } from '../../core/routes/request-schemas.ts'
 import { responseObject } from '../../core/routes/response-schemas.ts'
 
+const statusSchema = z.enum(['open', 'resolved'])
 const typed = (lengthMax: number) => z.string().trim().max(lengthMax)
 
 /** What a consumer declares. */
@@ -46,7 +47,7 @@ export const receiptResponse = responseObject('WithdrawalReceipt', {
 export const withdrawalResponse = responseObject('Withdrawal', {
   id: z.string(),
   receivedAt: z.iso.datetime(),
-  status: z.enum(['open', 'resolved']),
+  status: statusSchema,
   resolvedAt: z.iso.datetime().nullable(),
   statement: statementResponse.nullable().describe('Unverified. Null if it was erased'),
   order: z
@@ -66,7 +67,6 @@ export function serializeWithdrawal(withdrawal: Withdrawal): z.input<typeof with
   return { id, receivedAt, status, resolvedAt, statement, order, late: isLate, receipt }
 }
 
-const statusSchema = z.enum(['open', 'resolved'])
 const idPattern = /^o[0-9a-f]{32}$/
 
 /** The query of a list of withdrawals. */

@@ -15,6 +15,6 @@ export const withdrawalRoutes = [
     body: statementBody,
     responses: { 201: receiptResponse },
     problems: ['too-many-requests', ...writeProblems],
-    handler: ({ shop, context, body }) => submitWithdrawal(shop, context, body, idempotencyKey(context)),
+    handler: ({ shop, context, body }) => submitWithdrawal({ shop, context }, body, idempotencyKey(context)),
   }),
 ]

@@ -73,12 +73,10 @@ function reviewView(shop: AppContext, statement: Statement, key: string, failure
   const { i18n } = shop
   const buttons = html`<button name="step" value="confirm">${i18n.t('withdraw.confirm')}</button>
     <button class="secondary outline" name="step" value="edit">${i18n.t('withdraw.edit')}</button>`
-  return view(
-    i18n.t('withdraw.reviewTitle'),
-    html`${failure === null ? html`<p>${i18n.t('withdraw.review')}</p>` : alert(failure)}
-      <dl>${definitions(listFacts(shop, statement))}</dl>
-      ${repeatForm(statement, key, buttons)}`,
-  )
+  const body = html`${failure === null ? html`<p>${i18n.t('withdraw.review')}</p>` : alert(failure)}
+    <dl>${definitions(listFacts(shop, statement))}</dl>
+    ${repeatForm(statement, key, buttons)}`
+  return view(i18n.t('withdraw.reviewTitle'), body)
 }
 
 /** Renders what to do if the shop can't record a withdrawal. A letter or an e-mail meets the deadline too. */
@@ -102,12 +100,10 @@ function receiptView(shop: AppContext, receipt: Receipt, key: string): View {
   const download = html`<button class="secondary" name="step" value="download">
     ${i18n.t('withdraw.download')}
   </button>`
-  return view(
-    i18n.t('withdraw.receiptTitle'),
-    html`<p role="status">${i18n.t('withdraw.received')}</p>
-      <dl>${definitions(listReceiptFacts(shop, receipt))}</dl>
-      ${repeatForm(receipt.statement, key, download)}`,
-  )
+  const body = html`<p role="status">${i18n.t('withdraw.received')}</p>
+    <dl>${definitions(listReceiptFacts(shop, receipt))}</dl>
+    ${repeatForm(receipt.statement, key, download)}`
+  return view(i18n.t('withdraw.receiptTitle'), body)
 }
 
 function receiptFile(shop: AppContext, receipt: Receipt): Response {
@@ -125,7 +121,7 @@ async function withdraw({ shop, context }: Visit, statement: Statement, typed: F
   if (key === undefined || (step !== 'confirm' && step !== 'download'))
     return reviewView(shop, statement, randomUUID())
   try {
-    const receipt = await submitWithdrawal(shop, context, statement, key)
+    const receipt = await submitWithdrawal({ shop, context }, statement, key)
     return step === 'download' ? receiptFile(shop, receipt) : receiptView(shop, receipt, key)
   } catch (error) {
     if (!isSoukError(error) || error.code === 'internal' || step === 'download') throw error
@@ -161,10 +157,8 @@ const form = shopperForm({
 async function prefill({ shop, context, shopper }: Visit): Promise<FormValues> {
   const number = findOrderNumber(context.req.query('order')?.slice(0, statementLengthsMax.order) ?? '')
   if (shopper === null) return { order: number ?? '' }
-  const own =
-    number === null
-      ? null
-      : await bestEffort(shop.node.orders.list({ user: shopper.claims.user, number, limit: 1 }))
+  const { user } = shopper.claims
+  const own = number === null ? null : await bestEffort(shop.node.orders.list({ user, number, limit: 1 }))
   const { name = '', email = '' } = own?.items[0]?.contact ?? (await loadProfile(shop, shopper))
   return { order: number ?? '', name, email }
 }

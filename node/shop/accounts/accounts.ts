@@ -30,7 +30,14 @@ import {
   type UserInfo,
 } from './account.ts'
 import type { AccountContext } from './accounts-table.ts'
-import { createAccount, recordPasswordReset, linkGuest, revokeSessions, setPassword } from './commands.ts'
+import {
+  createAccount,
+  recordPasswordReset,
+  linkGuest,
+  revokeSessions,
+  setPassword,
+  setEmail,
+} from './commands.ts'
 import { followRevocations } from './revocation-puller.ts'
 import { Revocations } from './revocations.ts'
 
@@ -73,10 +80,11 @@ type Credentials = { readonly email: string; readonly password: string; readonly
  */
 type PasswordReset = Omit<Credentials, 'email'> & { readonly user: UserId; readonly since: LogIndex }
 type PasswordChange = { readonly user: UserId; readonly current: string; readonly password: string }
+type ResetRequest = { readonly email: string; readonly id?: CommandId; readonly client?: string }
 type Registration = Credentials & { readonly name?: string; readonly id?: CommandId }
 
 /** Returns an e-mail address as accounts store it. Lookups normalize it further with `normalizeEmail`. */
-export function cleanEmail(email: string): string {
+function cleanEmail(email: string): string {
   return email.trim().normalize('NFC').toLowerCase()
 }
 
@@ -229,11 +237,8 @@ export class UserService {
       logger.debug({ code: error.code }, 'no quorum confirmed a profile; falling back to a stale read')
     }
     try {
-      const found = await log.query(
-        accountById,
-        { user },
-        { isLinearizable: false, timeoutMs: staleReadTimeoutMs },
-      )
+      const staleRead = { isLinearizable: false, timeoutMs: staleReadTimeoutMs }
+      const found = await log.query(accountById, { user }, staleRead)
       // If the stale read finds no account, return a minimal profile, because the replica may only be lagging.
       return found === null ? { id: user, kind: 'account' } : toUserInfo(found)
     } catch (error) {
@@ -253,19 +258,20 @@ export class UserService {
     return await this.endSessions(setPassword, { user, previousHash, passwordHash })
   }
 
+  /** Changes the e-mail address like `changePassword`, which also voids reset links. @throws `email-taken`, `too-many-requests` */
+  async changeEmail(user: UserId, change: Omit<Credentials, 'guest'>): Promise<LogIndex> {
+    const email = cleanEmail(change.email)
+    if (!accountRecordSchema.shape.email.safeParse(email).success)
+      throw new SoukError('invalid-request', 'not a valid e-mail address')
+    const previousHash = await this.verifyPassword(user, change.password)
+    return await this.endSessions(setEmail, { user, previousHash, email })
+  }
+
   /**
    * Records a password reset request as an event, from which the link is mailed. Idempotent per `id`. The limits on e-mail count by `client`.
    * @throws `no-primary`, `outcome-unknown`
    */
-  async requestPasswordReset({
-    email,
-    id,
-    client,
-  }: {
-    email: string
-    id?: CommandId
-    client?: string
-  }): Promise<void> {
+  async requestPasswordReset({ email, id, client }: ResetRequest): Promise<void> {
     const { log, random } = this.#context
     const account = await this.#accountByEmail(cleanEmail(email))
     // An unknown e-mail also commits a log entry, so that timing does not reveal accounts.

@@ -10,7 +10,6 @@ import { AddressBook } from './address-book.ts'
 import { AddressTable } from './addresses-table.ts'
 import { accountCommands } from './commands.ts'
 import { EmailChangeTable } from './email-changes-table.ts'
-import { EmailChangeService } from './email-changes.ts'
 import { ErasureTable } from './erasures-table.ts'
 import { revocationsMemberList, revocationChanges, revocationsTopic } from './messages.ts'
 import { RevocationTable } from './revocations-table.ts'
@@ -123,8 +122,5 @@ export const accountsModule = defineModule({
   erasedIndex: ({ accounts }) => accounts.erasedIndex(),
   eraseUser: ({ emailChanges }, user) => emailChanges.deleteAll(user),
   eraseLocalUser: ({ revocations }, user) => revocations.erase(user),
-  create: (core, { carts }) => {
-    const users = new UserService(core, carts)
-    return { users, addresses: new AddressBook(core), emailChanges: new EmailChangeService(users) }
-  },
+  create: (core, { carts }) => ({ users: new UserService(core, carts), addresses: new AddressBook(core) }),
 })

@@ -3,7 +3,7 @@ import { getTrustedMs } from '../../core/log/calendar.ts'
 import { query } from '../../core/module.ts'
 import type { Core } from '../../core/wiring.ts'
 import { isEmail, toComparableEmail, toStoredEmail } from '../../util/email.ts'
-import { isSoukError } from '../../util/errors.ts'
+import { isSoukError, ignoreNotFound } from '../../util/errors.ts'
 import { orderIdSchema, text, userIdSchema } from '../../util/id-schemas.ts'
 import type { OrderId, UserId } from '../../util/ids.ts'
 import { repeatingTask } from '../../util/timing.ts'
@@ -50,6 +50,7 @@ const withdrawalsOfPerson = query('withdrawals-of-person', {
   response: z.array(orderIdSchema),
 })
 type OrdersReport = Omit<ErasureReport, 'withdrawals'>
+type Visitor = (ids: OrderId[]) => Promise<unknown>
 type Query = z.infer<typeof ordersOfPerson.request>
 type Page = z.infer<typeof ordersOfPerson.response>
 
@@ -89,8 +90,7 @@ export class ErasureService {
    * @throws `no-primary`.
    */
   async preview(email: string): Promise<ErasureReport> {
-    const skip = async (): Promise<void> => undefined
-    return { ...(await this.#visit(email, skip)), withdrawals: await this.#visitWithdrawals(email, skip) }
+    return { ...(await this.#visit(email)), withdrawals: await this.#visitWithdrawals(email) }
   }
 
   /**
@@ -100,29 +100,26 @@ export class ErasureService {
   async erase(email: string): Promise<ErasureReport> {
     const { log } = this.#context
     // Erasing an order erases its withdrawals, so they are counted first.
-    const withdrawals = await this.#visitWithdrawals(email, async () => undefined)
-    const report = await this.#visit(email, async (found) => {
-      await log.submit(eraseOrders, { orders: found.map(({ id }) => id) })
-    })
+    const withdrawals = await this.#visitWithdrawals(email)
+    const report = await this.#visit(email, (orders) => log.submit(eraseOrders, { orders }))
     for (let changes; (changes = await this.#findEmailChanges(email)).length > 0;)
       await log.submit(erasePreviousEmails, { changes })
-    await this.#visitWithdrawals(email, async (ids) => {
-      await log.submit(eraseWithdrawals, { ids })
-    })
-    // The account is erased last, because a retry needs it to find the remaining orders.
-    if (report.account !== null) await this.#eraseAccount(report.account)
+    await this.#visitWithdrawals(email, (ids) => log.submit(eraseWithdrawals, { ids }))
+    // The account is erased last, because a retry needs it to find the remaining orders. A concurrent request may erase it first.
+    if (report.account !== null)
+      await log.submit(eraseAccount, { user: report.account }, { waitLocal: true }).catch(ignoreNotFound)
     return { ...report, withdrawals }
   }
 
   /** Calls `visit` with each page of the withdrawals with this e-mail, and returns their number. */
-  async #visitWithdrawals(email: string, visit: (ids: OrderId[]) => Promise<void>): Promise<number> {
+  async #visitWithdrawals(email: string, visit?: Visitor): Promise<number> {
     const { log } = this.#context
     const emailKey = toComparableEmail(email)
     for (let count = 0, afterId = ''; ;) {
       const ids = await log.query(withdrawalsOfPerson, { emailKey, afterId })
       const last = ids.at(-1)
       if (last === undefined) return count
-      await visit(ids)
+      await visit?.(ids)
       count += ids.length
       afterId = last
     }
@@ -133,16 +130,7 @@ export class ErasureService {
     return isEmail(stored) ? await this.#context.log.query(changesFromEmail, { email: stored }) : []
   }
 
-  async #eraseAccount(user: UserId): Promise<void> {
-    try {
-      await this.#context.log.submit(eraseAccount, { user }, { waitLocal: true })
-    } catch (error) {
-      // `not-found` means that a concurrent request has already erased the account.
-      if (!isSoukError(error) || error.code !== 'not-found') throw error
-    }
-  }
-
-  async #visit(email: string, visit: (orders: Page['orders']) => Promise<void>): Promise<OrdersReport> {
+  async #visit(email: string, visit?: Visitor): Promise<OrdersReport> {
     const { log, shop } = this.#context
     const stored = toStoredEmail(email)
     const account = (await log.query(accountByEmail, { email: isEmail(stored) ? stored : email }))?.id ?? null
@@ -162,7 +150,7 @@ export class ErasureService {
         { email, account, afterIndex },
         { isReport: true },
       )
-      if (orders.length > 0) await visit(orders)
+      if (orders.length > 0) await visit?.(orders.map(({ id }) => id))
       const open = orders.filter((order) => !order.isClosed).map(({ id, number }) => ({ id, number }))
       report.closedOrders += orders.length - open.length
       report.openOrders += open.length

@@ -3,8 +3,8 @@
 import { html } from 'hono/html'
 import type { AppContext } from '../../context.ts'
 import type { AdminVisit } from '../../routes/admin-page.ts'
-import { notice, breadcrumb, tabs } from '../admin-components.ts'
-import { hidden } from '../components.ts'
+import { breadcrumb, tabs } from '../admin-components.ts'
+import { notice, hidden } from '../components.ts'
 import type { View, Html } from '../layouts/layout.ts'
 import type { Content, FormValues } from './fields.ts'
 

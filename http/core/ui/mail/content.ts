@@ -3,6 +3,7 @@
 import type { EventType, ShopEvent } from '../../../../node/api.ts'
 import type { Audience } from '../../../../node/shop/mail/mail.ts'
 import type { AppContext } from '../../context.ts'
+import { type MessageKey, I18n } from '../i18n/messages.ts'
 
 /** A link to an absolute URL. */
 export type Link = { readonly label: string; readonly url: string }
@@ -36,6 +37,15 @@ export type Content = {
 
 /** The shop's name and footer. */
 export type Frame = { readonly name: string; readonly footer: string; readonly links: readonly Link[] }
+
+type NameIn<Key, Part extends string> = Key extends `mail.${infer Name}.${Part}` ? Name : never
+type MailName = NameIn<MessageKey, 'subject'> & NameIn<MessageKey, 'title'> & NameIn<MessageKey, 'text'>
+
+/** Returns how an e-mail starts, from the messages `mail.NAME.subject`, `.title` and `.text`. */
+export function opening(i18n: I18n, name: MailName, values: Record<string, string>): Omit<Content, 'blocks'> {
+  const format = (part: 'subject' | 'title' | 'text'): string => i18n.t(`mail.${name}.${part}`, values)
+  return { subject: format('subject'), title: format('title'), intro: format('text') }
+}
 
 /** Returns a paragraph, or nothing for an empty text. */
 export function paragraph(text: string | undefined): Block[] {

@@ -64,12 +64,10 @@ export function usernameField(email: string): Html {
   return html`<input name="username" value="${email}" autocomplete="username" hidden />`
 }
 
-/** Returns the cookies to set after login: the session, and the item count of the merged cart if it loads in time. */
-export async function loginCookies(
-  { shop, context }: Visit,
-  { user, sessionsSince }: AuthenticatedUser,
-): Promise<string[]> {
+/** Redirects to `path` with the cookies of a new session, and of the merged cart's item count if it loads in time. */
+export async function loggedInResponse({ shop, context }: Visit, account: AuthenticatedUser, path: string) {
+  const { user, sessionsSince } = account
   const cart = await bestEffort(shop.node.carts.view(user.id))
   const session = shop.auth.createSessionCookie(context, shop.tokens.issue(user.id, sessionsSince))
-  return cart === null ? [session] : [session, itemCountCookie(shop, context, cart)]
+  return seeOther(shop, path, session, ...(cart === null ? [] : [itemCountCookie(shop, context, cart)]))
 }

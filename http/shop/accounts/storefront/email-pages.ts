@@ -26,7 +26,7 @@ const form = shopperForm({
     password: currentPassword(input, i18n, 'account.passwordNow'),
   }),
   async run(values, { shop, context, user }) {
-    const session = await changeEmail(shop, context, user, values)
+    const session = await changeEmail({ shop, context, user }, values)
     return seeOther(shop, '/account?changed=email', shop.auth.createSessionCookie(context, session))
   },
   errors: {

@@ -11,10 +11,9 @@ import {
   movedPage,
   type Page,
   type Visit,
-  type PageResult,
 } from '../../../core/routes/page.ts'
 import { costs, type Cost } from '../../../core/server/rate-limits/costs.ts'
-import { hidden, narrowView } from '../../../core/ui/components.ts'
+import { hidden, narrowView, notice } from '../../../core/ui/components.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
 import type { Content, FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Inputs } from '../../../core/ui/forms/input.ts'
@@ -28,13 +27,13 @@ import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { changePassword, deleteAccount, logOutEverywhere, logIn, register } from '../actions.ts'
 import { accountBody, deleteAccountBody, loginBody, passwordBody } from '../schemas.ts'
 import {
-  loginCookies,
   ownEmail,
   newPassword,
   currentPassword,
   type CustomerVisit,
   usernameField,
   customers,
+  loggedInResponse,
 } from './components.ts'
 import { emailPages } from './email-pages.ts'
 import { passwordResetPages } from './password-reset-pages.ts'
@@ -66,11 +65,11 @@ function authPages(kind: 'login' | 'register'): Page[] {
       return isNew ? registration : { email: unchecked(email), password: unchecked(password) }
     },
     async run(values, visit) {
-      const { shop, context, typed } = visit
+      const { typed } = visit
       const account = isNew
-        ? await register(shop, context, checkForm(accountBody, values), typed['key'])
-        : await logIn(shop, context, checkForm(loginBody, values))
-      return seeOther(shop, safeRedirectPath(typed['next']), ...(await loginCookies(visit, account)))
+        ? await register(visit, checkForm(accountBody, values), typed['key'])
+        : await logIn(visit, checkForm(loginBody, values))
+      return await loggedInResponse(visit, account, safeRedirectPath(typed['next']))
     },
     errors: formErrors,
     view(fields, { shop: { i18n }, typed, message }) {
@@ -89,7 +88,7 @@ function authPages(kind: 'login' | 'register'): Page[] {
   return [
     visitors.get(`/${kind}`, { cost: costs.remote }, async (visit) => {
       const { next = '/', ended } = visit.context.req.query()
-      const { name = '', email = '' } = await prefillIdentity(visit.shop, visit.shopper)
+      const { name = '', email = '' } = await prefillIdentity(visit)
       const reason = visit.shop.i18n.t(ended === 'email' ? 'entry.endedEmail' : 'entry.ended')
       return await form.show(visit, { next, name, email }, ended === undefined ? undefined : reason)
     }),
@@ -103,9 +102,7 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
     create(createInputs(shop), i18n, label).definition.render({ typed: {}, optional: '' }, name)
   const [profile, saved] = await Promise.all([loadProfile(shop, shopper), savedAddresses(shop, shopper)])
   const { email = '' } = profile
-  const body = html`<article class="narrow account">
-    <h1>${i18n.t('account.title')}</h1>
-    <form class="account-header" method="post" action="/logout">
+  const body = html`<form class="account-header" method="post" action="/logout">
       <span>${email}</span>
       <a href="/account/email">${i18n.t('account.emailChange')}</a>
       <button class="link">${i18n.t('frame.logOff')}</button>
@@ -130,9 +127,8 @@ async function accountView({ shop, shopper }: CustomerVisit, message: Content): 
       ${usernameField(email)} ${password('password', 'entry.password')}
       <button class="secondary">${i18n.t('account.deleteDo')}</button>
       <small>${i18n.t('account.deleteText')} ${retentionText(shop)}</small>
-    </form>
-  </article>`
-  return { title: i18n.t('account.title'), body, profile }
+    </form>`
+  return { ...narrowView(i18n.t('account.title'), body, 'narrow account'), profile }
 }
 
 function retentionText({ node, i18n }: AppContext): string {
@@ -140,7 +136,7 @@ function retentionText({ node, i18n }: AppContext): string {
   return years === 0 ? '' : i18n.t('account.deleteInvoices', { years })
 }
 
-type AccountAction = (visit: CustomerVisit & { readonly typed: FormValues }) => PageResult
+type AccountAction = (visit: CustomerVisit & { readonly typed: FormValues }) => Promise<Response>
 
 /** Defines a form of the account's page. Each ends the session, so a resubmitted form has none. */
 function accountForm(path: string, cost: Cost, run: AccountAction): Page {
@@ -175,11 +171,10 @@ export const accountPages = [
     const { shop, context } = visit
     const changed = context.req.query('changed')
     if (changed !== 'password' && changed !== 'email') return await accountView(visit, '')
-    const notice = html`<p class="notice" role="status">${shop.i18n.t(`account.${changed}Changed`)}</p>`
-    return await accountView(visit, notice)
+    return await accountView(visit, notice(shop.i18n.t(`account.${changed}Changed`)))
   }),
   accountForm('/account/password', costs.password, async ({ shop, context, user, typed }) => {
-    const session = await changePassword(shop, context, user, checkForm(passwordBody, typed))
+    const session = await changePassword({ shop, context, user }, checkForm(passwordBody, typed))
     return seeOther(shop, '/account?changed=password', shop.auth.createSessionCookie(context, session))
   }),
   accountForm('/account/logout', costs.remote, async (visit) => {
@@ -187,7 +182,7 @@ export const accountPages = [
     return loggedOutResponse(visit)
   }),
   accountForm('/account/delete', costs.password, async (visit) => {
-    await deleteAccount(visit.shop, visit.context, visit.user, checkForm(deleteAccountBody, visit.typed))
+    await deleteAccount(visit, checkForm(deleteAccountBody, visit.typed).password)
     return loggedOutResponse(visit)
   }),
   ...passwordResetPages,

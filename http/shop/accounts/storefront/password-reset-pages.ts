@@ -6,7 +6,7 @@ import { isSoukError } from '../../../../node/util/errors.ts'
 import type { PasswordClaims } from '../../../core/auth/password-links.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { checkForm } from '../../../core/routes/input.ts'
-import { bestEffort, readForm, seeOther, visitors, type Visit } from '../../../core/routes/page.ts'
+import { bestEffort, readForm, visitors, type Visit } from '../../../core/routes/page.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { hidden, narrowView } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
@@ -14,7 +14,7 @@ import { shopperForm, shopperFormHtml } from '../../../core/ui/forms/shopper-for
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requestPasswordReset, resetPassword } from '../actions.ts'
 import { resetBody } from '../schemas.ts'
-import { loginCookies, ownEmail, newPassword, usernameField } from './components.ts'
+import { ownEmail, newPassword, usernameField, loggedInResponse } from './components.ts'
 import { prefillIdentity } from './prefill.ts'
 
 /** Renders the "email sent" page. It is the same whether or not the account exists, to prevent account enumeration. */
@@ -34,7 +34,7 @@ const requestForm = shopperForm({
     email: input.email(i18n.t('entry.email'), ownEmail(i18n)),
   }),
   async run(values, { shop, context, typed }) {
-    await requestPasswordReset(shop, context, values, typed['key'])
+    await requestPasswordReset({ shop, context }, values.email, typed['key'])
     return emailSentView(shop, formatEmail(values.email))
   },
   errors: { 'too-many-requests': 'find.often' },
@@ -59,8 +59,8 @@ const passwordForm = shopperForm({
   }),
   async run(values, visit) {
     try {
-      const account = await resetPassword(visit.shop, visit.context, checkForm(resetBody, values))
-      return seeOther(visit.shop, '/account?changed=password', ...(await loginCookies(visit, account)))
+      const account = await resetPassword(visit, checkForm(resetBody, values))
+      return await loggedInResponse(visit, account, '/account?changed=password')
     } catch (error) {
       if (!isSoukError(error) || (error.code !== 'forbidden' && error.code !== 'unauthorized')) throw error
       return await linkExpiredView(visit)
@@ -78,7 +78,7 @@ const passwordForm = shopperForm({
 /** The `/forgot` and `/new-password` pages. */
 export const passwordResetPages = [
   visitors.get('/forgot', { cost: costs.remote }, async (visit) => {
-    const { email = '' } = await prefillIdentity(visit.shop, visit.shopper)
+    const { email = '' } = await prefillIdentity(visit)
     return await requestForm.show(visit, { email })
   }),
   visitors.post('/forgot', { cost: costs.remote }, requestForm.submit),

@@ -3,37 +3,27 @@
 import type { Contact } from '../../../../crdt/order-details.ts'
 import type { SavedAddress } from '../../../../node/shop/accounts/account.ts'
 import type { CartView } from '../../../../node/shop/carts/cart.ts'
-import { isGuest } from '../../../../node/util/ids.ts'
+import { isGuest, type UserId } from '../../../../node/util/ids.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { bestEffort, loadProfile } from '../../../core/routes/page.ts'
+import { bestEffort, loadProfile, type Visit } from '../../../core/routes/page.ts'
 
 /** Returns the shopper's saved addresses, or none if they cannot be loaded in time. */
-export async function savedAddresses(
-  shop: AppContext,
-  { claims }: Shopper,
-): Promise<readonly SavedAddress[]> {
+export async function savedAddresses({ node }: AppContext, { claims }: Shopper): Promise<SavedAddress[]> {
   if (isGuest(claims.user)) return []
-  return (await bestEffort(shop.node.addresses.list(claims.user))) ?? []
+  return (await bestEffort(node.addresses.list(claims.user))) ?? []
 }
 
 /** Returns the contact of the shopper's latest order. Asks no other node if `cart` shows that a guest has no order. */
-export async function lastContact(
-  { node }: AppContext,
-  { claims: { user } }: Shopper,
-  cart: CartView | null,
-): Promise<Contact> {
+export async function lastContact({ node }: AppContext, user: UserId, cart: CartView | null) {
   if (isGuest(user) && cart?.complete === true && cart.neverOrdered) return {}
   return (await bestEffort(node.orders.list({ user, limit: 1 })))?.items[0]?.contact ?? {}
 }
 
 /** Returns the name and email for a login, registration or password form: the account's, or those of a guest's last order. */
-export async function prefillIdentity(
-  shop: AppContext,
-  shopper: Shopper | null,
-): Promise<Pick<Contact, 'name' | 'email'>> {
+export async function prefillIdentity({ shop, shopper }: Visit): Promise<Pick<Contact, 'name' | 'email'>> {
   if (shopper === null) return {}
   const { user } = shopper.claims
   if (!isGuest(user)) return await loadProfile(shop, shopper)
-  return await lastContact(shop, shopper, await bestEffort(shop.node.carts.view(user, 'inspect')))
+  return await lastContact(shop, user, await bestEffort(shop.node.carts.view(user, 'inspect')))
 }

@@ -43,13 +43,9 @@ export function itemRemark(shop: AppContext, item: CartItemView, currency: strin
 }
 
 /** Renders how much is missing for free shipping, if that can be reached. */
-export function freeShippingHint(
-  i18n: I18n,
-  { missingForFreeShipping }: CartQuote,
-  currency: string,
-): Html | '' {
-  if (missingForFreeShipping === null) return ''
-  const amount = html`<strong>${i18n.money(missingForFreeShipping, currency)}</strong>`
+export function freeShippingHint(i18n: I18n, quoted: CartQuote, currency: string): Html | '' {
+  if (quoted.missingForFreeShipping === null) return ''
+  const amount = html`<strong>${i18n.money(quoted.missingForFreeShipping, currency)}</strong>`
   return html`<p class="free-shipping">${i18n.write('cart.freeShipping', { amount })}</p>`
 }
 
@@ -73,12 +69,8 @@ export function estimateHtml({ i18n, node }: AppContext, cart: CartView): Html {
  * Returns the Set-Cookie value with the cart's item count. A script shows the count in the header, so pages need no RPC to
  * the home server and are identical for all shoppers.
  */
-export function itemCountCookie(
-  shop: AppContext,
-  context: Context,
-  { items }: Pick<CartView, 'items'>,
-): string {
-  const count = items.reduce((sum, { quantity }) => sum + quantity, 0)
+export function itemCountCookie(shop: AppContext, context: Context, cart: Pick<CartView, 'items'>): string {
+  const count = cart.items.reduce((sum, { quantity }) => sum + quantity, 0)
   return generateCookie('souk_items', String(count), {
     path: '/',
     sameSite: 'Lax',
@@ -87,7 +79,8 @@ export function itemCountCookie(
   })
 }
 
-async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
+/** Responds with the fragment that the cart script shows after "Add to cart", without leaving the page. */
+export async function noticeFragment({ responses, i18n }: AppContext, content: Html): Promise<Response> {
   const text = await html`<div class="added">
     ${content}
     <button class="close" type="button" aria-label="${i18n.t('cart.close')}">×</button>
@@ -96,12 +89,7 @@ async function noticeFragment({ responses, i18n }: AppContext, content: Html): P
 }
 
 /** Responds with the fragment that confirms an addition to the cart. */
-export async function addedNotice(
-  shop: AppContext,
-  cart: CartView,
-  selector: VariantSelector,
-  quantity: number,
-): Promise<Response> {
+export function addedNotice(shop: AppContext, cart: CartView, selector: VariantSelector, quantity: number) {
   const { i18n } = shop
   const item = findItem(cart, selector)
   const title = itemTitle(i18n, item)
@@ -116,10 +104,5 @@ export async function addedNotice(
       <a role="button" class="secondary outline" href="/cart">${i18n.t('cart.show')}</a>
       <a role="button" href="/checkout">${i18n.t('cart.checkout')}</a>
     </div>`
-  return await noticeFragment(shop, content)
-}
-
-/** Responds with the fragment that explains why an addition failed. */
-export async function addFailedNotice(shop: AppContext, text: string): Promise<Response> {
-  return await noticeFragment(shop, html`<p class="error">${text}</p>`)
+  return noticeFragment(shop, content)
 }

@@ -4,25 +4,13 @@ import { randomUUID } from 'node:crypto'
 import type { Context } from 'hono'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
-import {
-  quantityMax,
-  type CartItemView,
-  type CartView,
-  type CartLineView,
-} from '../../../../node/shop/carts/cart.ts'
+import { quantityMax, type CartItemView, type CartView } from '../../../../node/shop/carts/cart.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { skuSchema, variantIdSchema } from '../../../../node/util/id-schemas.ts'
 import type { Shopper } from '../../../core/auth/auth.ts'
-import type { AppContext } from '../../../core/context.ts'
+import type { AppContext, AppRequest } from '../../../core/context.ts'
 import { check } from '../../../core/routes/input.ts'
-import {
-  renderStorefront,
-  readForm,
-  seeOther,
-  visitors,
-  type Page,
-  type Visit,
-} from '../../../core/routes/page.ts'
+import { renderStorefront, readForm, seeOther, visitors, type Page } from '../../../core/routes/page.ts'
 import { keyField } from '../../../core/routes/request-schemas.ts'
 import { costs } from '../../../core/server/rate-limits/costs.ts'
 import { alert, hidden } from '../../../core/ui/components.ts'
@@ -35,17 +23,17 @@ import { createGuest } from '../../accounts/actions.ts'
 import { productPath } from '../../catalog/paths.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
 import { resolveVariant } from '../../catalog/storefront/product-page.ts'
-import { changeCart, deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
+import { deriveIdempotencyKey, quantityChange, toSelector } from '../actions.ts'
 import { isAvailable } from '../serializers.ts'
 import {
   addedNotice,
-  addFailedNotice,
   findItem,
   itemRemark,
   itemTitle,
   itemUnitPrice,
   estimateHtml,
   itemCountCookie,
+  noticeFragment,
 } from './components.ts'
 
 /** Parses a quantity field to a number, or to null if it is not one to three digits. */
@@ -138,7 +126,7 @@ function itemRow(shop: AppContext, item: CartItemView, currency: string): Html {
 
 function notices(i18n: I18n, { complete, merged, ordering }: CartView): Html {
   const notice = (text: Html | string): Html => html`<p class="notice">${text}</p>`
-  const listed = (lines: readonly CartLineView[]): string =>
+  const listed = (lines: CartView['merged']): string =>
     lines.map((line) => `${line.quantity} × ${itemTitle(i18n, line)}`).join(', ')
   return html`${complete ? '' : notice(i18n.t('cart.incomplete'))}
   ${merged.length === 0 ? '' : notice(i18n.t('cart.merged', { items: listed(merged) }))}
@@ -200,7 +188,7 @@ export function wantsFragment(context: Context): boolean {
   return context.req.header('hx-request') === 'true'
 }
 
-type CartFormRequest<Form> = Visit & { readonly shopper: Shopper; readonly form: Form }
+type CartFormRequest<Form> = AppRequest & { readonly shopper: Shopper; readonly form: Form }
 type CartFormResult = { readonly cart: CartView; readonly response: View | Response }
 /** Responds to a script with an error, instead of the whole cart. */
 type ErrorFragment = (shop: AppContext, text: string) => Promise<Response>
@@ -216,7 +204,7 @@ function cartForm<Form extends z.ZodType>(
     const chosen = resolveVariant(shop, await readForm(context))
     if ('page' in chosen) return seeOther(shop, chosen.page)
     const form = check(schema, chosen.fields, 'form')
-    const shopper = known ?? (await guestSession(shop, context))
+    const shopper = known ?? (await guestSession({ shop, context }))
     const request = { shop, context, shopper, form }
     const showError = (error: unknown) => cartErrorResult(request, error, errorFragment)
     const { cart, response: result } = await run(request).catch(showError)
@@ -227,9 +215,9 @@ function cartForm<Form extends z.ZodType>(
   })
 }
 
-async function guestSession(shop: AppContext, context: Context): Promise<Shopper> {
-  const { user, sessionsSince } = await createGuest(shop, context)
-  return shop.tokens.issue(user.id, sessionsSince)
+async function guestSession(request: AppRequest): Promise<Shopper> {
+  const { user, sessionsSince } = await createGuest(request)
+  return request.shop.tokens.issue(user.id, sessionsSince)
 }
 
 /** Renders the unchanged cart with an error message. Rethrows errors that have no such message. */
@@ -254,16 +242,13 @@ function requireQuantity(typed: number | null, min: number): number {
   return typed
 }
 
-async function add(request: CartFormRequest<z.output<typeof addForm>>): Promise<CartFormResult> {
-  const { shop, context, shopper, form } = request
+async function add({ shop, context, shopper, form }: CartFormRequest<z.output<typeof addForm>>) {
   const count = requireQuantity(form.quantity, 1)
   const selector = toSelector(form)
   const change = { kind: 'add', ...selector, quantity: count } as const
-  const { cart } = await changeCart(shop, shopper.claims.user, change, form.key)
-  const response = wantsFragment(context)
-    ? await addedNotice(shop, cart, selector, count)
-    : seeOther(shop, '/cart')
-  return { cart, response }
+  const { cart } = await shop.node.carts.change(shopper.claims.user, change, form.key)
+  if (!wantsFragment(context)) return { cart, response: seeOther(shop, '/cart') }
+  return { cart, response: await addedNotice(shop, cart, selector, count) }
 }
 
 /** Renders the status message for a cart change. After a removal, it includes an undo button. */
@@ -281,20 +266,14 @@ function changedText({ i18n, node }: AppContext, cart: CartView, form: z.output<
   return html`<span>${i18n.t('cart.removed', { title, total })}</span> ${undo}`
 }
 
-async function change(request: CartFormRequest<z.output<typeof changeForm>>): Promise<CartFormResult> {
-  const { shop, context, shopper, form } = request
+async function change({ shop, context, shopper, form }: CartFormRequest<z.output<typeof changeForm>>) {
   const { key, quantity: typed, step = 0, remove } = form
   const count = remove === undefined ? Math.min(requireQuantity(typed, 0) + step, quantityMax) : 0
   // Add the quantity to the idempotency key. Successive edits send the same `key`, and would look like retries.
   const idempotencyKey = deriveIdempotencyKey(key, String(count))
-  const user = shopper.claims.user
   const selector = toSelector(form)
-  const { cart } = await changeCart(
-    shop,
-    user,
-    quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count)),
-    idempotencyKey,
-  )
+  const wanted = quantityChange('sku' in selector ? { item: selector.sku } : selector, Math.max(0, count))
+  const { cart } = await shop.node.carts.change(shopper.claims.user, wanted, idempotencyKey)
   const done = changedText(shop, cart, form)
   const response = wantsFragment(context) ? cartView(shop, cart, { done }) : seeOther(shop, '/cart')
   return { cart, response }
@@ -315,6 +294,8 @@ export const cartPages = [
     const view = cartView(shop, cart, leftOut ? { error: i18n.t('cart.leftOut') } : {})
     return { ...view, headers: { 'Set-Cookie': itemCountCookie(shop, context, cart) } }
   }),
-  cartForm('/cart/items', addForm, add, addFailedNotice),
+  cartForm('/cart/items', addForm, add, (shop, text) =>
+    noticeFragment(shop, html`<p class="error">${text}</p>`),
+  ),
   cartForm('/cart/change', changeForm, change),
 ]

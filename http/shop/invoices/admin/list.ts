@@ -20,9 +20,10 @@ import { toQueryString } from '../../../core/ui/format.ts'
 import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { orderHref } from '../../orders/admin/components.ts'
+import { formatInvoiceTotal } from '../document.ts'
 import { exportInvoices } from '../export.ts'
 import { invoiceExportQuery, invoicesQuery, isInvoiceNumber, toInvoiceQuery } from '../schemas.ts'
-import { formatInvoiceTotal, invoiceDayStyle, invoiceKindLabels, invoiceLink } from './pages.ts'
+import { invoiceLink } from './pages.ts'
 
 const path = '/admin/invoices'
 const pageLength = 50
@@ -43,13 +44,12 @@ async function resolveSearch({ node }: AppContext, q: string | undefined): Promi
 }
 
 function invoiceRow(shop: AppContext, invoice: Invoice): (Html | string)[] {
-  const { kind, issuedAt, timeZone, buyer, order, orderNumber, currency } = invoice
-  const day = shop.branding.getI18n({ locale: 'en', texts: {}, timeZone }).date(issuedAt, invoiceDayStyle)
+  const { timeZone, buyer, order, orderNumber, currency } = invoice
   const tax = sum(invoice.taxes.map((line) => line.tax))
   return [
-    html`${invoiceLink(invoice)}<small>${invoiceKindLabels[kind]} · ${day}</small>`,
+    invoiceLink(shop.branding.getI18n({ locale: 'en', texts: {}, timeZone }), invoice),
     html`${buyer?.name ?? 'No name'}<small><a href="${orderHref(order)}">Order ${orderNumber}</a></small>`,
-    html`${formatInvoiceTotal(shop, invoice, currency)}${tax === 0 ? '' : html`<small>${shop.i18n.money(tax, currency)} tax</small>`}`,
+    html`${formatInvoiceTotal(shop.i18n, invoice, currency)}${tax === 0 ? '' : html`<small>${shop.i18n.money(tax, currency)} tax</small>`}`,
   ]
 }
 
@@ -58,28 +58,21 @@ function listHtml(shop: AppContext, { items }: InvoicePage, isFiltered: boolean)
   if (rows.length > 0) return table('list amounts', ['Number', 'Customer', 'Total'], rows)
   if (isFiltered) return emptyState('No invoices or credit notes found.')
   const hasSeller = shop.node.quotes.settings().value.seller !== null
-  return html`<p class="empty-state">
-    No invoices yet. An order gets its invoice when it is paid or
-    shipped${hasSeller ? '' : html`, once you <a href="/admin/checkout">add the seller’s details</a>`}.
-  </p>`
+  const condition = hasSeller ? '' : html`, once you <a href="/admin/checkout">add the seller’s details</a>`
+  return emptyState(html`No invoices yet. An order gets its invoice when it is paid or shipped${condition}.`)
 }
 
 async function listView({ shop, context }: AdminVisit): Promise<View> {
   const { q, ...given } = nonEmptyQuery(context)
   const search = await resolveSearch(shop, q)
   const query = checkQuery({ limit: String(pageLength), ...given, ...search }, invoicesQuery)
-  const page =
-    search === null
-      ? { items: [], next: null }
-      : await shop.node.invoices.list(toInvoiceQuery(query, shop.i18n.timeZone))
+  const wanted = toInvoiceQuery(query, shop.i18n.timeZone)
+  const page = search === null ? { items: [], next: null } : await shop.node.invoices.list(wanted)
   const { kind, from, to } = query
   const filter = { kind, q, from, to }
   const exports = page.items.length === 0 ? '' : exportLinks(path, { kind, from, to, ...search })
-  const controls = [
-    hidden({ kind }),
-    searchInput(q, { placeholder: 'Invoice or order number' }),
-    dateRange(filter),
-  ]
+  const input = searchInput(q, { placeholder: 'Invoice or order number' })
+  const controls = [hidden({ kind }), input, dateRange(filter)]
   const body = html`${pageHead('Invoices', exports)} ${filterTabs('Kind', path, filter, 'kind', kindTabs)}
   ${searchForm(path, 'Find invoices', controls)} ${listHtml(shop, page, toQueryString(filter) !== '')}
   ${nextPageLink(path, filter, page.next)}`
@@ -89,7 +82,7 @@ async function listView({ shop, context }: AdminVisit): Promise<View> {
 /** The admin list of documents and its export. They must precede the page of one document. */
 export const invoiceListPages = [
   adminPage('orders:read').get(path, listView),
-  adminPage('orders:read').get(`${path}/export`, ({ shop, context }) =>
-    exportInvoices(shop, context, checkQuery(nonEmptyQuery(context), invoiceExportQuery)),
+  adminPage('orders:read').get(`${path}/export`, (visit) =>
+    exportInvoices(visit, checkQuery(nonEmptyQuery(visit.context), invoiceExportQuery)),
   ),
 ]

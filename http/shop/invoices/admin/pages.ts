@@ -12,34 +12,24 @@ import { listLimitMax } from '../../../core/limits.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { table } from '../../../core/ui/components.ts'
+import { table, narrowView } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
+import { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
 import { pathOrder } from '../../orders/schemas.ts'
 import { requireInvoice } from '../actions.ts'
-import { formatInvoiceTitle, invoiceAssets, invoiceHtml } from '../document.ts'
+import { formatInvoiceTitle, invoiceHtml, formatInvoiceTotal, printView } from '../document.ts'
 import { findBuyerRetainedUntil } from '../schemas.ts'
 import { loadInvoiceHeads } from '../storefront.ts'
 
-/** The label of each kind of document. */
-export const invoiceKindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
-/** How the admin UI shows the day of a document. */
-export const invoiceDayStyle = { dateStyle: 'medium' } as const
+const kindLabels = { invoice: 'Invoice', 'credit-note': 'Credit note' } as const
 const issueConcurrency = 20
 
-/** Renders a document's number as a link to it. */
-export function invoiceLink({ number }: InvoiceHead): Html {
-  return html`<a class="number" href="/admin/invoices/${number}">${number}</a>`
-}
-
-/** Formats a document's total. That of a credit note is negative. */
-export function formatInvoiceTotal(
-  { i18n }: AppContext,
-  { kind, total }: InvoiceHead,
-  currency: string,
-): string {
-  return `${kind === 'invoice' ? '' : '−'}${i18n.money(total, currency)}`
+/** Renders a document's number as a link to it, above its kind and its day in the time zone of `english`. */
+export function invoiceLink(english: I18n, { number, kind, issuedAt }: InvoiceHead): Html {
+  const detail = `${kindLabels[kind]} · ${english.date(issuedAt, { dateStyle: 'medium' })}`
+  return html`<a class="number" href="/admin/invoices/${number}">${number}</a><small>${detail}</small>`
 }
 
 /** Returns whether a restore may have lost an invoice of an order that has none now. */
@@ -81,34 +71,19 @@ export async function invoicesCard(shop: AppContext, found: OrderReadResult): Pr
   const { order } = found
   if (order.number === null) return ''
   const heads = await loadInvoiceHeads(shop, found)
-  const rows = heads?.map((head) => [
-    html`${invoiceLink(head)}<small
-        >${invoiceKindLabels[head.kind]} ·
-        ${shop.branding.english.date(head.issuedAt, invoiceDayStyle)}</small
-      >`,
-    formatInvoiceTotal(shop, head, order.currency),
+  const rows = (heads ?? []).map((head) => [
+    invoiceLink(shop.branding.english, head),
+    formatInvoiceTotal(shop.i18n, head, order.currency),
   ])
-  const content =
-    rows === undefined
-      ? html`<p>Invoices are temporarily unavailable.</p>`
-      : rows.length === 0
-        ? issueForm(shop, order)
-        : html`${table('list amounts', [], rows)}
-          ${rows.length === order.voidedDocuments ? issueForm(shop, order) : ''}`
+  const list = rows.length === 0 ? '' : table('list amounts', [], rows)
+  const form = rows.length === 0 || rows.length === order.voidedDocuments ? issueForm(shop, order) : ''
+  const content = heads === null ? html`<p>Invoices are temporarily unavailable.</p>` : [list, form]
   return await section('Invoices', [content, withheldNotesForm(order)])
 }
 
-async function loadInvoices({ node }: AppContext, order: OrderId): Promise<Invoice[]> {
-  const query = { order, oldest: true, limit: listLimitMax }
-  const invoices: Invoice[] = []
-  for (
-    let page = await node.invoices.list(query);
-    ;
-    page = await node.invoices.list({ ...query, cursor: page.next })
-  ) {
-    invoices.push(...page.items)
-    if (page.next === null) return invoices
-  }
+async function loadInvoices(shop: AppContext, order: OrderId, cursor?: string): Promise<Invoice[]> {
+  const { items, next } = await shop.node.invoices.list({ order, oldest: true, limit: listLimitMax, cursor })
+  return next === null ? items : [...items, ...(await loadInvoices(shop, order, next))]
 }
 
 function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
@@ -121,12 +96,14 @@ function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
-  const body = html`<div class="invoice-actions">
-      ${heading} ${invoices.length === 0 ? '' : html`<button class="print" hidden>Print</button>`}
-    </div>
-    ${invoices.map((invoice) => html`${retentionNotice(shop, invoice)} ${invoiceHtml(shop, invoice)}`)}`
-  const title = invoices.length === 1 ? formatInvoiceTitle(shop, invoices[0]!) : 'Invoices'
-  return { title, seoTitle: title, body, ...invoiceAssets }
+  const [first, second] = invoices
+  const title = first && !second ? formatInvoiceTitle(shop.branding.getI18n(first), first) : 'Invoices'
+  const documents = invoices.map((invoice) => [retentionNotice(shop, invoice), invoiceHtml(shop, invoice)])
+  return printView(
+    title,
+    html`${heading} ${first && html`<button class="print" hidden>Print</button>`}`,
+    documents,
+  )
 }
 
 function backToOrder(id: OrderId, number: string): Html {
@@ -167,13 +144,8 @@ export const adminInvoicePages = [
     const number = formatOrderNumber(order)
     const invoices = await loadInvoices(shop, order.id)
     if (invoices.length > 0) return documentsView(shop, invoices, backToOrder(order.id, number))
-    const title = `Invoice for order ${number}`
-    const body = html`${breadcrumb(orderHref(order.id), `Order ${number}`)}
-      <article class="narrow">
-        <h1>${title}</h1>
-        ${issueForm(shop, order)}
-      </article>`
-    return { title, body }
+    const { title, body } = narrowView(`Invoice for order ${number}`, issueForm(shop, order))
+    return { title, body: html`${breadcrumb(orderHref(order.id), `Order ${number}`)} ${body}` }
   }),
   adminPage('orders:write').post('/admin/orders/:id/invoice', async ({ shop, context }) => {
     const [number] = await shop.node.orders.issueInvoice(pathOrder(context), shop.branding.brand.name)

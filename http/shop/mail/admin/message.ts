@@ -10,7 +10,8 @@ import { pageHead } from '../../../core/ui/admin-lists.ts'
 import { defineAsset } from '../../../core/ui/assets/sources.ts'
 import { descriptionList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import type { Content } from '../../../core/ui/forms/fields.ts'
+import { type Content, disclosure } from '../../../core/ui/forms/fields.ts'
+import { buttonForm } from '../../../core/ui/forms/form-page.ts'
 import { attempt } from '../../../core/ui/forms/submission.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { inlineAttachments, pathMail, requireMail } from '../actions.ts'
@@ -37,23 +38,16 @@ async function messageView({ shop, context, staff }: AdminVisit, message: Conten
   const facts = descriptionList({
     To: formatEmail(mail.to),
     Event: html`${event.type}, ${relativeTime(shop, event.at)}`,
-    ...(order === undefined
-      ? {}
-      : { Order: html`<a href="/admin/orders/${order.id}">${order.number ?? 'View order'}</a>` }),
+    ...(order && { Order: html`<a href="/admin/orders/${order.id}">${order.number ?? 'View order'}</a>` }),
   })
-  const resend = html`<form method="post" action="${href}/resend">
-    <button class="secondary">Resend</button>
-  </form>`
+  const resend = buttonForm(`${href}/resend`, 'Resend', 'secondary')
   const body = html`<div class="settings mail">
     ${breadcrumb('/admin/mail', 'Email')}
     ${pageHead(mail.subject, shop.node.mail.isOn() && hasPermission(staff, 'orders:write') ? resend : '')}
     ${message} ${facts}
     <iframe src="${href}/html" sandbox="${sandbox}" title="Email preview"></iframe>
     <p class="intro">The preview uses the shop’s current branding and settings.</p>
-    <details>
-      <summary>Plain text</summary>
-      <pre>${mail.text}</pre>
-    </details>
+    ${disclosure('Plain text', html`<pre>${mail.text}</pre>`)}
   </div>`
   return { title: 'Email preview', body, styles: [mailStyles] }
 }

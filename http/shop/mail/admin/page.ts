@@ -12,7 +12,7 @@ import { hasPermission } from '../../../core/auth/roles.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { bestEffort, seeOther } from '../../../core/routes/page.ts'
 import { relativeTime } from '../../../core/ui/admin-components.ts'
-import { emptyState } from '../../../core/ui/admin-lists.ts'
+import { emptyState, listTable } from '../../../core/ui/admin-lists.ts'
 import { alert, descriptionList, nextPageLink, table } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
 import { Editor } from '../../../core/ui/forms/editor.ts'
@@ -106,10 +106,8 @@ function listHtml({ shop, staff }: AdminVisit, page: Overview['page']): Html {
     html`${mayReadMail(staff, event) ? html`<a href="${mailHref(event.number, audience)}">${subject}</a>` : subject}
       <small class="receiver">${formatEmail(to)}</small>`,
   ])
-  const empty = html`<p class="empty-state">
-    No recent emails. Place an order to see its confirmation here.
-  </p>`
-  return html`${rows.length === 0 ? empty : table('list mails', [], rows)}
+  const empty = 'No recent emails. Place an order to see its confirmation here.'
+  return html`${listTable('list mails', [], rows, empty)}
   ${nextPageLink(path, {}, page.next?.toString() ?? null, 'Older emails')}`
 }
 

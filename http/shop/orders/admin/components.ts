@@ -18,10 +18,11 @@ import type { OrderId } from '../../../../node/util/ids.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { listLimitMax } from '../../../core/limits.ts'
 import { check } from '../../../core/routes/input.ts'
-import { describeError, relativeTime, notice } from '../../../core/ui/admin-components.ts'
+import { describeError, relativeTime } from '../../../core/ui/admin-components.ts'
 import { selectAllCheckbox } from '../../../core/ui/admin-lists.ts'
-import { table, hidden } from '../../../core/ui/components.ts'
+import { notice, table, hidden } from '../../../core/ui/components.ts'
 import type { Content, Errors, FormValues } from '../../../core/ui/forms/fields.ts'
+import { formatMoney } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { trackingUrl } from '../carriers.ts'
@@ -207,26 +208,18 @@ export function describeOrderError(error: unknown): string {
 }
 
 /** Why a form was not saved: a message for the page, or errors at its fields. */
-export type Failure = { readonly status: number; readonly message: string | null; readonly errors: Errors }
+export type Failure = { readonly status?: number; readonly message?: string; readonly errors?: Errors }
 
 /** Explains why an order change failed, at the field if one is at fault. Rethrows anything but a SoukError. */
-export function describeFailure({ i18n, node }: AppContext, error: unknown): Failure {
+export function describeFailure(shop: AppContext, error: unknown): Failure {
   if (!isSoukError(error)) throw error
-  const { errors: [{ path } = { path: '' }] = [], max } = error.data as {
-    errors?: FieldError[]
-    max?: number
-  }
+  const { errors, max } = error.data as { errors?: FieldError[]; max?: number }
+  const path = errors?.[0]?.path
   const status = 409
   if (path === 'amount' && max !== undefined)
-    return {
-      status,
-      message: null,
-      errors: { amount: `Enter at most ${i18n.money(max, node.catalog.currency().code)}.` },
-    }
+    return { status, errors: { amount: `Enter at most ${formatMoney(shop, max)}.` } }
   const message = describeOrderError(error)
-  return path === 'reference'
-    ? { status, message: null, errors: { reference: message } }
-    : { status, message, errors: {} }
+  return path === 'reference' ? { status, errors: { reference: message } } : { status, message }
 }
 
 /** Returns the cells that summarize an order in a list: its number, customer, items, status and total. */

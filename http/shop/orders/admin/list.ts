@@ -72,11 +72,8 @@ function listHref(filter: FormValues, change: FormValues = {}): string {
 }
 
 function filterForm(filter: FormValues): Html {
-  const sorts = [
-    ['newest', 'Newest first'],
-    ['oldest', 'Oldest first'],
-  ] as const
-  const payments = [['', 'Any payment'] as const, ...Object.entries(paymentLabels)]
+  const sorts = Object.entries({ newest: 'Newest first', oldest: 'Oldest first' })
+  const payments = Object.entries({ '': 'Any payment', ...paymentLabels })
   const { status = '', payment, open, user } = filter
   return searchForm('/admin/orders', 'Find orders', [
     html`<input type="hidden" name="status" value="${status}" />${hidden({ open, user })}`,
@@ -95,12 +92,11 @@ function deadlineHtml({ branding }: AppContext, order: OrderRecord): Html | '' {
 
 function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
   const { contact, total, currency, createdAt } = order
+  const email = contact?.name === undefined ? '' : formatEmail(contact.email ?? '')
   return [
     shipmentCheckbox(shop, order),
     html`${orderLink(order)}<small>${relativeTime(shop, createdAt)}</small>`,
-    html`${formatCustomer(order)}<small
-        >${contact?.name === undefined ? '' : formatEmail(contact.email ?? '')}</small
-      >`,
+    html`${formatCustomer(order)}<small>${email}</small>`,
     itemsHtml(order),
     html`${statusBadge(shop, order)}${shipmentHtml(order)}${deadlineHtml(shop, order)}`,
     order.lines.length === 0 ? '' : shop.i18n.money(total, currency),
@@ -110,19 +106,11 @@ function orderRow(shop: AppContext, order: OrderRecord): (Html | string)[] {
 const shipButtons = html`<button formaction="/admin/orders/ship">Ship</button>
   <button class="secondary" formaction="/admin/orders/parcels">Ship with tracking numbers…</button>`
 
-const printButton = (sheet: string, label: string): Html =>
-  html`<button
-    class="secondary outline"
-    name="sheet"
-    value="${sheet}"
-    formaction="/admin/orders/print"
-    formtarget="_blank"
-  >
-    ${label}
-  </button>`
+const actionButton = (action: string, label: string, attributes?: Html): Html =>
+  html`<button class="secondary outline" formaction="/admin/orders/${action}" ${attributes}>${label}</button>`
 
-const endButton = (action: string, label: string): Html =>
-  html`<button class="secondary outline" formaction="/admin/orders/${action}">${label}</button>`
+const printButton = (sheet: string, label: string): Html =>
+  actionButton('print', label, html`name="sheet" value="${sheet}" formtarget="_blank"`)
 
 /** Renders the order list's bulk actions. The ship buttons appear only on tabs that can list shippable orders. */
 const actions = ({ status = '', payment }: FormValues): Html =>
@@ -130,8 +118,8 @@ const actions = ({ status = '', payment }: FormValues): Html =>
     <span class="count" role="status"></span>
     ${payment !== 'refund-due' && payment !== 'refunded' && ['', 'placed', 'paid'].includes(status) ? shipButtons : ''}
     ${printButton('slip', 'Packing slips')} ${printButton('invoice', 'Invoices')}
-    ${['', 'placed', 'paid'].includes(status) && payment !== 'refund-due' ? endButton('cancel', 'Cancel…') : ''}
-    ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? endButton('delete', 'Delete as spam…') : ''}
+    ${['', 'placed', 'paid'].includes(status) && payment !== 'refund-due' ? actionButton('cancel', 'Cancel…') : ''}
+    ${['', 'placed', 'cancelled', 'refused'].includes(status) && payment === undefined ? actionButton('delete', 'Delete as spam…') : ''}
   </div>`
 
 function emptyText({ node }: AppContext, { next }: OrderPage, filter: FormValues): Html | string {
@@ -194,7 +182,7 @@ async function ordersView({ shop, context }: AdminVisit): Promise<View | Respons
 /** The admin order list and its export. */
 export const orderListPages = [
   adminPage('orders:read').get('/admin/orders', ordersView),
-  adminPage('orders:read').get('/admin/orders/export', ({ shop, context }) =>
-    exportOrders(shop, context, checkQuery(nonEmptyQuery(context), orderExportQuery)),
+  adminPage('orders:read').get('/admin/orders/export', (visit) =>
+    exportOrders(visit, checkQuery(nonEmptyQuery(visit.context), orderExportQuery)),
   ),
 ]

@@ -2,12 +2,7 @@ import { html } from 'hono/html'
 import { z } from 'zod'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { countReturned, getDeadline, getQuote, isOpenStatus } from '../../../../node/shop/orders/ledger.ts'
-import {
-  orderStepSchema,
-  referenceLengthMax,
-  type OrderReadResult,
-  type OrderRecord,
-} from '../../../../node/shop/orders/order.ts'
+import { orderStepSchema, referenceLengthMax, type OrderRecord } from '../../../../node/shop/orders/order.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import type { AppContext } from '../../../core/context.ts'
 import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
@@ -64,14 +59,11 @@ const erasureNotice =
 /** Renders the price changes that caused an order to be refused, if any. */
 function changesTable({ i18n, node }: AppContext, { changes = [], currency }: OrderRecord): Html | '' {
   if (changes.length === 0) return ''
-  const rows = changes.map((change) => {
-    const { title } = node.catalog.variantLabel(change.variant)
-    return [
-      html`${title}<small>${change.sku}</small>`,
-      i18n.money(change.old, currency),
-      change.new === null ? 'Unavailable' : i18n.money(change.new, currency),
-    ]
-  })
+  const rows = changes.map((change) => [
+    html`${node.catalog.variantLabel(change.variant).title}<small>${change.sku}</small>`,
+    i18n.money(change.old, currency),
+    change.new === null ? 'Unavailable' : i18n.money(change.new, currency),
+  ])
   return html`<section class="box">
     ${table('list amounts', ['Item', 'Price at checkout', 'Catalog price'], rows)}
   </section>`
@@ -155,12 +147,9 @@ function cancelForm(shop: AppContext, order: OrderRecord): Html | '' {
   </details>`
 }
 
-async function orderView(
-  shop: AppContext,
-  found: OrderReadResult,
-  typed: FormValues = {},
-  { message = null, errors = {}, status = 200 }: Partial<Failure> = {},
-): Promise<View> {
+async function orderView({ shop, context }: AdminVisit, typed: FormValues = {}, failure: Failure = {}) {
+  const { message = null, errors = {}, status = 200 } = failure
+  const found = await shop.node.orders.get(pathOrder(context))
   const { order } = found
   const { id, reason, createdAt } = order
   const atStripe = await loadStripeRecord(shop, order)
@@ -170,13 +159,9 @@ async function orderView(
     paymentCard(shop, order, { typed, errors, optional: '' }, countRefundable(atStripe)),
   ]
   // The card for the next step comes first: payment if it is outstanding, else shipping.
-  const orderedCards =
-    isOpenStatus(order.status) && shop.node.payments.isAwaited(order) ? cards.toReversed() : cards
-  const slipLink = html`<a
-    role="button"
-    class="secondary outline"
-    href="${orderHref(id)}/slip"
-    target="_blank"
+  if (isOpenStatus(order.status) && shop.node.payments.isAwaited(order)) cards.reverse()
+  const slipHref = `${orderHref(id)}/slip`
+  const slipLink = html`<a role="button" class="secondary outline" href="${slipHref}" target="_blank"
     >Packing slip</a
   >`
   const body = html`${breadcrumb('/admin/orders', 'Orders')}
@@ -195,7 +180,7 @@ async function orderView(
         ${holdCards(shop, order)} ${itemsTable(shop, order)} ${stripeCard(shop, order, atStripe)}
         ${invoicesCard(shop, found)} ${historyHtml(shop, order)}
       </div>
-      <div>${orderedCards} ${customerCard(shop, order)}</div>
+      <div>${cards} ${customerCard(shop, order)}</div>
     </div>`
   return { title, body, status, headers: staleHeaders(found) }
 }
@@ -213,7 +198,8 @@ const formSchema = z.object({
   tracking: z.string().default(''),
 })
 
-async function change({ shop, context, staff }: AdminVisit): Promise<View | Response> {
+async function change(visit: AdminVisit): Promise<View | Response> {
+  const { shop, context, staff } = visit
   const id = pathOrder(context)
   const typed = await readForm(context)
   const form = check(formSchema, typed, 'form')
@@ -228,7 +214,7 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
     ...(isMoney && reference === undefined ? { reference: 'Enter a reference.' } : {}),
   }
   if (typeof amount === 'string' || hasErrors(errors))
-    return await orderView(shop, await orders.get(id), typed, { status: 400, errors })
+    return await orderView(visit, typed, { status: 400, errors })
   try {
     const shipment = to === 'shipped' ? parseShipment(carrier, tracking) : undefined
     const options = omitUndefined({ amount, restock, ignoreHolds })
@@ -242,15 +228,13 @@ async function change({ shop, context, staff }: AdminVisit): Promise<View | Resp
     if (isAtStripe) await stripe.awaitRefunds(id)
     return seeOther(shop, orderHref(id))
   } catch (error) {
-    return await orderView(shop, await orders.get(id), typed, describeFailure(shop, error))
+    return await orderView(visit, typed, describeFailure(shop, error))
   }
 }
 
 /** The admin page of one order, and the route of its forms. */
 export const adminOrderPages = [
-  adminPage('orders:read').get('/admin/orders/:id', async ({ shop, context }) =>
-    orderView(shop, await shop.node.orders.get(pathOrder(context))),
-  ),
+  adminPage('orders:read').get('/admin/orders/:id', orderView),
   adminPage('orders:write').post('/admin/orders/:id', change),
   adminPage('orders:write').post('/admin/orders/:id/refunds/withdraw', async ({ shop, context, staff }) => {
     const id = pathOrder(context)
@@ -258,7 +242,7 @@ export const adminOrderPages = [
       await shop.node.stripe.withdrawRefunds(id, staff.name)
       return seeOther(shop, orderHref(id))
     } catch (error) {
-      return await orderView(shop, await shop.node.orders.get(id), {}, describeFailure(shop, error))
+      return await orderView({ shop, context, staff }, {}, describeFailure(shop, error))
     }
   }),
 ]

@@ -1,6 +1,6 @@
 /** The card with an order's money, where staff record payments and refunds, and send a refund through Stripe. */
 
-import { html, raw } from 'hono/html'
+import { html } from 'hono/html'
 import {
   getAmountDue,
   getDeadline,
@@ -11,11 +11,10 @@ import { referenceLengthMax, type OrderRecord } from '../../../../node/shop/orde
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
 import { isPaidAtStripe } from '../../../../node/shop/payments/payment.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { hidden } from '../../../core/ui/components.ts'
-import { field, type FormState } from '../../../core/ui/forms/fields.ts'
+import { hidden, factList } from '../../../core/ui/components.ts'
+import { field, type FormState, type Field, disclosure } from '../../../core/ui/forms/fields.ts'
 import { formatAmount, readAmount } from '../../../core/ui/forms/numbers.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
-import { amountRow } from '../../quotes/totals.ts'
 import { stepForm } from './components.ts'
 
 const paymentMessages = {
@@ -48,15 +47,8 @@ export function referenceField(state: FormState, to: Action): Html {
 }
 
 /** Renders a field for money in the shop's currency. */
-export function amountField(state: FormState, { currency }: OrderRecord, label: string, hint?: string): Html {
-  const more = hint === undefined ? {} : { hint, isOptional: true }
-  return field(state, {
-    name: 'amount',
-    label: `${label} (${currency})`,
-    lengthMax: 24,
-    inputMode: 'decimal',
-    ...more,
-  })
+export function amountField(state: FormState, { currency }: OrderRecord, spec: Field): Html {
+  return field(state, { ...spec, label: `${spec.label} (${currency})`, lengthMax: 24, inputMode: 'decimal' })
 }
 
 /** Parses typed money to minor units. Returns an error message if it is invalid or below `min`. */
@@ -77,7 +69,10 @@ function moneyForm(shop: AppContext, order: OrderRecord, to: Action, failed: For
       ? { ...failed, typed: { amount, ...failed.typed } }
       : { typed: { amount }, optional: '' }
   const isZeroRefund = to === 'refunded' && order.total === 0 && due === 0
-  const fields = [isZeroRefund ? '' : amountField(state, order, 'Amount'), referenceField(state, to)]
+  const fields = [
+    isZeroRefund ? '' : amountField(state, order, { name: 'amount', label: 'Amount' }),
+    referenceField(state, to),
+  ]
   const button = html`<button class="secondary">${actions[to].button}</button>`
   return stepForm(shop, order, to, isPaidAtStripe(order) ? hidden({ manual: 'true' }) : '', fields, button)
 }
@@ -88,23 +83,23 @@ function stripeRefundForms(shop: AppContext, order: OrderRecord, amount: number,
   const button = html`<p>
     <button>Refund ${shop.i18n.money(amount, order.currency)} through Stripe</button>
   </p>`
+  const isOpen = failed.typed['status'] === 'refunded' && failed.typed['manual'] === 'true'
   return html`${stepForm(shop, order, 'refunded', hidden({ amount: typed }), button)}
-    <details ${raw(failed.typed['status'] === 'refunded' && failed.typed['manual'] === 'true' ? 'open' : '')}>
-      <summary>Record a refund sent another way</summary>
-      ${moneyForm(shop, order, 'refunded', failed)}
-    </details>`
+  ${disclosure('Record a refund sent another way', moneyForm(shop, order, 'refunded', failed), isOpen)}`
 }
 
 function ledgerHtml({ i18n }: AppContext, order: OrderRecord): Html {
   const { paid, refunded, refunding, credited } = getLedger(order)
   const { balance } = getExpectedLedger(order)
   const money = (amount: number): string => i18n.money(amount, order.currency)
-  return html`<dl class="totals">
-      ${amountRow('Total', money(order.total))}
-      ${credited === 0 ? '' : amountRow('Credited', `−${money(credited)}`)} ${amountRow('Paid', money(paid))}
-      ${refunded === 0 ? '' : amountRow('Refunded', money(refunded))}
-      ${refunding === 0 ? '' : amountRow('Refund pending', money(refunding))}
-    </dl>
+  const rows = factList('totals', [
+    ['Total', money(order.total)],
+    credited !== 0 && ['Credited', `−${money(credited)}`],
+    ['Paid', money(paid)],
+    refunded !== 0 && ['Refunded', money(refunded)],
+    refunding !== 0 && ['Refund pending', money(refunding)],
+  ])
+  return html`${rows}
     <p class="total">
       ${balance < 0 ? 'Refund due' : 'Balance'} <strong>${money(Math.abs(balance))}</strong>
     </p>`
@@ -118,10 +113,8 @@ function formsHtml(shop: AppContext, order: OrderRecord, failed: FormState, refu
     return stripeRefundForms(shop, order, Math.min(due, refundable), failed)
   if (order.payment === 'refund-due' && (due > 0 || order.total === 0))
     return moneyForm(shop, order, 'refunded', failed)
-  return html`<details ${raw(failed.typed['status'] === 'paid' ? 'open' : '')}>
-    <summary>Record a surplus payment</summary>
-    ${moneyForm(shop, order, 'paid', failed)}
-  </details>`
+  const isOpen = failed.typed['status'] === 'paid'
+  return disclosure('Record a surplus payment', moneyForm(shop, order, 'paid', failed), isOpen)
 }
 
 /** Renders an order's money and its form. `failed` restores the input and errors of a failed submission. `refundable` is what Stripe can return. */

@@ -3,7 +3,6 @@ import { z } from 'zod'
 import { listShippedLines } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
-import { productFormSizeBytesMax } from '../../../core/limits.ts'
 import { adminPage } from '../../../core/routes/admin-page.ts'
 import { check } from '../../../core/routes/input.ts'
 import { readForm } from '../../../core/routes/page.ts'
@@ -20,6 +19,7 @@ import {
   getAmountToCollect,
   loadOrders,
 } from './components.ts'
+import { selectionLimits } from './selection.ts'
 
 const sheetSchema = z.enum(['slip', 'invoice'])
 
@@ -72,16 +72,12 @@ function slipsView(shop: AppContext, selected: readonly OrderRecord[]): View {
 
 /** The packing slip of an order, and the packing slips or invoices of a selection of orders. */
 export const printPages = [
-  adminPage('orders:write').post(
-    '/admin/orders/print',
-    { bodySizeBytesMax: productFormSizeBytesMax },
-    async ({ shop, context }) => {
-      const form = await readForm(context)
-      const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
-      const orders = await loadOrders(shop, selectedIds(form))
-      return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
-    },
-  ),
+  adminPage('orders:write').post('/admin/orders/print', selectionLimits, async ({ shop, context }) => {
+    const form = await readForm(context)
+    const sheet = check(sheetSchema, form['sheet'], 'form: sheet')
+    const orders = await loadOrders(shop, selectedIds(form))
+    return sheet === 'slip' ? slipsView(shop, orders) : await printInvoices(shop, orders)
+  }),
   adminPage('orders:read').get('/admin/orders/:id/slip', async ({ shop, context }) => {
     const { order } = await shop.node.orders.get(pathOrder(context))
     return slipsView(shop, [order])

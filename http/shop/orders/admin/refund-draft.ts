@@ -53,27 +53,22 @@ export function readRefundDraft(shop: AppContext, order: OrderRecord, typed: For
     return 0
   })
   const shipping = remainder.hasShipping && typed['shipping'] === 'true'
-  const fee = readMoney(shop, typed['fee']?.trim() || '0', 0)
-  const goods = computeCredit(getQuote(order), remainder, {
-    quantities,
-    includesShipping: shipping,
-    amount: 0,
-    fee: typeof fee === 'number' ? fee : 0,
-  })
+  const readOptional = (name: string): number => {
+    const amount = readMoney(shop, typed[name]?.trim() || '0', 0)
+    if (typeof amount === 'number') return amount
+    errors[name] = amount
+    return 0
+  }
+  const atMost = (max: number): string => `Enter at most ${shop.i18n.money(max, order.currency)}`
+  const fee = readOptional('fee')
+  const chosen = { quantities, includesShipping: shipping, amount: 0, fee }
+  const goods = computeCredit(getQuote(order), remainder, chosen)
   const keptFee = goods.fee ?? 0
-  if (fee !== keptFee)
-    errors['fee'] =
-      typeof fee === 'string'
-        ? fee
-        : `Enter at most ${shop.i18n.money(keptFee, order.currency)}, the value of the selected items.`
+  if (fee !== keptFee) errors['fee'] = `${atMost(keptFee)}, the value of the selected items.`
   const extraMax = sumGross(remainder.taxes) - goods.total
-  const entered = readMoney(shop, typed['amount']?.trim() || '0', 0)
-  const extra = typeof entered === 'number' && entered <= extraMax ? entered : 0
-  if (extra !== entered)
-    errors['amount'] =
-      typeof entered === 'string'
-        ? entered
-        : `Enter at most ${shop.i18n.money(extraMax, order.currency)}, the rest of the order.`
+  const entered = readOptional('amount')
+  const extra = entered <= extraMax ? entered : 0
+  if (extra !== entered) errors['amount'] = `${atMost(extraMax)}, the rest of the order.`
   const due = goods.total - getExpectedLedger(order).balance
   const refund = due < 0 ? 0 : due + extra
   const lines = goods.lines.map(({ line, quantity }) => ({ line, quantity }))

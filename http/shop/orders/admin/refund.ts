@@ -12,11 +12,9 @@ import { adminPage, type AdminVisit } from '../../../core/routes/admin-page.ts'
 import { computeCommandId } from '../../../core/routes/input.ts'
 import { readForm, seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
-import { alert, hidden, table } from '../../../core/ui/components.ts'
+import { alert, hidden, table, factList } from '../../../core/ui/components.ts'
 import {
-  field,
   hasErrors,
-  type Errors,
   type FormState,
   type FormValues,
   checkable,
@@ -29,7 +27,6 @@ import {
   loadStripeRecord,
   toRefundReference,
 } from '../../payments/admin/order-stripe.ts'
-import { amountRow } from '../../quotes/totals.ts'
 import { pathOrder } from '../schemas.ts'
 import { formatRevision } from '../serializers.ts'
 import {
@@ -86,16 +83,12 @@ function quantityInput({ typed, errors = {} }: FormState, line: number, title: s
     ${fieldError(`${name}-error`, error)}`
 }
 
-function feeField(state: FormState, order: OrderRecord): Html | '' {
-  if (order.status !== 'shipped') return ''
-  return field(state, {
-    name: 'fee',
-    label: `Restocking fee (${order.currency})`,
-    lengthMax: 24,
-    inputMode: 'decimal',
-    isOptional: true,
-    hint: `The part of the items’ value that you keep, ${getQuote(order).pricesIncludeTax ? 'including' : 'before'} tax.`,
-  })
+function amountFields(state: FormState, order: OrderRecord): Html {
+  const optional = (name: string, label: string, hint: string): Html =>
+    amountField(state, order, { name, label, hint, isOptional: true })
+  const feeHint = `The part of the items’ value that you keep, ${getQuote(order).pricesIncludeTax ? 'including' : 'before'} tax.`
+  return html`${order.status === 'shipped' ? optional('fee', 'Restocking fee', feeHint) : ''}
+  ${optional('amount', 'Additional amount', 'Money without a return, such as goodwill. It includes tax.')}`
 }
 
 function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState): Html {
@@ -117,10 +110,7 @@ function choicesHtml({ i18n }: AppContext, order: OrderRecord, state: FormState)
       ${table('list amounts returns', ['Item', 'Quantity'], rows)} ${restockCheckbox(state.typed)}
       ${hasShipping && price > 0 ? shipping : ''}
     </section>
-    <section class="box">
-      ${feeField(state, order)}
-      ${amountField(state, order, 'Additional amount', 'Money without a return, such as goodwill. It includes tax.')}
-    </section>`
+    <section class="box">${amountFields(state, order)}</section>`
 }
 
 /** Renders the choice not to use Stripe, if it can refund anything. */
@@ -152,16 +142,9 @@ function listRows(order: OrderRecord, { goods, extra, refund }: RefundDraft): [s
 
 /** Identifies the change that a summary shows, so that only that change is confirmed. */
 function describeDraft({ change }: RefundDraft, isAtStripe: boolean): string {
-  return change === null
-    ? ''
-    : computeCommandId('draft', [
-        change.to,
-        change.lines,
-        change.shipping,
-        change.amount,
-        change.fee,
-        isAtStripe,
-      ])
+  if (change === null) return ''
+  const { to, lines, shipping, amount, fee } = change
+  return computeCommandId('draft', [to, lines, shipping, amount, fee, isAtStripe])
 }
 
 function summaryHtml(
@@ -193,9 +176,8 @@ function summaryHtml(
         undone. ${refund > refundable ? rest : ''}
       </p>`
     : referenceField(state, 'refunded')
-  return html`<dl class="totals">
-      ${listRows(order, draft).map(([label, amount]) => amountRow(label, money(amount)))}
-    </dl>
+  const rows = listRows(order, draft).map(([label, amount]) => [label, money(amount)] as const)
+  return html`${factList('totals', rows)}
     <p class="total" role="status">${action} total <strong>${money(total)}</strong></p>
     ${refund > 0 ? method : html`<p>No money is sent back. ${outcome}</p>`} ${update}
     <button name="confirm" value="${describeDraft(draft, isAtStripe)}">
@@ -203,12 +185,7 @@ function summaryHtml(
     </button>`
 }
 
-async function refundView(
-  shop: AppContext,
-  order: OrderRecord,
-  typed: FormValues,
-  failure: Partial<Failure> = {},
-): Promise<View> {
+async function refundView(shop: AppContext, order: OrderRecord, typed: FormValues, failure: Failure = {}) {
   const refundable = countRefundable(await loadStripeRecord(shop, order))
   const draft = readRefundDraft(shop, order, typed)
   const state = { typed, errors: { ...draft.errors, ...failure.errors }, optional: '(optional)' }
@@ -238,11 +215,6 @@ async function refundView(
   return { title, body, status: failure.status ?? 200 }
 }
 
-function checkReference({ refund }: RefundDraft, reference: string): Errors {
-  if (refund === 0 || (reference !== '' && reference.length <= referenceLengthMax)) return {}
-  return { reference: `Enter the refund’s reference, in at most ${referenceLengthMax} characters.` }
-}
-
 async function submit({ shop, context, staff }: AdminVisit): Promise<View | Response> {
   const { orders, stripe } = shop.node
   const id = pathOrder(context)
@@ -255,18 +227,14 @@ async function submit({ shop, context, staff }: AdminVisit): Promise<View | Resp
   // A second submission must compute the same change as the first, although that has changed the order.
   const draft = readRefundDraft(shop, getOrderAtRevision(order, Math.max(revision, placedRevision)), typed)
   const isAtStripe = isStripeRefund(order, typed)
-  if (
-    draft.change === null ||
-    hasErrors(draft.errors) ||
-    typed['confirm'] !== describeDraft(draft, isAtStripe)
-  )
-    return refundView(shop, order, typed, {
-      status: 400,
-      message: 'Your selection has changed. Check it, and confirm again.',
-    })
+  const isConfirmed = !hasErrors(draft.errors) && typed['confirm'] === describeDraft(draft, isAtStripe)
+  const message = 'Your selection has changed. Check it, and confirm again.'
+  if (draft.change === null || !isConfirmed) return refundView(shop, order, typed, { status: 400, message })
   const reference = isAtStripe ? toRefundReference(typed) : (typed['reference'] ?? '').trim()
-  const errors = checkReference(draft, reference)
-  if (hasErrors(errors)) return refundView(shop, order, typed, { status: 400, errors })
+  if (draft.refund > 0 && (reference === '' || reference.length > referenceLengthMax)) {
+    const errors = { reference: `Enter the refund’s reference, in at most ${referenceLengthMax} characters.` }
+    return refundView(shop, order, typed, { status: 400, errors })
+  }
   const change = { ...draft.change, ...(draft.refund > 0 ? { reference } : {}), revision, by: staff.name }
   try {
     const command = computeCommandId('refund', [typed['key'], id, change])

@@ -130,10 +130,8 @@ export const reviewPages = [
     const form = await readForm(context)
     const ids = check(orderIdSchema.array().max(pageLength), selectedIds(form), 'selection')
     if (form['finish'] !== 'true' && ids.length === 0) return emptySelectionView(reviewPath)
-    const { review } = shop.node
-    await (form['finish'] === 'true'
-      ? review.finish(readRelease(form))
-      : review.release(ids, readRelease(form)))
+    if (form['finish'] === 'true') await shop.node.review.finish(readRelease(form))
+    else await shop.node.review.release(ids, readRelease(form))
     return seeOther(shop, reviewPath)
   }),
   adminPage('orders:write').post(`${reviewPath}/payments/:payment`, async ({ shop, context, staff }) => {

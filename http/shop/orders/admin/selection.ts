@@ -22,6 +22,9 @@ export type OrderSelection = AdminVisit & {
   readonly errors?: ReadonlyMap<OrderId, string>
 }
 
+/** A form names each selected order, with its revision and tracking number. */
+export const selectionLimits = { bodySizeBytesMax: productFormSizeBytesMax }
+
 /** As a form's first button, it keeps Enter from submitting the form. A barcode scanner sends Enter after each code. */
 export const noImplicitSubmit = html`<button disabled hidden></button>`
 
@@ -34,17 +37,13 @@ export function emptySelectionView(back: string): View {
 
 /** Defines the route of a form that selects at least one order. */
 export function selectionPage(path: string, handler: (selection: OrderSelection) => PageResult): Page {
-  return adminPage('orders:write').post(
-    path,
-    { bodySizeBytesMax: productFormSizeBytesMax },
-    async (visit) => {
-      const form = await readForm(visit.context)
-      // Any other URL would make an open redirect.
-      const back = form['back']?.startsWith('/admin/orders?') ? form['back'] : '/admin/orders'
-      const orders = await loadOrders(visit.shop, selectedIds(form))
-      return orders.length === 0 ? emptySelectionView(back) : await handler({ ...visit, form, orders, back })
-    },
-  )
+  return adminPage('orders:write').post(path, selectionLimits, async (visit) => {
+    const form = await readForm(visit.context)
+    // Any other URL would make an open redirect.
+    const back = form['back']?.startsWith('/admin/orders?') ? form['back'] : '/admin/orders'
+    const orders = await loadOrders(visit.shop, selectedIds(form))
+    return orders.length === 0 ? emptySelectionView(back) : await handler({ ...visit, form, orders, back })
+  })
 }
 
 /** Renders the toolbar of a form that confirms an action. */

@@ -1,16 +1,11 @@
 import { z } from '@hono/zod-openapi'
-import type { NodeApi } from '../../../../node/api.ts'
 import type { OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import {
-  orderStatusSchema,
-  orderStepSchema,
-  referenceLengthMax,
-  type OrderStep,
-} from '../../../../node/shop/orders/order.ts'
+import { orderStatusSchema, orderStepSchema, type OrderStep } from '../../../../node/shop/orders/order.ts'
 import { SoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
 import { omitUndefined } from '../../../../node/util/id-schemas.ts'
 import { parseUserId, type OrderId } from '../../../../node/util/ids.ts'
+import type { AppContext } from '../../../core/context.ts'
 import { administrator } from '../../../core/routes/endpoint.ts'
 import { pathId } from '../../../core/routes/input.ts'
 import { requestObject } from '../../../core/routes/request-schemas.ts'
@@ -29,6 +24,7 @@ import {
   orderListResponse,
   orderExportQuery,
   orderChangeSpec,
+  referenceBody,
 } from '../schemas.ts'
 import {
   serializeOrder,
@@ -42,11 +38,7 @@ import {
 const orderStatusBody = z
   .strictObject({
     status: orderStatusSchema,
-    reference: z
-      .string()
-      .trim()
-      .min(1)
-      .max(referenceLengthMax)
+    reference: referenceBody
       .optional()
       .describe(
         'Your id for this change, which makes it idempotent. `paid` and `refunded` require the id of the payment or refund. For other amounts than the whole, use `payments` and `refunds`',
@@ -75,13 +67,9 @@ function toOrderChange(to: OrderStep, { reference, shipment, ignoreHolds }: Body
  * Returns the order's current revision if the request corrects the shipment of an already shipped order, so that the client
  * can omit If-Match. Otherwise returns undefined.
  */
-async function implicitRevision(
-  orders: NodeApi['orders'],
-  id: OrderId,
-  { status, shipment }: Body,
-): Promise<number | undefined> {
+async function implicitRevision({ node }: AppContext, id: OrderId, { status, shipment }: Body) {
   if (status !== 'shipped' || shipment === undefined) return undefined
-  const { order } = await orders.get(id)
+  const { order } = await node.orders.get(id)
   return order.status === 'shipped' ? order.history.length : undefined
 }
 
@@ -128,7 +116,7 @@ export const adminOrderRoutes = [
     responses: { 200: { 'text/csv': z.string(), 'application/jsonl': z.string() } },
     responseHeaders: staleHeader,
     problems: ['no-primary'],
-    handler: ({ shop, context, query }) => exportOrders(shop, context, query),
+    handler: (request) => exportOrders(request, request.query),
   }),
   administrator('orders:read').get('/api/admin/orders/{id}', {
     summary: 'Get an order. Its ETag is its revision',
@@ -151,11 +139,9 @@ export const adminOrderRoutes = [
         throw new SoukError('conflict', `an order that is ${status} can't become ${body.status}`, { status })
       }
       const matched = parseRevision(shop, readIfMatch(context))
-      const change = {
-        ...toOrderChange(step.data, body),
-        by: staff.name,
-        ...omitUndefined({ revision: matched ?? (await implicitRevision(orders, id, body)) }),
-      }
+      const wanted = toOrderChange(step.data, body)
+      const revision = matched ?? (await implicitRevision(shop, id, body))
+      const change = { ...wanted, by: staff.name, ...omitUndefined({ revision }) }
       const order = await (change.to === 'refunded'
         ? shop.node.stripe.refund(id, change, false)
         : orders.change(id, change))

@@ -4,7 +4,6 @@ import { z } from '@hono/zod-openapi'
 import { orderLinesMax } from '../../../../node/shop/carts/cart.ts'
 import { getExpectedLedger, getLedger } from '../../../../node/shop/orders/ledger.ts'
 import { transitionBody, type OrderChange } from '../../../../node/shop/orders/order-change.ts'
-import { referenceLengthMax } from '../../../../node/shop/orders/order.ts'
 import { planTransition, toErrorData } from '../../../../node/shop/orders/state-machine.ts'
 import { SoukError, isSoukError } from '../../../../node/util/errors.ts'
 import { invalidField } from '../../../../node/util/field-errors.ts'
@@ -15,12 +14,18 @@ import { requestObject } from '../../../core/routes/request-schemas.ts'
 import { responseObject } from '../../../core/routes/response-schemas.ts'
 import { readIfMatch } from '../../../core/routes/versions.ts'
 import { invalidAddress, readAddress } from '../../addresses/api-input.ts'
-import { pathOrder, orderBody, creditResponse, orderResponse, orderChangeSpec } from '../schemas.ts'
+import {
+  pathOrder,
+  orderBody,
+  creditResponse,
+  orderResponse,
+  orderChangeSpec,
+  referenceBody,
+} from '../schemas.ts'
 import { orderHeaders, parseRevision, respondWithOrder } from '../serializers.ts'
 
 // An order may cost more than the highest price.
 const amountField = createMoneyCodec(priceBody.extend({ amount: z.int().min(1) }))
-const referenceField = z.string().trim().min(1).max(referenceLengthMax)
 const restockField = z
   .boolean()
   .optional()
@@ -41,13 +46,13 @@ const goodsFields = {
 }
 
 const paymentBody = requestObject('NewPayment', {
-  reference: referenceField.describe(
+  reference: referenceBody.describe(
     'The id of the payment at the provider or bank. It makes retries idempotent',
   ),
   amount: amountField.describe('What arrived, even if it is less or more than is due'),
 })
 const refundFields = {
-  reference: referenceField.describe(
+  reference: referenceBody.describe(
     'The id of the refund at the provider or bank, or your own id for a refund at Stripe. It makes retries idempotent',
   ),
   manual: z
@@ -64,12 +69,9 @@ const refundFields = {
     ),
 }
 const refundBody = requestObject('NewRefund', refundFields)
-const previewBody = requestObject('RefundToPreview', {
-  ...refundFields,
-  reference: referenceField.optional(),
-})
+const previewBody = requestObject('RefundToPreview', { ...refundFields, reference: referenceBody.optional() })
 const creditBody = requestObject('NewCredit', {
-  reference: referenceField.describe('Your id for this credit. It makes retries idempotent'),
+  reference: referenceBody.describe('Your id for this credit. It makes retries idempotent'),
   ...goodsFields,
   amount: amountField.optional().describe('Money to take off besides `lines` and `shipping`, with tax'),
 })

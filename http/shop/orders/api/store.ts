@@ -44,8 +44,8 @@ export const orderRoutes = [
       const key = idempotencyKey(context)
       if (key === undefined)
         throw invalidField('Idempotency-Key', 'missing', 'an order needs an Idempotency-Key')
-      const contact = body.contact && (await requireContact(shop, { user, key }, body.contact))
-      const order = await placeOrder(shop, context, user, key, { ...body, contact })
+      const contact = body.contact && (await requireContact({ shop, user, key }, body.contact))
+      const order = await placeOrder({ shop, context, user, key }, { ...body, contact })
       const status = order.status === 'pending' ? 202 : 201
       const serialized = serializeOrderForShopper(order, shop.node.catalog.currency())
       const headers = { Location: `/api/orders/${order.id}` }

@@ -25,7 +25,7 @@ import type { View } from '../../../core/ui/layouts/layout.ts'
 import { withProblemStatus, type ErrorMessages } from '../../../core/ui/problem-view.ts'
 import { lastContact, savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressToFormValues } from '../../addresses/address.ts'
-import { changeCart, quantityChange } from '../../carts/actions.ts'
+import { quantityChange } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { wantsFragment } from '../../carts/storefront/pages.ts'
 import { isMethodRefusal } from '../../payments/actions.ts'
@@ -42,7 +42,7 @@ import {
   readNewCode,
   validateContact,
   type Checkout,
-  type Pricing,
+  type PricedCheckout,
 } from './state.ts'
 import { checkoutView, type Feedback } from './view.ts'
 
@@ -76,20 +76,20 @@ const checkoutErrors: ErrorMessages = {
   'outcome-unknown': 'checkout.unknown',
 }
 
-function formatTotal({ shop, cart }: Checkout, { quoted }: Pricing): string {
+function formatTotal({ shop, cart, quoted }: PricedCheckout): string {
   return shop.i18n.money(quoted.quote.total, cart.currency)
 }
 
 async function pricedView(checkout: Checkout, feedback?: Feedback): Promise<View> {
-  return checkoutView(checkout, await priceCheckout(checkout), feedback)
+  return checkoutView(await priceCheckout(checkout), feedback)
 }
 
 /** Prices the form, without its code if the log has found that used under the e-mail address, which no quote tells. */
-async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<Pricing> {
+async function priceAfterRefusal(checkout: Checkout, error: SoukError): Promise<PricedCheckout> {
   if (error.data['reason'] !== 'already-used') return await priceCheckout(checkout)
   const { discountCode: code = '', ...typed } = checkout.typed
   const codeError = { code, text: checkout.shop.i18n.t('discount.already-used') }
-  return { ...(await priceCheckout({ ...checkout, typed })), codeError }
+  return { ...(await priceCheckout({ ...checkout, typed })), ...checkout, codeError }
 }
 
 /** Shows the form again after `placeOrder` has failed. */
@@ -98,21 +98,21 @@ async function failureView(before: Checkout, hash: string, error: SoukError): Pr
   const { user } = before.cart
   const isFinal = error.code in finalErrors
   const checkout = { ...before, cart: await shop.node.carts.view(user), key: isFinal ? randomUUID() : key }
-  const pricing = await priceAfterRefusal(checkout, error)
+  const priced = await priceAfterRefusal(checkout, error)
   const limit = unpaidLimitSchema.safeParse(error.data).data
   // A form that was changed after its order was refused reuses the key too, but has ordered nothing.
-  const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey(shop, user, key)) : null
+  const earlier = error.code === 'key-reused' ? await bestEffort(findOrderByKey({ shop, user, key })) : null
   const order = earlier?.id ?? error.data['order']
   const href = typeof order === 'string' ? `/orders/${order}` : '/orders'
   const name =
     earlier?.status === 'refused' ? 'checkout.review' : (checkoutErrors[error.code] ?? 'checkout.later')
   const message = shop.i18n.write(name, {
     link: html`<a href="${href}">${shop.i18n.t('checkout.orderedLink')}</a>`,
-    total: formatTotal(checkout, pricing),
+    total: formatTotal(priced),
     reason: limit === undefined ? '' : unpaidLimitText(shop.i18n, limit),
   })
   const feedback = { message, shortages: readShortages(error), ...(isFinal ? {} : { attemptedHash: hash }) }
-  return withProblemStatus(checkoutView(checkout, pricing, feedback), error)
+  return withProblemStatus(checkoutView(priced, feedback), error)
 }
 
 /** Shows the form again if its order would be refused for its code, its shipping or its total. That needs no log entry. */
@@ -120,23 +120,21 @@ async function findObjection(checkout: Checkout, hash: string): Promise<View | n
   const { shop, cart, key } = checkout
   // Only the log can tell a changed cart from the retry of an order that has emptied it.
   if (hash !== cart.hash && !hash.startsWith(`${cart.hash}.`)) return null
-  const pricing = await priceCheckout(checkout)
-  const { quoted, codeError } = pricing
+  const priced = await priceCheckout(checkout)
+  const { quoted, codeError } = priced
   if (codeError === null && quoted.shippingProblem === null && quoted.hash === hash) return null
   // If this lookup fails, the form keeps its key, and so can't order twice.
-  if ((await bestEffort(findOrderByKey(shop, cart.user, key))) !== null) return null
+  if ((await bestEffort(findOrderByKey({ shop, user: cart.user, key }))) !== null) return null
   const reason =
     codeError !== null ? 'discountInvalid' : quoted.shippingProblem === null ? 'totalChanged' : 'notShippable'
-  const message = shop.i18n.t(`checkout.${reason}`, { total: formatTotal(checkout, pricing) })
-  const view = checkoutView(checkout, pricing, { message })
+  const message = shop.i18n.t(`checkout.${reason}`, { total: formatTotal(priced) })
+  const view = checkoutView(priced, { message })
   return codeError?.cause === undefined ? { ...view, status: 409 } : withProblemStatus(view, codeError.cause)
 }
 
 /** Saves the checkout address to the address book. A failure is only logged, because the order is already placed. */
-async function saveAddress(
-  { shop, cart, key }: Checkout,
-  { email: _email, ...address }: Contact,
-): Promise<void> {
+async function saveAddress({ shop, cart, key }: Checkout, contact: Contact): Promise<void> {
+  const { email: _email, ...address } = contact
   try {
     await shop.node.addresses.save(cart.user, { ...address, id: key })
   } catch (error) {
@@ -157,7 +155,7 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
     .map((name) => [name, typed[name]] as const)
   try {
     const body = check(orderBody, { hash, contact, ...Object.fromEntries(choices) }, 'form')
-    const placed = await placeOrder(shop, context, user, key, body)
+    const placed = await placeOrder({ shop, context, user, key }, body)
     if (typed['save'] === 'true' && typed['to'] === newAddress && !isGuest(user))
       await saveAddress(checkout, contact)
     const isPayable = findPaymentUrl(shop, placed) !== null
@@ -177,15 +175,15 @@ async function submitOrder(checkout: Checkout, hash: string): Promise<View | Res
 async function update(checkout: Checkout): Promise<View | Response> {
   const { shop, context, cart, key, typed } = checkout
   if (cart.items.length === 0) {
-    const order = await bestEffort(findOrderByKey(shop, cart.user, key))
+    const order = await bestEffort(findOrderByKey({ shop, user: cart.user, key }))
     return seeOther(shop, order === null ? '/cart' : `/orders/${order.id}`)
   }
-  const pricing = await priceCheckout(checkout)
-  const { codeError } = pricing
+  const priced = await priceCheckout(checkout)
+  const { codeError } = priced
   // The shopper may have pressed the order button, or Enter, with a code that was not applied yet.
   const isHeldUp = typed['step'] === undefined || typed['step'] === 'enter'
   const message = shop.i18n.t(codeError === null ? 'checkout.review' : 'checkout.discountInvalid')
-  const view = checkoutView(checkout, pricing, isHeldUp ? { message } : {})
+  const view = checkoutView(priced, isHeldUp ? { message } : {})
   if (codeError === null || wantsFragment(context)) return view
   return codeError.cause === undefined ? { ...view, status: 422 } : withProblemStatus(view, codeError.cause)
 }
@@ -204,7 +202,7 @@ async function adjustCart(before: Checkout, json: string): Promise<View | Respon
   let { cart } = before
   for (const { variant } of short) {
     const change = quantityChange({ variant }, Math.min(left.get(variant) ?? 0, quantityMax))
-    cart = (await changeCart(shop, user, change, undefined)).cart
+    cart = (await shop.node.carts.change(user, change)).cart
   }
   const cookie = itemCountCookie(shop, context, cart)
   if (cart.items.length === 0) return seeOther(shop, '/cart', cookie)
@@ -241,7 +239,8 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const isOffered = ({ country }: Contact): boolean =>
     country === undefined || (countries?.includes(country) ?? true)
   // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
-  const last = saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper, cart)) } : {}
+  const last =
+    saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper.claims.user, cart)) } : {}
   const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
   const typed = {
     ...addressToFormValues(contact),

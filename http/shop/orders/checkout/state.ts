@@ -7,8 +7,8 @@ import { normalizeCode, type DiscountRefusal } from '../../../../node/shop/disco
 import { isUnpaid } from '../../../../node/shop/orders/ledger.ts'
 import { isSoukError, type SoukError } from '../../../../node/util/errors.ts'
 import type { OrderId } from '../../../../node/util/ids.ts'
-import type { AppContext } from '../../../core/context.ts'
-import { bestEffort, type Visit } from '../../../core/routes/page.ts'
+import type { AppContext, AppRequest } from '../../../core/context.ts'
+import { bestEffort } from '../../../core/routes/page.ts'
 import { emailField } from '../../../core/routes/request-schemas.ts'
 import type { Errors, FormValues } from '../../../core/ui/forms/fields.ts'
 import { addressToFormValues, shownCountry, validateAddress } from '../../addresses/address.ts'
@@ -21,7 +21,7 @@ import { discountRefusalText } from '../storefront/explanations.ts'
 export const newAddress = '+'
 
 /** A shopper's checkout. */
-export type Checkout = Omit<Visit, 'shopper'> & {
+export type Checkout = AppRequest & {
   readonly cart: CartView
   readonly saved: readonly SavedAddress[]
   /** The form's values. `discountCode` is the applied code, and `code` is the text in the field for a new one. */
@@ -41,8 +41,8 @@ type CodeError = {
 /** How many of a shopper's newest orders are searched for the one that holds a code. */
 const recentOrdersMax = 10
 
-/** The quote for a checkout form. */
-export type Pricing = {
+/** A checkout with the quote for its form. */
+export type PricedCheckout = Checkout & {
   readonly quoted: CartQuote
   readonly destination: Contact
   readonly codeError: CodeError | null
@@ -110,7 +110,7 @@ async function toRefusalError(
 }
 
 /** Prices the cart for the form. A new code replaces the applied one only if it is valid. */
-export async function priceCheckout(checkout: Checkout): Promise<Pricing> {
+export async function priceCheckout(checkout: Checkout): Promise<PricedCheckout> {
   const { shop, context, cart, typed } = checkout
   const country = shownCountry(shop.i18n, typed, { countries: listOfferedCountries(checkout) })
   const destination = validateContact({ ...checkout, typed: { ...typed, country } }).contact
@@ -122,13 +122,13 @@ export async function priceCheckout(checkout: Checkout): Promise<Pricing> {
   for (const code of new Set([newCode ?? '', applied].filter((text) => text !== ''))) {
     try {
       const quoted = await quoteCart(shop, context, cart, { ...choices, discountCode: code })
-      if (quoted.discountRefusal === null) return { quoted, destination, codeError }
+      if (quoted.discountRefusal === null) return { ...checkout, quoted, destination, codeError }
       codeError ??= await toRefusalError(checkout, code, quoted.discountRefusal)
     } catch (error) {
       codeError ??= toUncheckedError(shop, code, error)
     }
   }
-  return { quoted: await quoteCart(shop, context, cart, choices), destination, codeError }
+  return { ...checkout, quoted: await quoteCart(shop, context, cart, choices), destination, codeError }
 }
 
 /** Moves the chosen saved address into the form's fields if it is not valid for an order, so the shopper can correct it. */

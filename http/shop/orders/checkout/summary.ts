@@ -4,10 +4,10 @@ import { html, raw } from 'hono/html'
 import type { CartItemView } from '../../../../node/shop/carts/cart.ts'
 import { discountCodeLengthMax } from '../../../../node/shop/discounts/discount.ts'
 import type { PaymentMethod } from '../../../../node/shop/orders/payment-methods.ts'
-import type { ShippingOption } from '../../../../node/shop/quotes/quote.ts'
 import { hidden } from '../../../core/ui/components.ts'
 import { productImage } from '../../../core/ui/image.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
+import { decidesTax } from '../../addresses/api-input.ts'
 import { countryName } from '../../addresses/countries.ts'
 import { itemRemark, itemTitle, itemUnitPrice, freeShippingHint } from '../../carts/storefront/components.ts'
 import { noTaxNote } from '../../catalog/storefront/price-notes.ts'
@@ -15,9 +15,23 @@ import { describeMethod } from '../../payments/actions.ts'
 import { findShippingRefusal } from '../../quotes/actions.ts'
 import { totalsHtml } from '../../quotes/totals.ts'
 import { deliveryText } from '../storefront/explanations.ts'
-import type { Checkout, Pricing } from './state.ts'
+import type { Checkout, PricedCheckout } from './state.ts'
 
-function shippingRefusalText({ shop }: Checkout, { quoted, destination }: Pricing): string {
+/** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
+export function choiceCard(
+  name: string,
+  value: string,
+  chosen: string | undefined,
+  label: Html,
+  id?: string,
+) {
+  const attributes = html`name="${name}" value="${value}" ${value === chosen ? 'checked' : ''}`
+  return html`<label class="choice"
+    ><input type="radio" ${id && html`id="${id}"`} ${attributes} /> ${label}</label
+  >`
+}
+
+function shippingRefusalText({ shop, quoted, destination }: PricedCheckout): string {
   const refusal = findShippingRefusal(shop, quoted, destination.country)
   if (refusal === null) return ''
   return shop.i18n.t(`shipping.${refusal.reason}`, {
@@ -27,26 +41,20 @@ function shippingRefusalText({ shop }: Checkout, { quoted, destination }: Pricin
 }
 
 /** Renders the choice of a shipping method, unless the cart needs none. */
-export function shippingFields(checkout: Checkout, pricing: Pricing): Html {
-  const { shop, cart } = checkout
+export function shippingFields(checkout: PricedCheckout): Html {
+  const { shop, cart, quoted } = checkout
   const { i18n } = shop
-  const { quoted } = pricing
-  const refusal = shippingRefusalText(checkout, pricing)
-  const choice = (option: ShippingOption, index: number): Html =>
-    html`<label class="choice">
-      <input
-        type="radio"
-        id="shipping-${index}"
-        name="shippingMethod"
-        value="${option.name}"
-        ${raw(option.name === quoted.quote.shippingMethod?.name ? 'checked' : '')}
-      />
-      <span>${option.name} <small>${deliveryText(i18n, option)}</small></span>
-      <strong>${option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)}</strong>
-    </label>`
+  const refusal = shippingRefusalText(checkout)
+  const chosen = quoted.quote.shippingMethod?.name
+  const choices = quoted.shippingOptions.map((option, index) => {
+    const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
+    const label = html`<span>${option.name} <small>${deliveryText(i18n, option)}</small></span>
+      <strong>${price}</strong>`
+    return choiceCard('shippingMethod', option.name, chosen, label, `shipping-${index}`)
+  })
   const fields = html`<fieldset>
     <legend>${i18n.t('shipping.method')}</legend>
-    ${refusal === '' ? '' : html`<p class="error">${refusal}</p>`} ${quoted.shippingOptions.map(choice)}
+    ${refusal === '' ? '' : html`<p class="error">${refusal}</p>`} ${choices}
     ${freeShippingHint(i18n, quoted, cart.currency)}
   </fieldset>`
   return html`<div id="shipping">${refusal === '' && quoted.shippingOptions.length === 0 ? '' : fields}</div>`
@@ -62,24 +70,16 @@ export function isOnlineOnly(checkout: Checkout): boolean {
 }
 
 /** Renders the choice of a payment method, unless the order is free. `checkout.js` replaces it by its id. */
-export function paymentFields(checkout: Checkout, { quoted }: Pricing): Html {
-  const { shop, typed } = checkout
+export function paymentFields(checkout: PricedCheckout): Html {
+  const { shop, typed, quoted } = checkout
   const methods = listMethods(checkout)
   if (methods.length === 0 || isOnlineOnly(checkout) || quoted.quote.total === 0)
     return html`<div id="payment"></div>`
   const chosen = methods.find((method) => method === typed['paymentMethod']) ?? methods[0]
   const choice = (method: PaymentMethod): Html => {
     const { name, description } = describeMethod(shop, method)
-    return html`<label class="choice">
-      <input
-        type="radio"
-        id="payment-${method}"
-        name="paymentMethod"
-        value="${method}"
-        ${raw(method === chosen ? 'checked' : '')}
-      />
-      <span>${name} <small>${description}</small></span>
-    </label>`
+    const label = html`<span>${name} <small>${description}</small></span>`
+    return choiceCard('paymentMethod', method, chosen, label, `payment-${method}`)
   }
   return html`<div id="payment">
     <fieldset>
@@ -90,14 +90,12 @@ export function paymentFields(checkout: Checkout, { quoted }: Pricing): Html {
 }
 
 /** Renders the field for a discount code and the applied code, unless the shop has no codes. */
-export function discountFields({ shop: { i18n, node } }: Checkout, { quoted, codeError }: Pricing): Html {
+export function discountFields({ shop: { i18n, node }, quoted, codeError }: PricedCheckout): Html {
   const applied = quoted.quote.discountCode?.code
   if (!node.discounts.hasAny() && applied === undefined && codeError === null)
     return html`<div id="discount"></div>`
   const orderLink =
-    codeError?.order === undefined
-      ? ''
-      : html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
+    codeError?.order && html` <a href="/orders/${codeError.order}">${i18n.t('checkout.orderedLink')}</a>`
   const appliedHtml = (code: string): Html =>
     html`<p class="applied-code">
       <span>${i18n.write('discount.applied', { code: html`<strong>${code}</strong>` })}</span>
@@ -154,39 +152,33 @@ export function summaryLines({ shop, cart: { items, currency } }: Checkout): Htm
 }
 
 /** Returns whether a tax rate depends on a part of the address that the form lacks. */
-function isTaxOpen({ shop }: Checkout, { destination: { country, region, postalCode } }: Pricing): boolean {
-  return shop.node.quotes
-    .settings()
-    .value.taxRates.some(
-      (rate) =>
-        rate.country === country &&
-        ((region === undefined && rate.region !== null) ||
-          (postalCode === undefined && rate.postalPrefix !== null && (rate.region ?? region) === region)),
-    )
+function isTaxOpen({ shop, destination }: PricedCheckout): boolean {
+  const lacking = (['region', 'postalCode'] as const).filter((name) => destination[name] === undefined)
+  return lacking.some((name) => decidesTax(shop, destination, name))
 }
 
 /** Renders the totals with the hash that agrees to them, so that the two are never replaced separately. */
-export function summaryTotals(checkout: Checkout, pricing: Pricing): Html {
+export function summaryTotals(checkout: PricedCheckout): Html {
   const { shop, cart } = checkout
   const { i18n } = shop
-  const { hash, quote, shippingProblem } = pricing.quoted
+  const { hash, quote, shippingProblem } = checkout.quoted
   const remark = (text: string): Html => html`<p class="total-remark">${text}</p>`
   return html`<div id="totals">
     ${hidden({ hash })} ${totalsHtml(i18n, quote, cart.currency, undefined, 'total')}
-    ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout, pricing) ? remark(i18n.t('checkout.taxLater')) : ''}
-    ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout, pricing)) : ''}
+    ${noTaxNote(checkout.shop)} ${isTaxOpen(checkout) ? remark(i18n.t('checkout.taxLater')) : ''}
+    ${shippingProblem === 'no-rate' ? remark(shippingRefusalText(checkout)) : ''}
   </div>`
 }
 
 /** Renders the live region that tells screen readers the result of an update. */
-export function updateStatus(checkout: Checkout, pricing: Pricing): Html {
+export function updateStatus(checkout: PricedCheckout): Html {
   const { shop, cart } = checkout
   const { i18n } = shop
-  const { quote } = pricing.quoted
+  const { quote } = checkout.quoted
   const applied =
     quote.discountCode === null ? '' : `${i18n.t('discount.applied', { code: quote.discountCode.code })}.`
   const total = i18n.t('checkout.totalNow', { total: i18n.money(quote.total, cart.currency) })
-  const texts = [pricing.codeError?.text ?? applied, shippingRefusalText(checkout, pricing), total]
+  const texts = [checkout.codeError?.text ?? applied, shippingRefusalText(checkout), total]
   return html`<p id="checkout-status" class="visually-hidden" role="status">
     ${texts.filter(Boolean).join(' ')}
   </p>`

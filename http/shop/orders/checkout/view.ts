@@ -16,7 +16,7 @@ import { isAvailable } from '../../carts/serializers.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
 import { contentPageHref } from '../../content/storefront.ts'
 import { shortageText } from '../storefront/explanations.ts'
-import { listOfferedCountries, newAddress, type Checkout, type Pricing } from './state.ts'
+import { listOfferedCountries, newAddress, type Checkout, type PricedCheckout } from './state.ts'
 import {
   isOnlineOnly,
   paymentFields,
@@ -25,6 +25,7 @@ import {
   summaryLines,
   summaryTotals,
   updateStatus,
+  choiceCard,
 } from './summary.ts'
 
 /** The script of the checkout form. */
@@ -48,11 +49,8 @@ export type Feedback = {
 /** Renders a choice between the saved addresses and a new one. CSS shows `fields` only if a new one is chosen. */
 function addressChoice({ shop: { i18n }, saved, typed }: Checkout, fields: Html): Html {
   const chosen = saved.find(({ id }) => id === typed['to'])?.id ?? newAddress
-  const choice = (value: string, text: Html | string): Html =>
-    html`<label class="choice">
-      <input type="radio" name="to" value="${value}" ${raw(value === chosen ? 'checked' : '')} />
-      <span>${text}</span>
-    </label>`
+  const choice = (value: string, text: string): Html =>
+    choiceCard('to', value, chosen, html`<span>${text}</span>`)
   if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
   return html`${saved.map(({ id, ...address }) => choice(id, addressLines(i18n, address).join(', ')))}
     ${choice(newAddress, i18n.t('checkout.elsewhere'))}
@@ -76,12 +74,12 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
   </label>`
   const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
   const countries = listOfferedCountries(checkout)
-  const address = addressFields(i18n, filled, {
-    countries,
-    ...(countries?.length === 1
-      ? {}
-      : { afterCountry: updateButton(i18n.t('address.showFields'), 'destination') }),
-  })
+  const afterCountry = updateButton(i18n.t('address.showFields'), 'destination')
+  const address = addressFields(
+    i18n,
+    filled,
+    countries?.length === 1 ? { countries } : { countries, afterCountry },
+  )
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
@@ -96,22 +94,13 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
 /** Renders what is left of the items that can't be ordered in full, with a button that lowers their quantities. */
 function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]): Html | '' {
   const { i18n } = shop
-  const left = new Map(shortages.map((shortage) => [shortage.variant, shortage.available]))
-  const short = cart.items
-    .filter(({ forSale }) => forSale)
-    .map((item) => ({
-      item,
-      available: left.has(item.variant)
-        ? (left.get(item.variant) ?? null)
-        : isAvailable(shop, item)
-          ? Infinity
-          : 0,
-    }))
-    .filter(({ item, available }) => (available ?? 0) < item.quantity)
+  const reported = new Map(shortages.map((shortage) => [shortage.variant, shortage]))
+  const short = cart.items.flatMap((item) => {
+    const { available } = reported.get(item.variant) ?? { available: isAvailable(shop, item) ? Infinity : 0 }
+    return item.forSale && (available ?? 0) < item.quantity ? { ...item, available } : []
+  })
   if (short.length === 0) return ''
-  const known = short.flatMap(({ item, available }) =>
-    available === null ? [] : [[item.variant, available]],
-  )
+  const known = short.flatMap(({ variant, available }) => (available === null ? [] : [[variant, available]]))
   const action =
     known.length === 0
       ? html`<a href="/cart">${i18n.t('checkout.changeCart')}</a>`
@@ -120,7 +109,7 @@ function shortageNotice({ shop, cart }: Checkout, shortages: readonly Shortage[]
         </button>`
   return html`<div class="notice shortages">
     <ul>
-      ${short.map((line) => html`<li>${shortageText(i18n, itemTitle(i18n, line.item), line)}</li>`)}
+      ${short.map((line) => html`<li>${shortageText(i18n, itemTitle(i18n, line), line)}</li>`)}
     </ul>
     ${action}
   </div>`
@@ -154,37 +143,26 @@ function defaultButton({ shop }: Checkout): Html {
   </button>`
 }
 
-function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback): Html {
+function checkoutForm(checkout: PricedCheckout, feedback: Feedback): Html {
   const { shop, typed, key } = checkout
   const { i18n, node } = shop
-  const { errors = {}, shortages = [], attemptedHash: hash = pricing.quoted.hash } = feedback
+  const { errors = {}, shortages = [], attemptedHash: hash = checkout.quoted.hash } = feedback
   const filled: FormState = { typed, errors, optional: i18n.t('address.optional') }
   // The attempt may have emptied the cart or used up the code. The form then only repeats it, and shows no other total.
-  const isRepeat = hash !== pricing.quoted.hash
+  const isRepeat = hash !== checkout.quoted.hash
   const isPriced = !isRepeat && hasRates(node.quotes.settings().value)
   const live = isRepeat ? '' : `country${isPriced ? ' to region postalCode shippingMethod' : ''}`
+  const { shippingMethod, discountCode, paymentMethod } = typed
   const totals = isRepeat
-    ? hidden({
-        hash,
-        shippingMethod: typed['shippingMethod'],
-        discountCode: typed['discountCode'],
-        paymentMethod: typed['paymentMethod'],
-      })
-    : html`${discountFields(checkout, pricing)} ${summaryTotals(checkout, pricing)}
-      ${updateStatus(checkout, pricing)}`
-  const note = {
-    name: 'note',
-    label: i18n.t('checkout.note'),
-    lengthMax: noteLengthMax,
-    rows: 2,
-    isOptional: true,
-  }
+    ? hidden({ hash, shippingMethod, discountCode, paymentMethod })
+    : html`${discountFields(checkout)} ${summaryTotals(checkout)} ${updateStatus(checkout)}`
+  const note = { name: 'note', lengthMax: noteLengthMax, rows: 2, isOptional: true }
   return html`<form class="checkout" method="post" action="/checkout" novalidate data-live="${live}">
     ${hidden({ key })} ${defaultButton(checkout)} ${shortageNotice(checkout, shortages)}
     <div class="checkout-fields">
-      ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout, pricing)}
+      ${contactFields(checkout, filled)} ${isRepeat ? '' : shippingFields(checkout)}
       ${isPriced ? updateButton(i18n.t('checkout.update'), 'shipping') : ''}
-      ${isRepeat ? '' : paymentFields(checkout, pricing)} ${field(filled, note)}
+      ${isRepeat ? '' : paymentFields(checkout)} ${field(filled, { ...note, label: i18n.t('checkout.note') })}
     </div>
     <aside class="summary" aria-label="${i18n.t('checkout.summary')}">
       <div class="summary-head">
@@ -201,7 +179,7 @@ function checkoutForm(checkout: Checkout, pricing: Pricing, feedback: Feedback):
 }
 
 /** Renders the checkout page. */
-export function checkoutView(checkout: Checkout, pricing: Pricing, feedback: Feedback = {}): View {
+export function checkoutView(checkout: PricedCheckout, feedback: Feedback = {}): View {
   const { shop, cart } = checkout
   const { i18n } = shop
   const title = i18n.t('checkout.title')
@@ -211,7 +189,7 @@ export function checkoutView(checkout: Checkout, pricing: Pricing, feedback: Fee
   const nothing = html`<p><a role="button" href="/">${i18n.t('cart.look')}</a></p>`
   const body = html`<h1>${title}</h1>
     ${alert(notice === null ? null : html`<p>${notice}</p>`)}
-    ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, pricing, feedback)}`
+    ${cart.items.length === 0 && attemptedHash === undefined ? nothing : checkoutForm(checkout, feedback)}`
   // Send guests `no-cache`, so that the browser may store the page and restore form input on Back. Account holders keep the
   // default `no-store`, because their address book must not reappear after logout.
   const headers = isGuest(cart.user) ? { 'Cache-Control': 'private, no-cache' } : {}

@@ -34,10 +34,8 @@ export function orderLink(shop: AppContext, order: OrderRecord, kind: 'button' |
 
 /** Lists lines with their quantities, but without prices. */
 export function quantities(lines: readonly { title: string; quantity: number }[]): Block[] {
-  return table(
-    'items',
-    lines.map(({ title, quantity }) => ({ label: title, value: `× ${quantity}` })),
-  )
+  const rows = lines.map(({ title, quantity }) => ({ label: title, value: `× ${quantity}` }))
+  return table('items', rows)
 }
 
 /** Lists the lines and totals as they were ordered. */
@@ -63,10 +61,7 @@ export function orderDetails({ i18n, node }: AppContext, order: OrderRecord): Bl
     { label: i18n.t('shipping.method'), value: shippingMethodText(i18n, order) },
     { label: i18n.t('pay.method'), value: method === null ? '' : i18n.t(`pay.method.${method}`) },
     { label: i18n.t('checkout.note'), value: note },
-    {
-      label: i18n.t('sheet.orderDate'),
-      value: placedAt === undefined ? '' : formatZonedTime(i18n, placedAt),
-    },
+    { label: i18n.t('sheet.orderDate'), value: placedAt ? formatZonedTime(i18n, placedAt) : '' },
   ])
   return section(i18n.t('mail.details'), facts)
 }
@@ -75,23 +70,20 @@ export function orderDetails({ i18n, node }: AppContext, order: OrderRecord): Bl
 export function howToPay(shop: AppContext, order: OrderRecord): Block[] {
   const { i18n } = shop
   const payBy = getDeadline(order)
-  const deadline = paragraph(
-    payBy === null ? '' : i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }),
-  )
+  const deadline = paragraph(payBy ? i18n.t('order.payByText', { time: formatZonedTime(i18n, payBy) }) : '')
   const way = findWayToPay(shop, order)
   if (way === null) return deadline
   const { method, amount, reference, instructions, url } = way
   const blocks = [
     ...paragraph(i18n.t(`mail.pay.${method}`, { amount: i18n.money(amount, order.currency) })),
     ...paragraph(instructions),
-    ...table('facts', [
-      { label: i18n.t('pay.reference'), value: method === 'bank-transfer' ? reference : '' },
-    ]),
+    ...table(
+      'facts',
+      method === 'bank-transfer' ? [{ label: i18n.t('pay.reference'), value: reference }] : [],
+    ),
     ...deadline,
-    ...(url === null || !isLinkable(order)
-      ? []
-      : [{ kind: 'button', label: i18n.t('pay.now'), url } as const]),
   ]
+  if (url !== null && isLinkable(order)) blocks.push({ kind: 'button', label: i18n.t('pay.now'), url })
   return [{ kind: 'panel', blocks }]
 }
 

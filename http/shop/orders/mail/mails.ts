@@ -16,6 +16,7 @@ import {
   type Content,
   type MailDraft,
   type MailRule,
+  opening,
 } from '../../../core/ui/mail/content.ts'
 import { addressLines } from '../../addresses/address.ts'
 import { listLegalTexts } from '../../content/mail.ts'
@@ -28,9 +29,8 @@ type Compose = (shop: AppContext, order: OrderRecord, number: string) => Content
 
 function refundDue(i18n: I18n, order: OrderRecord): Block[] {
   const { balance } = getLedger(order)
-  return paragraph(
-    balance < 0 ? i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }) : '',
-  )
+  if (balance >= 0) return []
+  return paragraph(i18n.t('mail.refundDue', { amount: i18n.money(-balance, order.currency) }))
 }
 
 const placed: Compose = (shop, order, number) => {
@@ -89,9 +89,7 @@ function shipment(shop: AppContext, order: OrderRecord): Block[] {
 }
 
 const shipped: Compose = (shop, order, number) => ({
-  subject: shop.i18n.t('mail.shipped.subject', { number }),
-  title: shop.i18n.t('mail.shipped.title'),
-  intro: shop.i18n.t('mail.shipped.text', { number }),
+  ...opening(shop.i18n, 'shipped', { number }),
   blocks: shipment(shop, order),
 })
 
@@ -114,16 +112,12 @@ const cancelled: Compose = (shop, order, number) => {
   const entry = order.history.at(-1)
   // A refund can also cancel an order, and one that Stripe reports is no expiry.
   const by = entry?.status === 'cancelled' ? entry.by : 'admin'
-  const texts = {
-    system: 'mail.cancelled.expired',
-    user: 'mail.cancelled.asked',
-    admin: 'mail.cancelled.text',
-  } as const
+  const texts = { system: 'expired', user: 'asked', admin: 'text' } as const
   const owesNothing = paragraph(getLedger(order).paid === 0 ? i18n.t('mail.cancelled.unpaid') : '')
   return {
     subject: i18n.t('mail.cancelled.subject', { number }),
     title: i18n.t('mail.cancelled.title'),
-    intro: i18n.t(texts[by], { number }),
+    intro: i18n.t(`mail.cancelled.${texts[by]}`, { number }),
     blocks: [
       ...refundDue(i18n, order),
       ...owesNothing,
@@ -142,19 +136,14 @@ const refunded: Compose = (shop, order, number) => {
   const credit = (wasPending === true ? request : history.at(-1))?.credit
   if (amount === 0) return null
   const before = getLedger({ ...order, history: history.slice(0, -1) })
-  const returned = (credit?.lines ?? []).map(({ line, quantity }) => ({
-    title: lines[line]!.title,
-    quantity,
-  }))
+  const returned = credit?.lines.map(({ line, quantity }) => ({ title: lines[line]!.title, quantity })) ?? []
   const sum = i18n.money(before.refunded + amount, currency)
   const remarks = [
     isAborted(before.status, status) ? i18n.t('mail.refunded.cancelled') : '',
     before.refunded > 0 ? i18n.t('mail.refunded.sum', { amount: sum }) : '',
   ]
   return {
-    subject: i18n.t('mail.refunded.subject', { number }),
-    title: i18n.t('mail.refunded.title'),
-    intro: i18n.t('mail.refunded.text', { number, amount: i18n.money(amount, currency) }),
+    ...opening(i18n, 'refunded', { number, amount: i18n.money(amount, currency) }),
     blocks: [
       ...remarks.flatMap(paragraph),
       ...refundDue(i18n, order),
@@ -170,17 +159,13 @@ const refundFailed: Compose = (shop, order, number) => {
   // Staff who withdraw a refund send it another way, and the bank of a customer who disputes returns the money itself.
   if (by !== 'system' || hasHold(order, 'disputed')) return null
   return {
-    subject: i18n.t('mail.refundFailed.subject', { number }),
-    title: i18n.t('mail.refundFailed.title'),
-    intro: i18n.t('mail.refundFailed.text', { number, amount: i18n.money(amount, order.currency) }),
+    ...opening(i18n, 'refundFailed', { number, amount: i18n.money(amount, order.currency) }),
     blocks: orderLink(shop, order, 'button'),
   }
 }
 
 const reopened: Compose = (shop, order, number) => ({
-  subject: shop.i18n.t('mail.reopened.subject', { number }),
-  title: shop.i18n.t('mail.reopened.title'),
-  intro: shop.i18n.t('mail.reopened.text', { number }),
+  ...opening(shop.i18n, 'reopened', { number }),
   blocks: [...refundDue(shop.i18n, order), ...nextSteps(shop, order), ...orderSummary(shop.i18n, order)],
 })
 
@@ -201,10 +186,8 @@ function refused({ i18n, shopUrl, branding }: AppContext, order: OrderRecord): C
 
 /** Anybody can order in somebody else's name, so the e-mails about an unpaid order repeat nothing that was typed at checkout. */
 function omitTypedText(order: OrderRecord): OrderRecord {
-  const details: ReadonlySet<string> = new Set(orderDetailFields)
-  const rest = Object.fromEntries(
-    Object.entries(order).filter(([field]) => !details.has(field)),
-  ) as OrderRecord
+  const rest = { ...order }
+  for (const field of orderDetailFields) delete rest[field]
   return order.contact === undefined ? rest : { ...rest, contact: {} }
 }
 
@@ -219,16 +202,9 @@ function describeNewOrder(shop: AppContext, { order }: ShopEvent): MailDraft | n
     customer: contact.email,
     subject: i18n.t('mail.merchant.orderSubject', values),
     title: i18n.t('mail.merchant.orderTitle', values),
-    intro: i18n.t(
-      node.payments.isAwaited(order) ? 'mail.merchant.orderUnpaid' : 'mail.merchant.orderText',
-      values,
-    ),
+    intro: i18n.t(`mail.merchant.${node.payments.isAwaited(order) ? 'orderUnpaid' : 'orderText'}`, values),
     blocks: [
-      {
-        kind: 'button',
-        label: i18n.t('mail.merchant.open'),
-        url: `${shopUrl}/admin/orders/${id}`,
-      },
+      { kind: 'button', label: i18n.t('mail.merchant.open'), url: `${shopUrl}/admin/orders/${id}` },
       ...orderSummary(i18n, order),
       ...section(i18n.t('mail.merchant.customer'), paragraph(customer)),
       ...orderDetails(shop, order),

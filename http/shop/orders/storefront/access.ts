@@ -4,6 +4,7 @@ import type { OrderReadResult } from '../../../../node/shop/orders/order.ts'
 import { ignoreNotFound } from '../../../../node/util/errors.ts'
 import type { Visit } from '../../../core/routes/page.ts'
 import { toQueryString } from '../../../core/ui/format.ts'
+import type { FormValues } from '../../../core/ui/forms/fields.ts'
 import type { View } from '../../../core/ui/layouts/layout.ts'
 import { requireOrder } from '../actions.ts'
 import { isCurrentLink, isLinkable, type LinkScope, getOrderLinks } from '../order-links.ts'
@@ -41,13 +42,8 @@ export async function openOrder(visit: Visit): Promise<OrderAccess | null> {
 }
 
 /** Returns the path of one of an order's pages, with the token that the visitor needs there. */
-export function orderPath(
-  { found, link }: OrderAccess,
-  page = '',
-  query: Record<string, string> = {},
-): string {
-  const token = link === null ? {} : { token: link.token }
-  return `/orders/${found.order.id}${page}${toQueryString({ ...query, ...token })}`
+export function orderPath({ found, link }: OrderAccess, page = '', query: FormValues = {}): string {
+  return `/orders/${found.order.id}${page}${toQueryString({ ...query, token: link?.token })}`
 }
 
 /** Keeps the token of a page that was opened by a link out of the Referer header. */

@@ -11,12 +11,13 @@ import {
 } from '../../../../node/shop/orders/ledger.ts'
 import type { HistoryEntry, OrderRecord } from '../../../../node/shop/orders/order.ts'
 import type { AppContext } from '../../../core/context.ts'
+import { notice, factList } from '../../../core/ui/components.ts'
 import { formatEmail } from '../../../core/ui/email.ts'
-import type { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { I18n, MessageKey } from '../../../core/ui/i18n/messages.ts'
 import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { addressHtml } from '../../addresses/address.ts'
 import { itemTitle } from '../../carts/storefront/components.ts'
-import { totalsHtml, amountRow } from '../../quotes/totals.ts'
+import { totalsHtml } from '../../quotes/totals.ts'
 import { trackingUrl } from '../carriers.ts'
 import { deliveryText, discountRefusalText, shortageText, unpaidLimitText } from './explanations.ts'
 
@@ -27,10 +28,8 @@ function nameEntry({ status, by }: HistoryEntry) {
 
 /** Renders an order's status as a badge. */
 export function statusBadge(i18n: I18n, order: OrderRecord): Html {
-  const { status } = order
-  return html`<span class="badge ${status}"
-    >${i18n.t(isExpired(order) ? 'order.expired' : `order.${status}`)}</span
-  >`
+  const label = i18n.t(isExpired(order) ? 'order.expired' : `order.${order.status}`)
+  return html`<span class="badge ${order.status}">${label}</span>`
 }
 
 /** Returns what is known about a refusal besides its reason, such as the items that sold out. */
@@ -63,17 +62,9 @@ export function shippingMethodText(i18n: I18n, { quote }: OrderRecord): string {
   return method === null ? '' : [method.name, deliveryText(i18n, method)].filter(Boolean).join(' · ')
 }
 
-/** Renders an order's shipping method with its delivery time. */
-export function shippingMethodHtml(i18n: I18n, order: OrderRecord): Html | '' {
-  const text = shippingMethodText(i18n, order)
-  if (text === '') return ''
-  return html`<h2>${i18n.t('shipping.method')}</h2>
-    <p>${text}</p>`
-}
-
 /** Renders a warning if the order was read without a quorum and may be stale. */
 export function staleNotice(i18n: I18n, { stale }: { readonly stale: boolean }): Html | '' {
-  return stale ? html`<p class="notice" role="status">${i18n.t('order.stale')}</p>` : ''
+  return stale ? notice(i18n.t('order.stale')) : ''
 }
 
 /** Renders what was credited, paid and refunded, and what is still due. Renders nothing before the first of those. */
@@ -84,12 +75,12 @@ function balanceHtml(i18n: I18n, order: OrderRecord): Html | '' {
   const due = html`<p class="total">
     ${i18n.t(balance > 0 ? 'pay.due' : 'pay.refundDue')} <strong>${money(Math.abs(balance))}</strong>
   </p>`
-  return html`<dl class="totals">
-      ${credited === 0 ? '' : amountRow(i18n.t('pay.credited'), `−${money(credited)}`)}
-      ${paid === 0 ? '' : amountRow(i18n.t('pay.paid'), money(paid))}
-      ${refunded === 0 ? '' : amountRow(i18n.t('pay.refunded'), money(refunded))}
-    </dl>
-    ${balance === 0 ? '' : due}`
+  const rows = factList('totals', [
+    credited !== 0 && [i18n.t('pay.credited'), `−${money(credited)}`],
+    paid !== 0 && [i18n.t('pay.paid'), money(paid)],
+    refunded !== 0 && [i18n.t('pay.refunded'), money(refunded)],
+  ])
+  return html`${rows} ${balance === 0 ? '' : due}`
 }
 
 /** Returns the amount of a payment, refund or credit as a suffix of its label, so that a part does not read as the whole. */
@@ -98,27 +89,32 @@ function amountSuffix(i18n: I18n, { currency }: OrderRecord, { amount, credit }:
   return shown === undefined ? '' : `: ${i18n.money(shown, currency)}`
 }
 
+/** Renders items or documents, each with a second line and its amount. */
+export function lineList(lines: readonly { title: Html | string; detail: string; sum: string }[]): Html {
+  return html`<ul class="lines">
+    ${lines.map(
+      ({ title, detail, sum }) =>
+        html`<li>
+          <span>${title}<br /><small>${detail}</small></span> <span class="sum">${sum}</span>
+        </li>`,
+    )}
+  </ul>`
+}
+
 /** Renders the lines and the total. A refused order may have no lines, and then has no total either. */
-export function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
+function orderLines(i18n: I18n, order: OrderRecord): Html | '' {
   const { lines, total, currency } = order
   if (lines.length === 0) return ''
   const returned = sumCredits(order) === 0 || order.status === 'cancelled' ? [] : countReturned(order)
   const remark = (count = 0): string =>
     count === 0 ? '' : ` · ${i18n.t('order.returned', { quantity: String(count) })}`
-  return html`<ul class="lines">
-      ${lines.map(
-        ({ title, quantity, unitPrice }, line) =>
-          html`<li>
-            <span
-              >${title}<br /><small
-                >${quantity} × ${i18n.money(unitPrice, currency)}${remark(returned[line])}</small
-              ></span
-            >
-            <span class="sum">${i18n.money(unitPrice * quantity, currency)}</span>
-          </li>`,
-      )}
-    </ul>
-    ${totalsHtml(i18n, { ...getQuote(order), total }, currency)} ${balanceHtml(i18n, order)}`
+  const rows = lines.map(({ title, quantity, unitPrice }, line) => ({
+    title,
+    detail: `${quantity} × ${i18n.money(unitPrice, currency)}${remark(returned[line])}`,
+    sum: i18n.money(unitPrice * quantity, currency),
+  }))
+  return html`${lineList(rows)} ${totalsHtml(i18n, { ...getQuote(order), total }, currency)}
+  ${balanceHtml(i18n, order)}`
 }
 
 /** Renders an order's status history. */
@@ -143,18 +139,15 @@ export function orderHistory(i18n: I18n, order: OrderRecord): Html {
 export function orderContact(i18n: I18n, { contact, note }: OrderRecord): Html {
   const { email, phone, ...address } = contact ?? {}
   const contacts = [email && formatEmail(email), phone].filter((text) => text !== undefined)
-  return html`${
-    contact === undefined
-      ? ''
-      : html`<h2>${i18n.t('order.for')}</h2>
-          ${addressHtml(i18n, address)}
-          <p>${contacts.join(' · ')}</p>`
-  }
+  const recipient = html`<h2>${i18n.t('order.for')}</h2>
+    ${addressHtml(i18n, address)}
+    <p>${contacts.join(' · ')}</p>`
+  return html`${contact && recipient}
   ${note === undefined ? '' : html`<p class="note">${i18n.t('order.note', { note })}</p>`}`
 }
 
 /** Renders an order's carrier and tracking number for the shopper. */
-export function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
+function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipment'>): Html | '' {
   if (shipment === undefined) return ''
   const { carrier, tracking = '' } = shipment
   const url = trackingUrl(shipment)
@@ -163,4 +156,24 @@ export function shipmentHtml(i18n: I18n, { shipment }: Pick<OrderRecord, 'shipme
     ${carrier === undefined ? '' : i18n.t('shipment.carrier', { carrier })}
     ${tracking === '' ? '' : i18n.write('shipment.tracking', { number })}
   </p>`
+}
+
+/** Renders the heading of an order's page, with its status. */
+export function headline(shop: AppContext, order: OrderRecord): Html {
+  const { i18n } = shop
+  const { number } = order
+  const title = number === null ? i18n.t('order.title') : i18n.t('order.titleNumber', { number })
+  return html`<h1>${title} ${statusBadge(i18n, order)}</h1>
+    ${statusNotice(shop, order)}`
+}
+
+/** Renders what an order contains, and how it is shipped and paid. It leaves out the recipient. */
+export function orderContents(i18n: I18n, order: OrderRecord): Html {
+  const method = (title: MessageKey, text = '') =>
+    text &&
+    html`<h2>${i18n.t(title)}</h2>
+      <p>${text}</p>`
+  return html`${shipmentHtml(i18n, order)} ${orderLines(i18n, order)}
+  ${method('shipping.method', shippingMethodText(i18n, order))}
+  ${method('pay.method', order.paymentMethod && i18n.t(`pay.method.${order.paymentMethod}`))}`
 }

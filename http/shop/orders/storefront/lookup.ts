@@ -18,16 +18,8 @@ import type { Html } from '../../../core/ui/layouts/layout.ts'
 import { ownEmail } from '../../accounts/storefront/components.ts'
 import { requireOwnInvoice } from '../../invoices/actions.ts'
 import { invoiceListHtml, invoiceView, loadInvoiceHeads } from '../../invoices/storefront.ts'
-import { paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
-import {
-  orderHistory,
-  orderLines,
-  shipmentHtml,
-  shippingMethodHtml,
-  staleNotice,
-  statusBadge,
-  statusNotice,
-} from './components.ts'
+import { paymentNotice, paymentStyles } from '../../payments/storefront.ts'
+import { orderHistory, staleNotice, headline, orderContents } from './components.ts'
 
 const numberLengthMax = 40
 /** The recipient's fields that can open an invoice, by preference. Not every address has a postal code. */
@@ -114,15 +106,12 @@ const foundForm = shopperForm({
       wrap: (list) => repeatForm(typed, html`${proof} ${list}`),
     })
     const { order } = found
-    const { number } = order
     const body = html`<section class="order" data-status="${order.status}">
-      ${staleNotice(i18n, found)}
-      <h1>${i18n.t('order.titleNumber', { number: number ?? '' })} ${statusBadge(i18n, order)}</h1>
-      ${statusNotice(shop, order)} ${paymentNotice(shop, order)} ${shipmentHtml(i18n, order)}
-      ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)} ${paymentMethodHtml(i18n, order)}
-      ${orderHistory(i18n, order)} ${invoices || html`<p><small>${i18n.t('find.less')}</small></p>`}
+      ${staleNotice(i18n, found)} ${headline(shop, order)} ${paymentNotice(shop, order)}
+      ${orderContents(i18n, order)} ${orderHistory(i18n, order)}
+      ${invoices || html`<p><small>${i18n.t('find.less')}</small></p>`}
     </section>`
-    return { title: number ?? '', body, styles: [paymentStyles] }
+    return { title: order.number ?? '', body, styles: [paymentStyles] }
   },
 })
 
@@ -130,13 +119,10 @@ const form = shopperForm({
   inputs: lookupInputs,
   async run(values, visit) {
     const { shop, context, typed } = visit
-    const found = await shop.attempts.withOrderNumber(shop.clientIps.of(context), () =>
-      findOrder(shop, values),
-    )
-    return await (typed['invoice'] === undefined ? foundForm.show : foundForm.submit)(
-      { ...visit, found },
-      typed,
-    )
+    const address = shop.clientIps.of(context)
+    const found = await shop.attempts.withOrderNumber(address, () => findOrder(shop, values))
+    const respond = typed['invoice'] === undefined ? foundForm.show : foundForm.submit
+    return await respond({ ...visit, found }, typed)
   },
   errors: { 'not-found': 'find.none', 'too-many-requests': 'find.often' },
   view(fields, { shop, message }) {

@@ -2,7 +2,6 @@ import { randomUUID } from 'node:crypto'
 import { html, raw } from 'hono/html'
 import { z } from 'zod'
 import { quantityMax } from '../../../../node/shop/carts/cart.ts'
-import type { InvoiceHead } from '../../../../node/shop/invoices/invoice.ts'
 import { isInReview } from '../../../../node/shop/orders/holds.ts'
 import { getDeadline } from '../../../../node/shop/orders/ledger.ts'
 import type { OrderRecord } from '../../../../node/shop/orders/order.ts'
@@ -23,11 +22,11 @@ import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { savedAddresses } from '../../accounts/storefront/prefill.ts'
 import { addressLines } from '../../addresses/address.ts'
-import { changeCart, deriveIdempotencyKey } from '../../carts/actions.ts'
+import { deriveIdempotencyKey } from '../../carts/actions.ts'
 import { itemCountCookie } from '../../carts/storefront/components.ts'
 import { invoiceListHtml, loadInvoiceHeads } from '../../invoices/storefront.ts'
 import { findWayToPay, getPaymentProvider } from '../../payments/provider.ts'
-import { payLink, paymentMethodHtml, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
+import { payLink, paymentNotice, paymentStyles } from '../../payments/storefront.ts'
 import { orderWithdrawalHtml } from '../../withdrawals/storefront.ts'
 import { requireOrder } from '../actions.ts'
 import { checkoutPages } from '../checkout/pages.ts'
@@ -37,35 +36,22 @@ import { openLinkedOrder, openOwnOrder, orderPath, withoutReferrer, type OrderAc
 import {
   orderContact,
   orderHistory,
-  orderLines,
-  shipmentHtml,
-  shippingMethodHtml,
   shippingMethodText,
   staleNotice,
   statusBadge,
   statusNotice,
+  headline,
+  orderContents,
 } from './components.ts'
 import { lookupForm, lookupPages } from './lookup.ts'
 
-type OrderViewOptions = {
-  /** Show the confirmation of a just-placed order. */
-  readonly isNew: boolean
-  /** Who is looking: the shopper with or without an account, or the holder of a link. */
-  readonly viewer: 'account' | 'guest' | 'link'
-  /** The order's address is not in the address book. */
-  readonly isAddressNew: boolean
-  /** The number of page loads since returning from the payment page, or 0 if the shopper did not come from there. */
-  readonly paying: number
-  readonly message: string | null
-  readonly invoices: readonly InvoiceHead[] | null
-  readonly withdrawal: Html | ''
-}
+/** Who is looking: the shopper with or without an account, or the holder of a link. */
+type Viewer = 'account' | 'guest' | 'link'
 
 /** How many times the order page polls for a payment before it gives up: five minutes at one poll every 2 seconds. */
 const paymentPollsMax = 150
 
-function confirmation(shop: AppContext, order: OrderRecord, options: OrderViewOptions): Html {
-  const { viewer, paying } = options
+function confirmation(shop: AppContext, order: OrderRecord, viewer: Viewer, paying: number): Html {
   const { i18n, node } = shop
   const { id, status, number, contact } = order
   const name = contact?.name
@@ -97,14 +83,6 @@ function cancelForm(i18n: I18n, { id, payment }: OrderRecord): Html {
   </details>`
 }
 
-function headline(shop: AppContext, order: OrderRecord): Html {
-  const { i18n } = shop
-  const { number } = order
-  const title = number === null ? i18n.t('order.title') : i18n.t('order.titleNumber', { number })
-  return html`<h1>${title} ${statusBadge(i18n, order)}</h1>
-    ${statusNotice(shop, order)}`
-}
-
 /**
  * Returns the htmx attributes that reload the order every 2 seconds while it is pending or its payment is awaited.
  * Otherwise returns none, because `hx-get` without a trigger would fire on every click.
@@ -113,10 +91,7 @@ function pollingAttributes(shop: AppContext, access: OrderAccess, isNew: boolean
   const { order } = access.found
   const isAwaited = paying > 0 && paying < paymentPollsMax && findWayToPay(shop, order) !== null
   if (order.status !== 'pending' && !isAwaited) return ''
-  const path = orderPath(access, '', {
-    ...(isNew ? { new: 'true' } : {}),
-    ...(paying > 0 ? { paying: String(paying + 1) } : {}),
-  })
+  const path = orderPath(access, '', { new: isNew ? 'true' : '', paying: paying > 0 ? `${paying + 1}` : '' })
   return html`hx-get="${path}" hx-trigger="every 2s"`
 }
 
@@ -138,14 +113,24 @@ function actionsHtml(i18n: I18n, order: OrderRecord, isNew: boolean): Html {
     </p>`
 }
 
-function orderView(shop: AppContext, access: OrderAccess, options: OrderViewOptions): View {
+async function orderPage({ shop, context, shopper }: Visit, access: OrderAccess, message?: string) {
   const { i18n } = shop
   const { found, link } = access
   const { order } = found
-  const { id, number, status } = order
+  const { number, status } = order
+  const owner = link === null ? shopper : null
+  const viewer = owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account'
+  const query = context.req.query()
+  const wantsConfirmation = query['new'] === 'true'
+  // The number of page loads since returning from the payment page, or 0 if the shopper did not come from there.
+  const paying = Number(/^\d{1,4}$/.exec(query['paying'] ?? '')?.[0] ?? 0)
+  if ('paying' in query && findWayToPay(shop, order) !== null) getPaymentProvider(shop)?.refresh?.(order)
+  // The confirmation of an unpaid order, which every purchase loads, does without a second read.
+  const omitsInvoices = link?.scope === 'payment' || (wantsConfirmation && status === 'placed')
+  const invoices = omitsInvoices ? [] : await loadInvoiceHeads(shop, found)
   // The confirmation's URL stays in the browser's history. After a payment, only the return from the payment page shows it.
-  const isPaidEarlier = order.payment !== undefined && order.total > 0 && options.paying === 0
-  const isNew = options.isNew && isOpen(order) && !isPaidEarlier
+  const isPaidEarlier = order.payment !== undefined && order.total > 0 && paying === 0
+  const isNew = wantsConfirmation && isOpen(order) && !isPaidEarlier
   const open = (invoice: string, label: string): Html =>
     html`<a href="${orderPath(access, `/invoices/${invoice}`)}">${label}</a>`
   const body = html`<section
@@ -153,61 +138,32 @@ function orderView(shop: AppContext, access: OrderAccess, options: OrderViewOpti
     class="order"
     data-status="${status}"
     ${raw(isNew ? 'data-new="true"' : '')}
-    ${pollingAttributes(shop, access, isNew, options.paying)}
+    ${pollingAttributes(shop, access, isNew, paying)}
     hx-select="#order"
     hx-swap="outerMorph"
   >
-    ${staleNotice(i18n, found)} ${alert(options.message)}
-    ${isNew ? confirmation(shop, order, options) : html`${headline(shop, order)} ${paymentNotice(shop, order, options.paying > 0)}`}
-    ${shipmentHtml(i18n, order)} ${orderLines(i18n, order)} ${shippingMethodHtml(i18n, order)}
-    ${paymentMethodHtml(i18n, order)} ${orderContact(i18n, order)}
-    ${
-      options.isAddressNew
-        ? html`<p><a href="/account/addresses/new?order=${id}">${i18n.t('order.saveAddress')}</a></p>`
-        : ''
-    }
-    ${invoiceListHtml(shop, found, options.invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
-    ${options.withdrawal}
+    ${staleNotice(i18n, found)} ${alert(message ?? null)}
+    ${isNew ? confirmation(shop, order, viewer, paying) : html`${headline(shop, order)} ${paymentNotice(shop, order, paying > 0)}`}
+    ${orderContents(i18n, order)} ${orderContact(i18n, order)}
+    ${owner && (await saveAddressLink(shop, owner, order))}
+    ${invoiceListHtml(shop, found, invoices, { open })} ${isNew ? '' : orderHistory(i18n, order)}
+    ${link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, order, wantsConfirmation)}
     ${link === null ? actionsHtml(i18n, order, isNew) : html`<p class="no-print"><a href="/">${i18n.t('cart.look')}</a></p>`}
   </section>`
   const title = number ?? i18n.t('order.title')
   return withoutReferrer(access, { title, body, headers: staleHeaders(found), styles: [paymentStyles] })
 }
 
-async function isAddressNew(shop: AppContext, shopper: Shopper, { contact }: OrderRecord): Promise<boolean> {
+/** Renders the offer to save an order's address, unless the address book has it. */
+async function saveAddressLink(shop: AppContext, shopper: Shopper, { id, contact }: OrderRecord) {
   if (isGuest(shopper.claims.user) || contact?.address === undefined || contact.country === undefined)
-    return false
+    return ''
   const lines = addressLines(shop.i18n, contact).join('\n')
   const saved = await savedAddresses(shop, shopper)
-  return saved.every((address) => addressLines(shop.i18n, address).join('\n') !== lines)
-}
-
-async function orderPage(
-  { shop, context, shopper }: Visit,
-  access: OrderAccess,
-  message?: string,
-): Promise<View> {
-  const { found, link } = access
-  const owner = link === null ? shopper : null
-  const isNew = context.req.query('new') === 'true'
-  // The confirmation of an unpaid order, which every purchase loads, does without a second read.
-  const omitsInvoices = link?.scope === 'payment' || (isNew && found.order.status === 'placed')
-  if (context.req.query('paying') !== undefined && findWayToPay(shop, found.order) !== null)
-    getPaymentProvider(shop)?.refresh?.(found.order)
-  return orderView(shop, access, {
-    isNew,
-    invoices: omitsInvoices ? [] : await loadInvoiceHeads(shop, found),
-    paying: Number(/^\d{1,4}$/.exec(context.req.query('paying') ?? '')?.[0] ?? 0),
-    viewer: owner === null ? 'link' : isGuest(owner.claims.user) ? 'guest' : 'account',
-    isAddressNew: owner !== null && (await isAddressNew(shop, owner, found.order)),
-    message: message ?? null,
-    withdrawal: link?.scope === 'payment' ? '' : await orderWithdrawalHtml(shop, found.order, isNew),
-  })
-}
-
-/** Offers the order lookup, as a link or a form, because a guest may have placed orders on another device. */
-function otherOrders(shop: AppContext, hasOrders: boolean): Html {
-  return hasOrders ? html`<p><a href="/find-order">${shop.i18n.t('find.other')}</a></p>` : lookupForm(shop)
+  if (saved.some((address) => addressLines(shop.i18n, address).join('\n') === lines)) return ''
+  return await html`<p>
+    <a href="/account/addresses/new?order=${id}">${shop.i18n.t('order.saveAddress')}</a>
+  </p>`
 }
 
 /** Renders what the shopper waits for or must do, in the list of orders. */
@@ -231,21 +187,22 @@ async function ordersView({ shop, context }: Visit, { claims }: Shopper): Promis
     html`${statusBadge(i18n, order)} ${payLink(shop, order, false)}${statusRemark(i18n, order)}`,
     order.lines.length === 0 ? '' : i18n.money(order.total, order.currency),
   ])
+  // A guest may have placed orders on another device.
+  const lookup = () =>
+    rows.length > 0 ? html`<p><a href="/find-order">${i18n.t('find.other')}</a></p>` : lookupForm(shop)
   const heads = (['number', 'day', 'status', 'total'] as const).map((name) => i18n.t(`orders.${name}`))
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${staleNotice(i18n, found)}
     ${rows.length === 0 ? html`<p>${i18n.t('orders.none')}</p>` : table('amounts', heads, rows)}
-    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))}
-    ${isGuest(claims.user) ? otherOrders(shop, rows.length > 0) : ''}`
+    ${nextPageLink('/orders', {}, found.next, i18n.t('catalog.next'))} ${isGuest(claims.user) ? lookup() : ''}`
   return { title: i18n.t('orders.title'), body, headers: staleHeaders(found) }
 }
 
 /** Renders the page for a visitor without a session: a login link and the form to look up a guest's order. */
 function anonymousView({ shop, context }: Visit, message: string | null = null): View {
   const { i18n } = shop
-  const link = html`<a href="/login${toQueryString({ next: context.req.path })}"
-    >${i18n.t('orders.logOnLink')}</a
-  >`
+  const href = `/login${toQueryString({ next: context.req.path })}`
+  const link = html`<a href="${href}">${i18n.t('orders.logOnLink')}</a>`
   const body = html`<h1>${i18n.t('orders.title')}</h1>
     ${alert(message)}
     <p>${i18n.write('orders.logOn', { link })}</p>
@@ -257,18 +214,17 @@ const reorderForm = z.object({ key: keyField })
 const changeConcurrency = 20
 
 /** Adds an order's items to the cart, skipping items that are no longer for sale. */
-async function reorder({ shop, context }: Visit, shopper: Shopper): Promise<Response> {
-  const { user } = shopper.claims
+async function reorder({ shop, context }: Visit): Promise<Response> {
+  const { user } = shop.auth.requireShopper(context).claims
   const { order } = await requireOrder(shop, user, pathOrder(context))
   const { key } = check(reorderForm, await readForm(context), 'form')
   const client = { address: shop.clientIps.of(context), user }
   shop.limiter.require('cartChanges', client)
   shop.limiter.charge('cartChanges', client, order.lines.length)
-  const add = async (line: OrderRecord['lines'][number]): Promise<boolean> => {
-    const { variant } = line
-    const change = { kind: 'add', variant, quantity: Math.min(line.quantity, quantityMax) } as const
+  const add = async ({ variant, quantity }: OrderRecord['lines'][number]): Promise<boolean> => {
+    const change = { kind: 'add', variant, quantity: Math.min(quantity, quantityMax) } as const
     try {
-      await changeCart(shop, user, change, deriveIdempotencyKey(key, variant))
+      await shop.node.carts.change(user, change, deriveIdempotencyKey(key, variant))
       return true
     } catch (error) {
       if (!isSoukError(error) || (error.code !== 'not-for-sale' && error.code !== 'not-found')) throw error
@@ -322,7 +278,5 @@ export const orderPages = [
       return { ...(await orderPage(visit, access, shop.i18n.t('order.cancelLate'))), status: 409 }
     }
   }),
-  visitors.post('/orders/:id/again', { cost: costs.cartChange }, (visit) =>
-    reorder(visit, visit.shop.auth.requireShopper(visit.context)),
-  ),
+  visitors.post('/orders/:id/again', { cost: costs.cartChange }, reorder),
 ]

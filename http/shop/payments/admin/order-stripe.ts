@@ -102,31 +102,26 @@ function explainRefund(refund: Refund, order: OrderRecord): string {
 
 /** Renders an order's payments and refunds at Stripe, newest first, with what to do about each. */
 export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: StripeRecord | null): Html | '' {
+  if (record === null) return ''
   const item = (label: string, amount: number, detail: Html | string): Html =>
     html`<li>
       <span>${label} ${detail === '' ? '' : html`<br /><small>${detail}</small>`}</span>
       <span class="number">${i18n.money(amount, order.currency)}</span>
     </li>`
-  const sessions = (record?.sessions ?? []).flatMap((session) => {
+  const sessions = record.sessions.flatMap((session) => {
     const { status, amount, isLive } = session
     if (status === 'expired') return []
     return [item(`${sessionLabels[status]}${isLive ? '' : ' (test mode)'}`, amount, sessionLink(session))]
   })
-  const refunds = (record?.refunds ?? []).map((refund) =>
-    item(
-      refund.failure === withdrawnFailure ? 'Refund withdrawn' : refundLabels[refund.status],
-      refund.amount,
-      explainRefund(refund, order),
-    ),
-  )
-  const disputes = (record?.disputes ?? []).map(({ status, amount, reason }) =>
+  const refunds = record.refunds.map((refund) => {
+    const label = refund.failure === withdrawnFailure ? 'Refund withdrawn' : refundLabels[refund.status]
+    return item(label, refund.amount, explainRefund(refund, order))
+  })
+  const disputes = record.disputes.map(({ status, amount, reason }) =>
     item(disputeLabels[status], amount, `Reason: ${reason}.`),
   )
-  const withdrawal = html`<form
-    method="post"
-    action="${orderHref(order.id)}/refunds/withdraw"
-    class="needs-write"
-  >
+  const action = `${orderHref(order.id)}/refunds/withdraw`
+  const withdrawal = html`<form method="post" action="${action}" class="needs-write">
     <p><small>If you withdraw a queued refund, its credit stays, and the money is due again.</small></p>
     <button class="secondary">Withdraw queued refund</button>
   </form>`
@@ -134,6 +129,6 @@ export function stripeCard({ i18n }: AppContext, order: OrderRecord, record: Str
   const card = html`<ol class="history ledger">
       ${[...sessions, ...refunds, ...disputes].toReversed()}
     </ol>
-    ${record?.refunds.some((refund) => canWithdraw(refund, order)) === true ? withdrawal : ''}`
+    ${record.refunds.some((refund) => canWithdraw(refund, order)) ? withdrawal : ''}`
   return section('Stripe', card)
 }

@@ -52,6 +52,13 @@ const explanations = {
   ],
 } as const satisfies { [failure in Failure]: readonly [string, string] }
 
+const remedies = {
+  noKey:
+    'Give every node --stripe-key-file. Refunds and unfinished payments wait while the primary has none.',
+  testMode: 'Test cards mark orders as paid, but no money moves. Switch to your live key before you open.',
+  noOrder: 'This can follow a restore from a backup. Refund or fulfill them.',
+}
+
 const listNames = (nodes: readonly StripeConnection[]): string => nodes.map(({ node }) => node).join(', ')
 
 function problemHtml(title: string, remedy: string, detail = ''): Html {
@@ -63,43 +70,25 @@ function problemHtml(title: string, remedy: string, detail = ''): Html {
 
 function listFailures(nodes: readonly StripeConnection[]): Html[] {
   const all = nodes.flatMap((node) => node.problems.map((problem) => ({ ...problem, node })))
-  return [...Map.groupBy(all, ({ failure }) => explanations[failure])].map(([[title, remedy], problems]) =>
-    problemHtml(
-      title,
-      remedy,
-      `${listNames([...new Set(problems.map(({ node }) => node))])}: ${problems[0]!.message}`,
-    ),
-  )
+  return [...Map.groupBy(all, ({ failure }) => explanations[failure])].map(([[title, remedy], problems]) => {
+    const failing = new Set(problems.map(({ node }) => node))
+    return problemHtml(title, remedy, `${listNames([...failing])}: ${problems[0]!.message}`)
+  })
 }
 
 function listMisconfigurations({ nodes, backlog }: StripeStatus): Html[] {
   const keyless = nodes.filter(({ mode }) => mode === null)
   const testing = nodes.filter(({ mode }) => mode === 'test')
   const unmatched = backlog?.unmatchedPayments ?? []
-  const problems: Html[] = []
-  if (keyless.length > 0 && (keyless.length < nodes.length || (backlog?.openOrders ?? 0) > 0))
-    problems.push(
-      problemHtml(
-        `No Stripe key on ${listNames(keyless)}`,
-        'Give every node --stripe-key-file. Refunds and unfinished payments wait while the primary has none.',
-      ),
-    )
-  if (testing.length > 0)
-    problems.push(
-      problemHtml(
-        `Stripe is in test mode${testing.length < nodes.length ? ` on ${listNames(testing)}` : ''}`,
-        'Test cards mark orders as paid, but no money moves. Switch to your live key before you open.',
-      ),
-    )
-  if (unmatched.length > 0)
-    problems.push(
-      html`<li>
-        <a href="${reviewPath}#payments"
-          >Stripe has ${formatCount(unmatched.length, 'payment')} without an order</a
-        >. This can follow a restore from a backup. Refund or fulfill them.
-      </li>`,
-    )
-  return problems
+  const lacksKey = keyless.length > 0 && (keyless.length < nodes.length || (backlog?.openOrders ?? 0) > 0)
+  const testedOn = testing.length < nodes.length ? ` on ${listNames(testing)}` : ''
+  const orphans = `Stripe has ${formatCount(unmatched.length, 'payment')} without an order`
+  return [
+    lacksKey && problemHtml(`No Stripe key on ${listNames(keyless)}`, remedies.noKey),
+    testing.length > 0 && problemHtml(`Stripe is in test mode${testedOn}`, remedies.testMode),
+    unmatched.length > 0 &&
+      html`<li><a href="${reviewPath}#payments">${orphans}</a>. ${remedies.noOrder}</li>`,
+  ].filter((problem) => problem !== false)
 }
 
 function listRefunds({ i18n, node }: AppContext, { backlog }: StripeStatus): Html[] {
@@ -126,17 +115,11 @@ export function listStripeProblems(shop: AppContext, status: StripeStatus): Html
 }
 
 function nodesTable(shop: AppContext, nodes: readonly StripeConnection[]): Html {
-  const rows = nodes.map(({ node, mode, hasWebhookSecret, lastWebhookAt, problems }) => [
-    node,
-    mode === null
-      ? 'No key'
-      : `${mode === 'live' ? 'Live' : 'Test'}${problems.length > 0 ? ', failing' : ''}`,
-    lastWebhookAt === null
-      ? hasWebhookSecret
-        ? 'None yet'
-        : 'Not set up'
-      : relativeTime(shop, lastWebhookAt),
-  ])
+  const rows = nodes.map(({ node, mode, hasWebhookSecret, lastWebhookAt, problems }) => {
+    const state = `${mode === 'live' ? 'Live' : 'Test'}${problems.length > 0 ? ', failing' : ''}`
+    const noWebhook = hasWebhookSecret ? 'None yet' : 'Not set up'
+    return [node, mode ? state : 'No key', lastWebhookAt ? relativeTime(shop, lastWebhookAt) : noWebhook]
+  })
   return table('list', ['Node', 'Mode', 'Last webhook'], rows)
 }
 
@@ -161,14 +144,10 @@ export async function stripeSection(shop: AppContext): Promise<Html> {
       </p>
       <p>${webhookEvents.map((name) => html`<small>${name}</small><br />`)}</p>
     </details>`
+  const list = html`<ul class="problems">
+    ${problems}
+  </ul>`
   return html`<div id="stripe">
-    ${
-      problems.length === 0
-        ? ''
-        : html`<ul class="problems">
-            ${problems}
-          </ul>`
-    }
-    ${status.nodes.some(({ mode }) => mode !== null) ? details : setup}
+    ${problems.length === 0 ? '' : list} ${status.nodes.some(({ mode }) => mode !== null) ? details : setup}
   </div>`
 }

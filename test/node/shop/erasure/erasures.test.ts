@@ -188,10 +188,10 @@ test('a restore repeats the recorded erasures, but keeps the contact of orders t
 
 test.each(['previous', 'current'])('erasing the %s address purges a previous address', async (which) => {
   const cluster = await stockedCluster(3)
-  const { users, emailChanges, erasures } = cluster.host('n1').api
+  const { users, erasures } = cluster.host('n1').api
   const { user } = await cluster.run(users.register({ email, password }))
   const current = 'ada@example.com'
-  await cluster.run(emailChanges.change({ user: user.id, email: current, password }))
+  await cluster.run(users.changeEmail(user.id, { email: current, password }))
   await cluster.run(erasures.erase('unknown@example.com'))
   expect(findAddress(cluster)).toContain('n1 shop')
   const isPrevious = which === 'previous'

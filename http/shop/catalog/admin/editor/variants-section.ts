@@ -2,9 +2,8 @@ import { html } from 'hono/html'
 import { variantsMax } from '../../../../../node/shop/catalog/variant.ts'
 import { formatCount } from '../../../../../node/util/format-count.ts'
 import { priceAmountMax } from '../../../../../node/util/money.ts'
-import { notice } from '../../../../core/ui/admin-components.ts'
 import { emptyState } from '../../../../core/ui/admin-lists.ts'
-import { hidden } from '../../../../core/ui/components.ts'
+import { notice, hidden } from '../../../../core/ui/components.ts'
 import {
   type Errors,
   type FormValues,

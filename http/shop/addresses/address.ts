@@ -44,7 +44,7 @@ export type AddressFormOptions = {
   /** The countries to choose from. By default, all. */
   readonly countries?: readonly string[] | undefined
   /** Rendered after the country, such as a button that shows its fields without JavaScript. */
-  readonly afterCountry?: Html
+  readonly afterCountry?: Html | ''
 }
 
 function isLocalLanguage({ locale }: I18n, { language }: AddressRules): boolean {

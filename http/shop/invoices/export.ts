@@ -55,9 +55,8 @@ function toRows(invoice: Invoice, digits: number): Row[] {
 /** Streams the matching documents as CSV or JSON Lines. A failure to read the first page still gets an error response. */
 export async function exportInvoices(
   { shop, context }: AppRequest,
-  options: z.output<typeof invoiceExportQuery>,
-) {
-  const { format, decimalMark, ...query } = options
+  { format, decimalMark, ...query }: z.output<typeof invoiceExportQuery>,
+): Promise<Response> {
   const { invoices, catalog } = shop.node
   const filter = toInvoiceQuery({ ...query, limit: listLimitMax }, shop.i18n.timeZone)
   const first = await invoices.list(filter)

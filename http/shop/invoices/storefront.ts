@@ -53,11 +53,8 @@ export function invoiceListHtml(
 /** Returns the page of a document. `back` is the control that returns to the order. */
 export function invoiceView(shop: AppContext, invoice: Invoice, back: Html): View {
   const actions = html`${back} <button class="print" hidden>${shop.i18n.t('order.print')}</button>`
-  return printView(
-    formatInvoiceTitle(shop.branding.getI18n(invoice), invoice),
-    actions,
-    invoiceHtml(shop, invoice),
-  )
+  const title = formatInvoiceTitle(shop.branding.getI18n(invoice), invoice)
+  return printView(title, actions, invoiceHtml(shop, invoice))
 }
 
 /** The page of a document, for the order's shopper and the holder of the link in their email. */

@@ -1,5 +1,4 @@
-import type { ShopEvent } from '../../../node/api.ts'
-import { mailSetting, type Audience, type InlineAttachment, type Mail } from '../../../node/shop/mail/mail.ts'
+import { mailSetting, type InlineAttachment, type ComposeMail } from '../../../node/shop/mail/mail.ts'
 import { isSoukError } from '../../../node/util/errors.ts'
 import type { AppContext } from '../../core/context.ts'
 import { emailField } from '../../core/routes/request-schemas.ts'
@@ -22,23 +21,14 @@ function toHeaderText(text: string): string {
   return text.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ').trim()
 }
 
-/** Renders the e-mails about events, in the shop's current language and branding. */
-export class MailComposer {
-  readonly #shop: AppContext
-  readonly #rules: readonly MailRule[]
-  readonly #logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
+const logos = new WeakMap<ResolvedBrand, Promise<AttachedLogo | null>>()
 
-  constructor(shop: AppContext, rules: readonly MailRule[]) {
-    this.#rules = rules
-    this.#shop = shop
-  }
-
-  /** Implements `ComposeMail`. Each audience's replies go to the other. */
-  async compose(event: ShopEvent, audience: Audience): Promise<Mail | null> {
-    const shop = this.#shop
+/** Returns the renderer of e-mails, which uses the shop's current language and branding. Each audience's replies go to the other. */
+export function createMailComposer(shop: AppContext, rules: readonly MailRule[]): ComposeMail {
+  return async (event, audience) => {
     const { brand } = shop.branding
     const isForCustomer = audience === 'customer'
-    const draft = this.#rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
+    const draft = rules.find(({ on, to }) => on === event.type && to === audience)?.draft(shop, event)
     if (!draft) return null
     const customer = toAddress(draft.customer)
     const { merchantAddress: merchant } = shop.node.settings.read(mailSetting).value
@@ -47,7 +37,7 @@ export class MailComposer {
     const closing = isForCustomer ? [{ kind: 'small', text: shop.i18n.t('mail.questions') } as const] : []
     const content = { ...draft, blocks: [...draft.blocks, ...closing] }
     const frame = createFrame(shop, isForCustomer)
-    const logo = await this.#logos.getOrInsertComputed(brand, () => this.#attachLogo(brand))
+    const logo = await logos.getOrInsertComputed(brand, () => attachLogo(shop, brand))
     return {
       to,
       ...(replyTo === null ? {} : { replyTo }),
@@ -58,23 +48,21 @@ export class MailComposer {
       attachments: logo === null ? [] : [logo.attachment],
     }
   }
+}
 
-  /** Returns null if the header must show the shop's name instead. Gmail and Outlook show no SVG. */
-  async #attachLogo({ logo, accent, paper }: ResolvedBrand): Promise<AttachedLogo | null> {
-    if (logo === undefined || logo.type === 'image/svg+xml') return null
-    try {
-      const background = computePalette(accent, paper)['paper'] ?? paper
-      const { width, height, bytes } = await flattenLogo(Buffer.from(logo.base64, 'base64'), background)
-      const cid = 'logo@shop'
-      const attachment = { cid, filename: 'logo.png', contentType: 'image/png', content: bytes }
-      return { cid, width: Math.round(width / 2), height: Math.round(height / 2), attachment }
-    } catch (error) {
-      if (!isSoukError(error)) throw error
-      this.#shop.logger.warn(
-        { reason: error.message },
-        'failed to read the logo; e-mails show the shop’s name',
-      )
-      return null
-    }
+/** Returns null if the header must show the shop's name instead. Gmail and Outlook show no SVG. */
+async function attachLogo({ logger }: AppContext, brand: ResolvedBrand): Promise<AttachedLogo | null> {
+  const { logo, accent, paper } = brand
+  if (logo === undefined || logo.type === 'image/svg+xml') return null
+  try {
+    const background = computePalette(accent, paper)['paper'] ?? paper
+    const { width, height, bytes } = await flattenLogo(Buffer.from(logo.base64, 'base64'), background)
+    const cid = 'logo@shop'
+    const attachment = { cid, filename: 'logo.png', contentType: 'image/png', content: bytes }
+    return { cid, width: Math.round(width / 2), height: Math.round(height / 2), attachment }
+  } catch (error) {
+    if (!isSoukError(error)) throw error
+    logger.warn({ reason: error.message }, 'failed to read the logo; e-mails show the shop’s name')
+    return null
   }
 }

@@ -126,9 +126,8 @@ function toRows(order: OrderRecord, { digits }: Currency, timeZone: string): Row
  */
 export async function exportOrders(
   { shop, context }: AppRequest,
-  options: z.output<typeof orderExportQuery>,
-) {
-  const { format, decimalMark, ...query } = options
+  { format, decimalMark, ...query }: z.output<typeof orderExportQuery>,
+): Promise<Response> {
   const filter = toOrderQuery(shop, { ...query, limit: listLimitMax })
   const first = await shop.node.orders.list(filter)
   const currency = shop.node.catalog.currency()

@@ -14,7 +14,7 @@ import { seeOther } from '../../../core/routes/page.ts'
 import { breadcrumb } from '../../../core/ui/admin-components.ts'
 import { table, narrowView } from '../../../core/ui/components.ts'
 import { section } from '../../../core/ui/forms/fields.ts'
-import { I18n } from '../../../core/ui/i18n/messages.ts'
+import type { I18n } from '../../../core/ui/i18n/messages.ts'
 import type { Html, View } from '../../../core/ui/layouts/layout.ts'
 import { formatOrderNumber, orderHref } from '../../orders/admin/components.ts'
 import { pathOrder } from '../../orders/schemas.ts'
@@ -96,14 +96,12 @@ function retentionNotice(shop: AppContext, invoice: Invoice): Html | '' {
 }
 
 function documentsView(shop: AppContext, invoices: readonly Invoice[], heading: Html): View {
-  const [first, second] = invoices
-  const title = first && !second ? formatInvoiceTitle(shop.branding.getI18n(first), first) : 'Invoices'
+  const [first] = invoices
+  const title =
+    first && invoices.length === 1 ? formatInvoiceTitle(shop.branding.getI18n(first), first) : 'Invoices'
   const documents = invoices.map((invoice) => [retentionNotice(shop, invoice), invoiceHtml(shop, invoice)])
-  return printView(
-    title,
-    html`${heading} ${first && html`<button class="print" hidden>Print</button>`}`,
-    documents,
-  )
+  const actions = html`${heading} ${first && html`<button class="print" hidden>Print</button>`}`
+  return printView(title, actions, documents)
 }
 
 function backToOrder(id: OrderId, number: string): Html {

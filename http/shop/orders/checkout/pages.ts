@@ -239,8 +239,7 @@ async function show({ shop, context, shopper }: Visit): Promise<View | Response>
   const isOffered = ({ country }: Contact): boolean =>
     country === undefined || (countries?.includes(country) ?? true)
   // Prefill the address fields only if no address is saved. Otherwise the fields are for entering a new address.
-  const last =
-    saved.length === 0 ? { ...profile, ...(await lastContact(shop, shopper.claims.user, cart)) } : {}
+  const last = saved.length === 0 ? { ...profile, ...(await lastContact(shop, cart.user, cart)) } : {}
   const contact: Contact = isOffered(last) ? last : { name: last.name, email: last.email }
   const typed = {
     ...addressToFormValues(contact),

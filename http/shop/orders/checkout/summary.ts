@@ -18,17 +18,10 @@ import { deliveryText } from '../storefront/explanations.ts'
 import type { Checkout, PricedCheckout } from './state.ts'
 
 /** Renders a radio button as a card. With an `id`, it keeps the focus when the script updates the form. */
-export function choiceCard(
-  name: string,
-  value: string,
-  chosen: string | undefined,
-  label: Html,
-  id?: string,
-) {
-  const attributes = html`name="${name}" value="${value}" ${value === chosen ? 'checked' : ''}`
-  return html`<label class="choice"
-    ><input type="radio" ${id && html`id="${id}"`} ${attributes} /> ${label}</label
-  >`
+export function choiceCard(name: string, value: string, isChecked: boolean, label: Html, id = ''): Html {
+  const attributes = html`name="${name}" value="${value}" ${isChecked ? 'checked' : ''}`
+  const input = html`<input type="radio" ${id && html`id="${id}"`} ${attributes} />`
+  return html`<label class="choice">${input} ${label}</label>`
 }
 
 function shippingRefusalText({ shop, quoted, destination }: PricedCheckout): string {
@@ -50,7 +43,7 @@ export function shippingFields(checkout: PricedCheckout): Html {
     const price = option.price === 0 ? i18n.t('totals.free') : i18n.money(option.price, cart.currency)
     const label = html`<span>${option.name} <small>${deliveryText(i18n, option)}</small></span>
       <strong>${price}</strong>`
-    return choiceCard('shippingMethod', option.name, chosen, label, `shipping-${index}`)
+    return choiceCard('shippingMethod', option.name, option.name === chosen, label, `shipping-${index}`)
   })
   const fields = html`<fieldset>
     <legend>${i18n.t('shipping.method')}</legend>
@@ -79,7 +72,7 @@ export function paymentFields(checkout: PricedCheckout): Html {
   const choice = (method: PaymentMethod): Html => {
     const { name, description } = describeMethod(shop, method)
     const label = html`<span>${name} <small>${description}</small></span>`
-    return choiceCard('paymentMethod', method, chosen, label, `payment-${method}`)
+    return choiceCard('paymentMethod', method, method === chosen, label, `payment-${method}`)
   }
   return html`<div id="payment">
     <fieldset>

@@ -50,7 +50,7 @@ export type Feedback = {
 function addressChoice({ shop: { i18n }, saved, typed }: Checkout, fields: Html): Html {
   const chosen = saved.find(({ id }) => id === typed['to'])?.id ?? newAddress
   const choice = (value: string, text: string): Html =>
-    choiceCard('to', value, chosen, html`<span>${text}</span>`)
+    choiceCard('to', value, value === chosen, html`<span>${text}</span>`)
   if (saved.length === 0) return html`${hidden({ to: newAddress })} ${fields}`
   return html`${saved.map(({ id, ...address }) => choice(id, addressLines(i18n, address).join(', ')))}
     ${choice(newAddress, i18n.t('checkout.elsewhere'))}
@@ -74,12 +74,9 @@ function contactFields(checkout: Checkout, filled: FormState): Html {
   </label>`
   const loginLink = html`<a href="/login?next=/checkout">${i18n.t('checkout.logOnLink')}</a>`
   const countries = listOfferedCountries(checkout)
-  const afterCountry = updateButton(i18n.t('address.showFields'), 'destination')
-  const address = addressFields(
-    i18n,
-    filled,
-    countries?.length === 1 ? { countries } : { countries, afterCountry },
-  )
+  const showFields = updateButton(i18n.t('address.showFields'), 'destination')
+  const afterCountry = countries?.length === 1 ? '' : showFields
+  const address = addressFields(i18n, filled, { countries, afterCountry })
   return html`<fieldset>
       <legend>${i18n.t('checkout.contact')}</legend>
       ${isForGuest ? html`<p><small>${i18n.write('checkout.logOn', { link: loginLink })}</small></p>` : ''}
